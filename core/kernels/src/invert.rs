@@ -1,7 +1,9 @@
 //! Inverses: one by one by binary steps on approximations, many by Montgomery's trick.
 
 use crate::modulus::{Ark, Prime};
-use crate::words::{add, sub_borrowing, Constants, Words};
+use crate::words::{
+    add, below_twice, sub_borrowing, with_arithmetic, Arithmetic, Constants, Words,
+};
 use ark_ff::{Field, Fp, MontBackend, MontConfig, Zero};
 use rayon::prelude::*;
 
@@ -17,21 +19,28 @@ pub fn batch_invert<C: MontConfig<4>>(x: &mut [Fp<MontBackend<C, 4>, 4>]) {
 /// As [`batch_invert`], on the calling thread: one inversion and three multiplications to an element.
 pub(crate) fn batch_invert_serial<M: Prime>(x: &mut [M::Field]) {
     let mut products = Vec::with_capacity(x.len().min(BATCH));
-    for chunk in x.chunks_mut(BATCH) {
-        products.clear();
-        let mut product = M::Field::ONE;
-        for v in chunk.iter().filter(|v| !v.is_zero()) {
-            products.push(product);
-            product *= v;
-        }
-        // A product of non-zero elements has an inverse.
-        let mut inverse = invert::<M>(&product).unwrap_or(M::Field::ONE);
-        for v in chunk.iter_mut().rev().filter(|v| !v.is_zero()) {
-            let before = products.pop().unwrap_or(M::Field::ONE);
-            let next = inverse * *v;
-            *v = inverse * before;
-            inverse = next;
-        }
+    with_arithmetic!(s => for chunk in x.chunks_mut(BATCH) {
+        invert_together::<M, _>(s, chunk, &mut products);
+    })
+}
+
+/// By one inversion; `products` is room to work in.
+fn invert_together<M: Prime, A: Arithmetic>(s: A, x: &mut [M::Field], products: &mut Vec<Words>) {
+    // Products of values below 1.4 p are below that, too.
+    let element = |x: Words| M::from_raw(below_twice::<M>(x));
+    products.clear();
+    let mut product = M::raw(&M::Field::ONE);
+    for v in x.iter().filter(|v| !v.is_zero()) {
+        products.push(product);
+        product = s.mul::<M>(&product, &M::raw(v));
+    }
+    // A product of non-zero elements has an inverse.
+    let mut inverse = M::raw(&invert::<M>(&element(product)).unwrap_or(M::Field::ONE));
+    let backwards = x.iter_mut().rev().filter(|v| !v.is_zero());
+    for (v, before) in backwards.zip(products.iter().rev()) {
+        let next = s.mul::<M>(&inverse, &M::raw(v));
+        *v = element(s.mul::<M>(&inverse, before));
+        inverse = next;
     }
 }
 

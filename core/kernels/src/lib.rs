@@ -36,6 +36,8 @@ mod twiddles;
 #[cfg(target_arch = "x86_64")]
 mod vectors;
 mod words;
+#[cfg(all(target_arch = "x86_64", not(miri)))]
+mod x86_64;
 
 #[cfg(target_arch = "x86_64")]
 pub use avx2::Avx2;

@@ -1,5 +1,5 @@
-//! The portable path: one element to a pack, in the form of arkworks. Sums are of arkworks, products
-//! mostly from [`crate::words`].
+//! The portable path: one element to a pack, in the form of arkworks. Its arithmetic is that of
+//! [`crate::words`].
 
 use crate::modulus::{FrMod, Prime};
 use crate::sum::Sum;
@@ -7,7 +7,6 @@ use crate::twiddles::Levels;
 use crate::words::{add, below_twice, canonical, near, sub, with_arithmetic, Arithmetic};
 use crate::words::{Constants, Factor, IntegerFactor, Products, Words};
 use crate::{invert::batch_invert_serial, Coset, FieldPath, Fr, Twiddles};
-use ark_ff::Field;
 
 /// Field vectors of arkworks elements. Runs everywhere and is the reference for the other paths.
 #[derive(Clone, Copy, Debug, Default)]
@@ -53,11 +52,11 @@ impl FieldPath for Portable {
     }
 
     fn add(self, dst: &mut [Fr], a: &[Fr], b: &[Fr]) {
-        zip3(dst, a, b).for_each(|(d, (a, b))| *d = *a + b);
+        zip3(dst, a, b).for_each(|(d, (a, b))| *d = plus(a, b));
     }
 
     fn sub(self, dst: &mut [Fr], a: &[Fr], b: &[Fr]) {
-        zip3(dst, a, b).for_each(|(d, (a, b))| *d = *a - b);
+        zip3(dst, a, b).for_each(|(d, (a, b))| *d = minus(a, b));
     }
 
     fn mul(self, dst: &mut [Fr], a: &[Fr], b: &[Fr]) {
@@ -65,11 +64,11 @@ impl FieldPath for Portable {
     }
 
     fn add_assign(self, dst: &mut [Fr], a: &[Fr]) {
-        zip(dst, a).for_each(|(d, a)| *d += a);
+        zip(dst, a).for_each(|(d, a)| *d = plus(d, a));
     }
 
     fn sub_assign(self, dst: &mut [Fr], a: &[Fr]) {
-        zip(dst, a).for_each(|(d, a)| *d -= a);
+        zip(dst, a).for_each(|(d, a)| *d = minus(d, a));
     }
 
     fn mul_assign(self, dst: &mut [Fr], a: &[Fr]) {
@@ -82,7 +81,7 @@ impl FieldPath for Portable {
     }
 
     fn add_scalar(self, dst: &mut [Fr], c: Fr) {
-        dst.iter_mut().for_each(|d| *d += c);
+        dst.iter_mut().for_each(|d| *d = plus(d, &c));
     }
 
     fn add_scaled(self, dst: &mut [Fr], a: &[Fr], c: Fr) {
@@ -94,17 +93,17 @@ impl FieldPath for Portable {
     }
 
     fn add_scaled_integers(self, dst: &mut [Fr], src: &[u64], signed: bool, c: Fr) {
-        let c = IntegerFactor::new(FrMod::raw(&(c * Fr::from(2u64).pow([64]))));
+        let shifted = c * Fr::from(1u128 << 64);
+        // By the sign, which a branch would often guess wrong.
+        let factors = [shifted, -shifted].map(|c| IntegerFactor::new(FrMod::raw(&c)));
         for (d, x) in zip(dst, src) {
-            let words = d.0 .0;
-            *d = element(match signed && (*x as i64) < 0 {
-                // Between p and 4 p.
-                true => {
-                    let product = c.times::<FrMod>((*x as i64).unsigned_abs());
-                    sub(add(words, FrMod::THREE), &product)
-                }
-                false => add(words, c.times::<FrMod>(*x)),
-            });
+            let negative = u64::from(signed) & (x >> 63);
+            let magnitude = (x ^ negative.wrapping_neg()).wrapping_add(negative);
+            // Below 3 p.
+            *d = element(add(
+                d.0 .0,
+                factors[negative as usize].times::<FrMod>(magnitude),
+            ));
         }
     }
 
@@ -153,6 +152,17 @@ impl FieldPath for Portable {
         with_arithmetic!(s => inverse(s, x, &twiddles.inverse));
         self.scale(x, twiddles.len_inv);
     }
+}
+
+#[inline(always)]
+fn plus(a: &Fr, b: &Fr) -> Fr {
+    FrMod::from_raw(below_twice::<FrMod>(add(a.0 .0, b.0 .0)))
+}
+
+#[inline(always)]
+fn minus(a: &Fr, b: &Fr) -> Fr {
+    let positive = sub(add(a.0 .0, FrMod::WORDS), &b.0 .0);
+    FrMod::from_raw(below_twice::<FrMod>(positive))
 }
 
 fn product<A: Arithmetic>(s: A, a: &Fr, b: &Fr) -> Fr {
@@ -218,7 +228,15 @@ fn forward<A: Arithmetic>(s: A, x: &mut [Fr], levels: &Levels) {
 fn inverse<A: Arithmetic>(s: A, x: &mut [Fr], levels: &Levels) {
     for level in (0..levels.starts.len()).rev() {
         let half = x.len() >> (level + 1);
-        for (block, c) in x.chunks_exact_mut(2 * half).zip(levels.prepared(level)) {
+        // The factor of the first block is 1: a fifth of all in a lane of 1,024.
+        let (lo, hi) = x[..2 * half].split_at_mut(half);
+        for (lo, hi) in lo.iter_mut().zip(hi) {
+            let (a, b) = (lo.0 .0, hi.0 .0);
+            lo.0 .0 = near::<FrMod>(add(a, b));
+            hi.0 .0 = near::<FrMod>(sub(add(a, FrMod::TWO), &b));
+        }
+        let blocks = x.chunks_exact_mut(2 * half).zip(levels.prepared(level));
+        for (block, c) in blocks.skip(1) {
             let (lo, hi) = block.split_at_mut(half);
             for (lo, hi) in lo.iter_mut().zip(hi) {
                 s.inverse_butterfly::<FrMod>(&mut lo.0 .0, &mut hi.0 .0, &c);

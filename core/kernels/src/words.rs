@@ -10,6 +10,10 @@
 #[cfg(all(target_arch = "aarch64", not(miri)))]
 pub(crate) use crate::aarch64::{below_twice, sub};
 use crate::modulus::Prime;
+#[cfg(all(target_arch = "x86_64", not(miri)))]
+pub(crate) use crate::x86_64::{add, below_twice, sub};
+#[cfg(not(all(target_arch = "x86_64", not(miri))))]
+pub(crate) use const_add as add;
 
 /// A value below 2^256, the lowest word first.
 pub(crate) type Words = [u64; 4];
@@ -36,7 +40,7 @@ const fn sub_borrow(a: u64, b: u64, borrow: bool) -> (u64, bool) {
 
 /// `a + b`, which is below 2^256.
 #[inline(always)]
-pub(crate) const fn add(a: Words, b: Words) -> Words {
+pub(crate) const fn const_add(a: Words, b: Words) -> Words {
     let (w0, c) = add_carry(a[0], b[0], 0);
     let (w1, c) = add_carry(a[1], b[1], c);
     let (w2, c) = add_carry(a[2], b[2], c);
@@ -55,7 +59,7 @@ pub(crate) const fn sub_borrowing(a: Words, b: &Words) -> (Words, bool) {
 }
 
 /// `a - b`, which is not negative.
-#[cfg(not(all(target_arch = "aarch64", not(miri))))]
+#[cfg(any(miri, not(any(target_arch = "aarch64", target_arch = "x86_64"))))]
 #[inline(always)]
 pub(crate) fn sub(a: Words, b: &Words) -> Words {
     sub_borrowing(a, b).0
@@ -81,7 +85,7 @@ pub(crate) trait Constants: Prime {
         let mut x = [0, 0, 0, 1 << 61];
         let mut i = 253;
         while i < 512 {
-            x = add(x, x);
+            x = const_add(x, x);
             if let (less, false) = sub_borrowing(x, &Self::WORDS) {
                 x = less;
             }
@@ -90,9 +94,9 @@ pub(crate) trait Constants: Prime {
         x
     };
     /// `2 p`
-    const TWO: Words = add(Self::WORDS, Self::WORDS);
+    const TWO: Words = const_add(Self::WORDS, Self::WORDS);
     /// `3 p`
-    const THREE: Words = add(Self::WORDS, add(Self::WORDS, Self::WORDS));
+    const THREE: Words = const_add(Self::WORDS, const_add(Self::WORDS, Self::WORDS));
     /// For the five highest bits of a value the largest multiple of `p` that is no larger than what
     /// these bits alone come to.
     const MULTIPLES: [Words; 32] = {
@@ -103,7 +107,7 @@ pub(crate) trait Constants: Prime {
         let mut multiple = [0; 4];
         let mut i = 0;
         while i < 32 {
-            let next = add(multiple, Self::WORDS);
+            let next = const_add(multiple, Self::WORDS);
             // The difference is below p, as each step adds less than p.
             if !sub_borrowing([0, 0, 0, (i as u64) << 59], &next).1 {
                 multiple = next;
@@ -131,7 +135,7 @@ pub(crate) fn canonical<M: Constants>(x: Words) -> Words {
 }
 
 /// The value below `p` from one below `2 p`.
-#[cfg(not(all(target_arch = "aarch64", not(miri))))]
+#[cfg(any(miri, not(any(target_arch = "aarch64", target_arch = "x86_64"))))]
 #[inline(always)]
 pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
     match sub_borrowing(x, &M::WORDS) {

@@ -1,0 +1,62 @@
+//! Sums and differences of words on any x86-64 processor. Compiled from Rust, a chain of carries is broken at each word
+//! of a constant, and the choice of one of two values becomes a branch and a copy through memory.
+
+use crate::words::{Constants, Words};
+use std::arch::asm;
+
+/// One instruction on the lowest words of two values, and another one, which takes its carry, on the others.
+macro_rules! chain {
+    ($first:literal, $then:literal, $a:expr, $b:expr) => {{
+        let [mut a0, mut a1, mut a2, mut a3] = $a;
+        // SAFETY: every processor of this kind has the instructions, and they touch no memory.
+        unsafe {
+            asm!(
+                concat!($first, " {a0}, {b0}"),
+                concat!($then, " {a1}, {b1}"),
+                concat!($then, " {a2}, {b2}"),
+                concat!($then, " {a3}, {b3}"),
+                a0 = inout(reg) a0, a1 = inout(reg) a1, a2 = inout(reg) a2, a3 = inout(reg) a3,
+                b0 = in(reg) $b[0], b1 = in(reg) $b[1], b2 = in(reg) $b[2], b3 = in(reg) $b[3],
+                options(pure, nomem, nostack)
+            );
+        }
+        [a0, a1, a2, a3]
+    }};
+}
+
+/// `a + b`, which is below 2^256.
+#[inline(always)]
+pub(crate) fn add(a: Words, b: Words) -> Words {
+    chain!("add", "adc", a, b)
+}
+
+/// `a - b`, which is not negative.
+#[inline(always)]
+pub(crate) fn sub(a: Words, b: &Words) -> Words {
+    chain!("sub", "sbb", a, b)
+}
+
+/// The value below `p` from one below `2 p`.
+#[inline(always)]
+pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
+    let p: &'static Words = &M::WORDS;
+    let [mut x0, mut x1, mut x2, mut x3] = x;
+    // SAFETY: as above, but that it reads the four words of the modulus.
+    unsafe {
+        asm!(
+            "sub {t0}, [{p}]",
+            "sbb {t1}, [{p} + 8]",
+            "sbb {t2}, [{p} + 16]",
+            "sbb {t3}, [{p} + 24]",
+            "cmovae {x0}, {t0}",
+            "cmovae {x1}, {t1}",
+            "cmovae {x2}, {t2}",
+            "cmovae {x3}, {t3}",
+            p = in(reg) p,
+            t0 = inout(reg) x0 => _, t1 = inout(reg) x1 => _, t2 = inout(reg) x2 => _, t3 = inout(reg) x3 => _,
+            x0 = inout(reg) x0, x1 = inout(reg) x1, x2 = inout(reg) x2, x3 = inout(reg) x3,
+            options(pure, readonly, nostack)
+        );
+    }
+    [x0, x1, x2, x3]
+}
