@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use zkp_kernels::{Fr, G1Affine, Scalars};
 
 /// Cells by row.
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub enum Cells {
     I64(Vec<i64>),
     U64(Vec<u64>),

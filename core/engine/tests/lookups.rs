@@ -83,6 +83,24 @@ fn rare_numbers_are_found_beside_frequent_ones() {
     }
 }
 
+/// Lanes that hold one number have their points added once, and take no transform; one cell makes them like all others.
+#[test]
+fn numbers_are_found_in_flat_lanes() {
+    let data = DEPTH - 3;
+    let mut numbers: Vec<u16> = (0..ROWS).map(|row| (row / (2 * data) % 3) as u16).collect();
+    let mut weights: Vec<u16> = (0..ROWS).map(|row| (row / data % 7 != 3).into()).collect();
+    for (lane, position) in [(11, 0), (12, 30), (13, data - 1)] {
+        numbers[lane * data + position] = 77;
+        weights[(lane + 7) * data + position] = 0;
+    }
+    let tallies = tallies(&numbers, &weights);
+    lookups(numbers.clone(), weights.clone(), tallies.clone()).holds();
+    for number in [5, SIZE as u16] {
+        numbers[..data].fill(number);
+        lookups(numbers.clone(), weights.clone(), tallies.clone()).is_false();
+    }
+}
+
 #[test]
 fn what_the_table_lacks_is_not_found() {
     let ones = vec![1; ROWS];

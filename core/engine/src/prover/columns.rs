@@ -1,6 +1,7 @@
 //! The operands and aux columns (steps 1 and 2).
 
 use super::evaluation::load;
+use super::frequent::Combined;
 use super::grid::{GridColumn, Source, Term};
 use super::{Prover, Witness, MIN_FAST_SIZE};
 use crate::commit::commit_cells;
@@ -10,9 +11,28 @@ use crate::program::Extent;
 use crate::transcript::commitment_blinding;
 use ark_ff::{AdditiveGroup, Field};
 use rayon::prelude::*;
+use rustc_hash::FxHashMap;
 use std::collections::BTreeSet;
 use zeroize::Zeroizing;
 use zkp_kernels::{msm_bases, Bases, FieldPath, Fr, G1Projective, Portable, Scalars};
+
+/// Terms from which on an operand is added up once and kept, where helpers make a proof read it four times.
+const MANY_TERMS: usize = 4;
+
+/// The terms, by coefficient and commitment, without pairs that have equal cells and opposite coefficients: those of a
+/// column that is carried from one table to another.
+fn uncancelled(witness: &Witness, terms: &[(Fr, usize)]) -> Vec<(Fr, usize)> {
+    let cells = |t: usize| &witness.columns[terms[t].1].cells;
+    let mut left: Vec<_> = terms.iter().copied().map(Some).collect();
+    let mut unpaired: FxHashMap<Fr, usize> = FxHashMap::default();
+    for (t, (coefficient, _)) in terms.iter().enumerate() {
+        match unpaired.remove(&-*coefficient) {
+            Some(other) if cells(other) == cells(t) => (left[other], left[t]) = (None, None),
+            _ => _ = unpaired.insert(*coefficient, t),
+        }
+    }
+    left.into_iter().flatten().collect()
+}
 
 /// The commitment to `e(Z, X)`, of degree below 3 in `Z`, from its coefficients in the first lanes: it is zero in the
 /// others of the program's.
@@ -81,6 +101,9 @@ impl<'a, P: FieldPath> Prover<'a, P> {
                 .map(|(node, c)| (scalars[*node].unwrap_or(Fr::ZERO), *c))
                 .collect();
             let mut column = self.combine(witness, &terms, &own, lanes);
+            if column.terms.len() >= MANY_TERMS && !self.program.helpers.is_empty() {
+                column.terms = vec![self.added_up(&column)?];
+            }
             let cells = column.blinding.chunks_exact_mut(BLINDING);
             for (cells, e) in cells.zip(e.chunks_exact(BLINDING)) {
                 for ((cell, b), vanishing) in cells.iter_mut().zip(blinding_points).zip(vanishing) {
@@ -109,10 +132,10 @@ impl<'a, P: FieldPath> Prover<'a, P> {
             terms: Vec::new(),
             blinding: Zeroizing::new(vec![Fr::ZERO; BLINDING * lanes]),
         };
-        let (whole, small): (Vec<_>, Vec<_>) =
+        let (whole, small): (Vec<(Fr, usize)>, Vec<_>) =
             (terms.iter()).partition(|(_, c)| self.program.commitments[*c].depth == depth);
-        for (coefficient, c) in whole {
-            out.blinding[0] += coefficient * own[c];
+        out.blinding[0] = whole.iter().map(|(factor, c)| own[*c] * factor).sum();
+        for (coefficient, c) in uncancelled(witness, &whole) {
             out.terms.push(Term {
                 coefficient,
                 cells: Source::Witness(&witness.columns[c].cells),
@@ -122,7 +145,7 @@ impl<'a, P: FieldPath> Prover<'a, P> {
         if small.is_empty() {
             return out;
         }
-        let mut values = Zeroizing::new(vec![Fr::ZERO; lanes * data]);
+        let mut values = self.empty_cells(lanes);
         let blinding = out.blinding.par_chunks_exact_mut(BLINDING);
         let lanes = values.par_chunks_exact_mut(data).zip(blinding);
         lanes.enumerate().for_each(|(j, (cells, blinding))| {
@@ -185,6 +208,26 @@ impl<'a, P: FieldPath> Prover<'a, P> {
             }
         }
         lane
+    }
+
+    /// The terms of a column as one.
+    fn added_up<'w>(&self, column: &GridColumn) -> Result<Term<'w>> {
+        let data = self.grid.data();
+        let alone = Combined {
+            grid: std::slice::from_ref(column),
+            weights: &[Fr::ONE],
+        };
+        let mut values = self.empty_cells(column.lanes());
+        let lanes = values.par_chunks_exact_mut(data).enumerate();
+        lanes.with_min_len(8).try_for_each_init(
+            || self.combiner(),
+            |combiner, (j, cells)| {
+                combiner.add(&alone, j);
+                cells.copy_from_slice(&combiner.store()[..data]);
+                self.task.step(0)
+            },
+        )?;
+        Ok(self.computed(values))
     }
 
     /// Values of all data cells of the first lanes.

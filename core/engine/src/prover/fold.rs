@@ -47,8 +47,14 @@ impl<P: FieldPath> Prover<'_, P> {
         let states = for_lanes(0..self.lanes, new, |(found, reader, lane), j| {
             let some = |column: &&GridColumn| j < column.lanes();
             for (k, column) in grid.iter().enumerate().filter(|(_, c)| some(c)) {
-                reader.read(column, j, lane);
-                found.push((k, j, path.dot(lane, &weights)));
+                let value = match column.flat(j, self.grid.data()) {
+                    Some(flat) => flat.at(lagrange),
+                    None => {
+                        reader.read(column, j, lane);
+                        path.dot(lane, &weights)
+                    }
+                };
+                found.push((k, j, value));
             }
             self.task.step(depth as u64)
         })?;

@@ -29,19 +29,14 @@ pub struct Combiner<P: FieldPath> {
     /// A lane of `f*`.
     pub sum: Lane<P>,
     reader: LaneReader<P>,
-    column: Lane<P>,
     cells: Zeroizing<Vec<Fr>>,
 }
 
 impl<P: FieldPath> Combiner<P> {
-    /// Sets `sum` to lane `j`.
+    /// Sets the data cells of `sum` to those of lane `j`.
     pub fn add(&mut self, of: &Combined, j: usize) {
-        self.path.fill(&mut self.sum, Fr::ZERO);
-        let pairs = of.grid.iter().zip(of.weights);
-        for (column, weight) in pairs.filter(|(column, _)| j < column.lanes()) {
-            self.reader.read(column, j, &mut self.column);
-            self.path.add_scaled(&mut self.sum, &self.column, *weight);
-        }
+        let columns = of.grid.iter().zip(of.weights.iter().copied());
+        self.reader.add_up(columns, j, &mut self.sum);
     }
 
     /// The cells of `sum`.
@@ -67,12 +62,10 @@ struct Told {
 impl<P: FieldPath> Prover<'_, P> {
     /// For one thread.
     pub fn combiner(&self) -> Combiner<P> {
-        let lane = zeros::<P>(self.program.depth / P::WIDTH);
         Combiner {
             path: self.path,
-            sum: lane.clone(),
+            sum: zeros::<P>(self.program.depth / P::WIDTH),
             reader: self.lane_reader(),
-            column: lane,
             cells: Zeroizing::new(vec![Fr::ZERO; self.program.depth]),
         }
     }

@@ -1,6 +1,7 @@
 //! Columns on the whole grid by their cells, of which a lane is computed whenever it is read: a
 //! lane takes about as long to convert as to fetch, and the grid would take thirty-two bytes a cell.
 
+use super::flat::{common, Flat};
 use super::Prover;
 use crate::column::Cells;
 use crate::domain::BLINDING;
@@ -29,6 +30,12 @@ impl GridColumn<'_> {
         let lanes = self.blinding.as_chunks::<BLINDING>().0;
         lanes.get(j).copied().unwrap_or_default()
     }
+
+    /// Lane `j`, of so many data cells, where each term is the same in all of them.
+    pub fn flat(&self, j: usize, data: usize) -> Option<Flat> {
+        let value: Option<Fr> = self.terms.iter().map(|term| term.flat(j, data)).sum();
+        Some(Flat::new(value?, self.blinding_of(j)))
+    }
 }
 
 /// Cells and what multiplies them.
@@ -37,6 +44,24 @@ pub struct Term<'a> {
     pub cells: Source<'a>,
     /// Where the cells lie; beyond it are zeros.
     pub extent: Extent,
+}
+
+impl Term<'_> {
+    /// What it comes to in each of the `data` cells of lane `j`, if that is the same in all.
+    fn flat(&self, j: usize, data: usize) -> Option<Fr> {
+        let rows = self.extent.rows_of_lane(j);
+        let whole = rows.len() == data;
+        let cell = match &self.cells {
+            _ if rows.is_empty() => Fr::ZERO,
+            Source::Computed(v) => common(&v[rows])?,
+            Source::Witness(Cells::Field(v)) => common(&v[rows])?,
+            Source::Witness(Cells::I64(v)) => common(&v[rows])?.into(),
+            Source::Witness(Cells::U64(v)) => common(&v[rows])?.into(),
+            Source::Witness(Cells::U16(v)) => common(&v[rows])?.into(),
+            Source::Witness(Cells::Bool(v)) => common(&v[rows])?.into(),
+        };
+        (whole || cell == Fr::ZERO).then(|| self.coefficient * cell)
+    }
 }
 
 pub enum Source<'a> {
@@ -70,19 +95,7 @@ impl<P: FieldPath> Prover<'_, P> {
 impl<P: FieldPath> LaneReader<P> {
     /// Lane `j` of a column.
     pub fn read(&mut self, column: &GridColumn, j: usize, lane: &mut [P::Pack]) {
-        let block = self.packs.len();
-        for (number, lane) in lane.chunks_mut(block).enumerate() {
-            self.path.fill(lane, Fr::ZERO);
-            let start = number * block * P::WIDTH;
-            for term in &column.terms {
-                let of_lane = term.extent.rows_of_lane(j);
-                let first = of_lane.start + start;
-                let rows = first..of_lane.end.min(first + lane.len() * P::WIDTH);
-                if !rows.is_empty() {
-                    self.add(term, rows, lane);
-                }
-            }
-        }
+        self.add_up([(column, Fr::ONE)], j, lane);
         let first = lane.len() - BLINDING.div_ceil(P::WIDTH);
         let tail = &mut lane[first..];
         let mut elements = Zeroizing::new(vec![Fr::ZERO; tail.len() * P::WIDTH]);
@@ -92,9 +105,47 @@ impl<P: FieldPath> LaneReader<P> {
         self.path.load(tail, &elements);
     }
 
-    /// Adds some cells of a term to the start of a block.
-    fn add(&mut self, term: &Term, rows: Range<usize>, lane: &mut [P::Pack]) {
-        let c = term.coefficient;
+    /// The data cells of lane `j` of a sum of columns with weights; what its blinding cells hold means nothing.
+    pub fn add_up<'c>(
+        &mut self,
+        columns: impl IntoIterator<Item = (&'c GridColumn<'c>, Fr)>,
+        j: usize,
+        lane: &mut [P::Pack],
+    ) {
+        let data = lane.len() * P::WIDTH - BLINDING;
+        let (mut constant, mut others) = (Fr::ZERO, Vec::new());
+        for (column, weight) in columns {
+            for term in &column.terms {
+                match term.flat(j, data) {
+                    Some(value) => constant += weight * value,
+                    None => others.push((term, weight * term.coefficient)),
+                }
+            }
+        }
+        // Helpers, and operands that are kept.
+        if let [(term, factor)] = others[..] {
+            let as_it_is = factor == Fr::ONE && constant == Fr::ZERO;
+            if let (Source::Computed(cells), true) = (&term.cells, as_it_is) {
+                return load_cells(self.path, lane, &cells[term.extent.rows_of_lane(j)]);
+            }
+        }
+        let block = self.packs.len();
+        for (number, lane) in lane.chunks_mut(block).enumerate() {
+            self.path.fill(lane, constant);
+            let start = number * block * P::WIDTH;
+            for (term, factor) in &others {
+                let of_lane = term.extent.rows_of_lane(j);
+                let first = of_lane.start + start;
+                let rows = first..of_lane.end.min(first + lane.len() * P::WIDTH);
+                if !rows.is_empty() {
+                    self.add(term, rows, *factor, lane);
+                }
+            }
+        }
+    }
+
+    /// Adds some cells of a term, times `c`, to the start of a block.
+    fn add(&mut self, term: &Term, rows: Range<usize>, c: Fr, lane: &mut [P::Pack]) {
         match &term.cells {
             Source::Computed(v) => self.add_elements(&v[rows], c, lane),
             Source::Witness(Cells::Field(v)) => self.add_elements(&v[rows], c, lane),
@@ -131,19 +182,24 @@ impl<P: FieldPath> LaneReader<P> {
     }
 
     fn add_elements(&mut self, cells: &[Fr], c: Fr, lane: &mut [P::Pack]) {
-        let (whole, rest) = cells.split_at(cells.len() / P::WIDTH * P::WIDTH);
         let packs = cells.len().div_ceil(P::WIDTH);
         let (packs, lane) = (&mut self.packs[..packs], &mut lane[..packs]);
-        let (full, last) = packs.split_at_mut(whole.len() / P::WIDTH);
-        self.path.load(full, whole);
-        if !rest.is_empty() {
-            let mut elements = Zeroizing::new(vec![Fr::ZERO; P::WIDTH]);
-            elements[..rest.len()].copy_from_slice(rest);
-            self.path.load(last, &elements);
-        }
+        load_cells(self.path, packs, cells);
         match c == Fr::ONE {
             true => self.path.add_assign(lane, packs),
             false => self.path.add_scaled(lane, packs, c),
         }
+    }
+}
+
+/// Sets the first packs to some cells, the last of them filled up with zeros.
+fn load_cells<P: FieldPath>(path: P, packs: &mut [P::Pack], cells: &[Fr]) {
+    let (whole, rest) = cells.split_at(cells.len() / P::WIDTH * P::WIDTH);
+    let (full, after) = packs.split_at_mut(whole.len() / P::WIDTH);
+    path.load(full, whole);
+    if !rest.is_empty() {
+        let mut elements = Zeroizing::new(vec![Fr::ZERO; P::WIDTH]);
+        elements[..rest.len()].copy_from_slice(rest);
+        path.load(&mut after[..1], &elements);
     }
 }

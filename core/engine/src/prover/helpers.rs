@@ -67,10 +67,11 @@ impl<P: FieldPath> Prover<'_, P> {
         });
         let computed: Vec<_> = computed.collect::<Result<_>>()?;
         self.task.phase("commit helpers");
+        let lane_sums = self.lane_sums(computed.iter().flat_map(|(_, parts)| parts));
         for (k, (values, parts)) in computed.into_iter().enumerate() {
             let blinding = self.secrets.blinding("helper", k, self.lanes);
             let data = || match &parts {
-                Some(parts) => self.commit_looked_up(parts),
+                Some(parts) => self.commit_looked_up(parts, &lane_sums),
                 None => msm_rows_of(self.task, &self.grid, Scalars::Field(&values)),
             };
             let (data, random) = rayon::join(data, || self.grid.commit_blinding(&blinding));
@@ -83,9 +84,9 @@ impl<P: FieldPath> Prover<'_, P> {
         Ok(())
     }
 
-    /// A zero for each data cell of the lanes that hold rows. Their pages are first written to by all threads.
-    pub fn empty_cells(&self) -> Zeroizing<Vec<Fr>> {
-        let zeros = rayon::iter::repeat_n(Fr::ZERO, self.cells_in_use());
+    /// A zero for each data cell of so many lanes. Their pages are first written to by all threads.
+    pub fn empty_cells(&self, lanes: usize) -> Zeroizing<Vec<Fr>> {
+        let zeros = rayon::iter::repeat_n(Fr::ZERO, lanes * self.grid.data());
         Zeroizing::new(zeros.with_min_len(1 << 14).collect())
     }
 
@@ -119,7 +120,10 @@ impl<P: FieldPath> Prover<'_, P> {
             terms,
             counts: helpers.iter().map(|helper| helper.len()).collect(),
         };
-        let mut values: Vec<_> = helpers.iter().map(|_| self.empty_cells()).collect();
+        let mut values: Vec<_> = helpers
+            .iter()
+            .map(|_| self.empty_cells(self.lanes))
+            .collect();
         let mut lanes: Vec<Vec<&mut [Fr]>> = (0..self.lanes).map(|_| Vec::new()).collect();
         for helper in &mut values {
             let chunks = helper.chunks_exact_mut(data);

@@ -1,9 +1,11 @@
 //! Helpers that only look numbers up in a public table (step 2).
 //!
 //! `1 / (gamma + v)` has no more values than the table has numbers `v`. So points with the same `v` are added
-//! first: that is one addition for each fraction of a row, and full scalars for the table's numbers alone.
+//! first: that is one addition for each fraction of a row, and full scalars for the table's numbers alone. Where a
+//! lookup has one `v` in a whole lane, the sum of that lane's points serves, and is the same for all such lookups.
 
 use super::evaluation::{present, zeros, Evaluation, Lane as Packs, Publics, Workspace};
+use super::flat::common;
 use super::grid::{GridColumn, LaneReader};
 use super::Prover;
 use crate::commit::units;
@@ -15,7 +17,7 @@ use rayon::prelude::*;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use zeroize::Zeroizing;
-use zkp_kernels::{batch_invert, msm_bases, FieldPath, Fr, G1Projective, Scalars};
+use zkp_kernels::{batch_invert, msm_bases, Bases, FieldPath, Fr, G1Projective, Scalars};
 
 /// Cells of a lane that are looked up together: few enough that their numbers leave the table's inverses in the
 /// second-level cache.
@@ -79,8 +81,10 @@ impl Lookups {
 
 /// What the sum of a helper's terms is made of.
 pub struct Parts {
-    /// For each lookup one more than the number of each row, zero where its weight is.
+    /// For each lookup one more than the number of each row, zero where its weight is, and in flat lanes.
     codes: Vec<Vec<u32>>,
+    /// For each lane the sum of the fractions that are the same in all of its cells.
+    flat: Vec<Fr>,
     /// `1 / (gamma + v)`
     inverses: Vec<Fr>,
     /// The part of the first cells that comes from the table's own fractions.
@@ -95,6 +99,8 @@ struct Lane<'a> {
     /// For each lookup.
     codes: Vec<&'a mut [u32]>,
     own: &'a mut [Fr],
+    /// See [`Parts::flat`].
+    flat: Fr,
 }
 
 struct State<P: FieldPath> {
@@ -180,7 +186,7 @@ impl<P: FieldPath> Prover<'_, P> {
         let terms = Evaluation::new(path, self.program, scalars, &roots, publics, wanted);
         let inverses = Inverses::new(scalars[lookups.gamma].unwrap_or(Fr::ZERO), lookups.size);
 
-        let mut values = self.empty_cells();
+        let mut values = self.empty_cells(self.lanes);
         // Not clones of one: fresh pages are zero, and are first written to by all threads.
         let mut codes: Vec<Vec<u32>> = (0..count).map(|_| vec![0; values.len()]).collect();
         let mut own = vec![Fr::ZERO; lookups.size];
@@ -193,6 +199,7 @@ impl<P: FieldPath> Prover<'_, P> {
                 .filter_map(Iterator::next)
                 .collect(),
             own: own_of_lanes.next().unwrap_or_default(),
+            flat: Fr::ZERO,
         });
         let mut lanes: Vec<Lane> = lanes.collect();
         let packs = depth / P::WIDTH;
@@ -217,8 +224,16 @@ impl<P: FieldPath> Prover<'_, P> {
                     all_known.store(false, Relaxed);
                 }
             }
+            for codes in &mut lane.codes {
+                if let Some(code @ 1..) = common(codes) {
+                    lane.flat += inverses.of[code as usize - 1];
+                    codes.fill(0);
+                }
+            }
             self.task.step(depth as u64)
         })?;
+        let flat = lanes.iter().map(|lane| lane.flat).collect();
+        codes.retain(|codes| common(codes) != Some(0));
         let units_of_parts = lookups.units(values.len());
         if !all_known.into_inner() {
             // The whole sum is to be computed instead.
@@ -229,6 +244,7 @@ impl<P: FieldPath> Prover<'_, P> {
         }
         let parts = Parts {
             codes,
+            flat,
             inverses: inverses.of,
             own,
             units: units_of_parts,
@@ -283,8 +299,20 @@ impl<P: FieldPath> Prover<'_, P> {
         known
     }
 
+    /// The sum of the points of each lane in which a lookup of some helpers is flat; the identity for other lanes.
+    pub fn lane_sums<'p>(&self, helpers: impl Iterator<Item = &'p Parts> + Clone) -> Bases {
+        let data = self.grid.data();
+        let needed = |j: &usize| helpers.clone().any(|parts| parts.flat[*j] != Fr::ZERO);
+        let mut codes = Vec::new();
+        for j in (0..self.lanes).filter(needed) {
+            codes.resize(j * data, 0);
+            codes.resize((j + 1) * data, j as u32 + 1);
+        }
+        self.grid.bases.joined(&[(0, &codes)], self.lanes)
+    }
+
     /// The sum of the points of a helper's data cells times its cells.
-    pub fn commit_looked_up(&self, parts: &Parts) -> Result<G1Projective> {
+    pub fn commit_looked_up(&self, parts: &Parts, lane_sums: &Bases) -> Result<G1Projective> {
         let codes: Vec<(usize, &[u32])> = parts.codes.iter().map(|c| (0, &c[..])).collect();
         let size = parts.inverses.len();
         let joined = self.grid.bases.joined(&codes, size);
@@ -293,8 +321,9 @@ impl<P: FieldPath> Prover<'_, P> {
             || msm_bases(&joined, 0..size, Scalars::Field(&parts.inverses)),
             || msm_bases(&self.grid.bases, 0..size, Scalars::Field(&parts.own)),
         );
+        let flat = msm_bases(lane_sums, 0..self.lanes, Scalars::Field(&parts.flat));
         self.task.step(parts.units)?;
-        Ok(rows + own)
+        Ok(rows + own + flat)
     }
 }
 

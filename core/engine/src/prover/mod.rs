@@ -2,6 +2,7 @@
 
 mod columns;
 mod evaluation;
+mod flat;
 mod fold;
 mod frequent;
 mod grid;

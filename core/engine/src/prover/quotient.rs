@@ -1,6 +1,7 @@
 //! `Q` from cosets of the depth axis (step 4).
 
 use super::evaluation::{present, store, zeros, Evaluation, Lane, Publics, Workspace};
+use super::flat::Basis;
 use super::grid::{GridColumn, LaneReader};
 use super::pass::{Class, Pass, Roots};
 use super::sums::GridSums;
@@ -229,6 +230,9 @@ impl<P: FieldPath> Prover<'_, P> {
         };
         let tail = packs - BLINDING.div_ceil(P::WIDTH)..packs;
         let reads = |k: usize, j: usize| passes.iter().any(|p| p.terms.columns(j).contains(&k));
+        let cosets: Vec<_> = on_cosets.iter().flat_map(|pass| &pass.coset).collect();
+        let basis = |coset: &&_| Basis::new(path, domain, coset);
+        let bases: Vec<Basis<P>> = cosets.par_iter().map(basis).collect();
         let zero_sums = || {
             let cosets = on_cosets
                 .iter()
@@ -264,17 +268,22 @@ impl<P: FieldPath> Prover<'_, P> {
                 weights[j],
                 &mut sums[on_cosets.len()],
             );
-            for k in &wanted {
+            let flat: Vec<_> = grid.iter().map(|c| c.flat(j, domain.data())).collect();
+            for k in wanted.iter().filter(|k| flat[**k].is_none()) {
                 path.ifft(&mut coefficients[*k], &domain.twiddles);
             }
             for (c, (pass, sums)) in on_cosets.iter().zip(sums).enumerate() {
-                for (k, coset) in pass.terms.columns(j).iter().zip(pass.coset.iter().cycle()) {
+                for k in pass.terms.columns(j) {
+                    if let Some(flat) = &flat[*k] {
+                        flat.on(path, &bases[c], &mut values[*k]);
+                        continue;
+                    }
                     match c + 1 == on_cosets.len() {
                         // Nobody needs the coefficients after it.
                         true => std::mem::swap(&mut values[*k], &mut coefficients[*k]),
                         false => values[*k].copy_from_slice(&coefficients[*k]),
                     }
-                    path.coset_fft(&mut values[*k], coset);
+                    path.coset_fft(&mut values[*k], cosets[c]);
                 }
                 pass.add(path, workspace, j, 0..packs, values, weights[j], sums);
                 if c < self.coset_passes() {

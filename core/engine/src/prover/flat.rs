@@ -1,0 +1,68 @@
+//! Lanes in which all data cells of a column are equal (steps 4 and 5).
+//!
+//! Ranges are as wide as types, and values seldom are: so high limbs are mostly flat, and so are their helpers, marks of
+//! rare rows, and the difference of columns that are carried along. Such a lane is the polynomial
+//! `v + sum (b_i - v) l_i(Z)` over its three blinding cells `b_i`, which needs no transform.
+
+use super::evaluation::{load, Lane};
+use crate::domain::{Domain, BLINDING};
+use ark_ff::{AdditiveGroup, Field};
+use std::array::from_fn;
+use zeroize::ZeroizeOnDrop;
+use zkp_kernels::{Coset, FieldPath, Fr, Portable, Sum};
+
+/// A flat lane of a column.
+#[derive(ZeroizeOnDrop)]
+pub struct Flat {
+    value: Fr,
+    /// `b_i - v`
+    offsets: [Fr; BLINDING],
+}
+
+impl Flat {
+    pub fn new(value: Fr, blinding: [Fr; BLINDING]) -> Self {
+        let offsets = blinding.map(|cell| cell - value);
+        Flat { value, offsets }
+    }
+
+    /// Its value at a point, from those of all Lagrange polynomials there.
+    pub fn at(&self, lagrange: &[Fr]) -> Fr {
+        self.value + Portable.dot(&self.offsets, &lagrange[lagrange.len() - BLINDING..])
+    }
+
+    /// Its values on the coset of a basis.
+    pub fn on<P: FieldPath>(&self, path: P, basis: &Basis<P>, values: &mut [P::Pack]) {
+        let scaled: [_; BLINDING] = from_fn(|i| (&basis.0[i][..], self.offsets[i]));
+        let sum = Sum {
+            products: &[],
+            minus: &[],
+            scaled: &scaled,
+            small: &[],
+            constant: self.value,
+        };
+        path.combine(values, &sum);
+    }
+}
+
+/// The Lagrange polynomials of the blinding positions on a coset.
+pub struct Basis<P: FieldPath>([Lane<P>; BLINDING]);
+
+impl<P: FieldPath> Basis<P> {
+    pub fn new(path: P, domain: &Domain, coset: &Coset) -> Self {
+        Basis(from_fn(|i| {
+            let mut cells = vec![Fr::ZERO; domain.size];
+            cells[domain.data() + i] = Fr::ONE;
+            let mut lane = load(path, &cells);
+            path.ifft(&mut lane, &domain.twiddles);
+            path.coset_fft(&mut lane, coset);
+            lane
+        }))
+    }
+}
+
+/// What all of some cells are, if there are any and they are equal.
+pub fn common<T: Copy + PartialEq>(cells: &[T]) -> Option<T> {
+    let (first, others) = cells.split_first()?;
+    // Slices of integers are compared many at a time.
+    (*others == cells[..others.len()]).then_some(*first)
+}
