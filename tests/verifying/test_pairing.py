@@ -26,6 +26,7 @@ from py_ecc.optimized_bn128 import (
 
 from zkp_nb.verifying.reference.field import ORDER
 from zkp_nb.verifying.reference.group import Bn254
+from zkp_nb.verifying.reference.pairing import final_exponentiation
 
 GROUP = Bn254()
 SCALARS = st.one_of(st.integers(-3, 3), st.integers(0, ORDER - 1))
@@ -56,6 +57,13 @@ def test_products_are_those_of_py_ecc(a: int, b: int) -> None:
         theirs = pairing(right, left) * pairing(G2, other) == FQ12.one()
         assert GROUP.product_is_one([(left, right), (other, G2)]) == theirs
     assert GROUP.product_is_one([(left, Z2)])
+
+
+@settings(max_examples=5, deadline=None)
+@given(st.lists(st.integers(1, field_modulus - 1), min_size=12, max_size=12))
+def test_the_final_exponentiation_is_the_plain_power(coefficients: list[int]) -> None:
+    value = FQ12(coefficients)
+    assert final_exponentiation(value) == value ** ((field_modulus**12 - 1) // ORDER)
 
 
 @pytest.mark.parametrize("seed", range(1, 6))

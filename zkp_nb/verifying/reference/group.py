@@ -6,7 +6,10 @@ checks, whose elements are discrete logarithms, so that an attack runs in millis
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from functools import reduce
+from itertools import accumulate
 from typing import Final, Protocol, TypeAlias, TypeVar
 
 from py_ecc.fields import optimized_bn128_FQ as FQ
@@ -27,7 +30,7 @@ from py_ecc.optimized_bn128.optimized_curve import (
 )
 
 from zkp_nb.verifying.reference.field import ORDER
-from zkp_nb.verifying.reference.pairing import frobenius, product_is_one
+from zkp_nb.verifying.reference.pairing import U, frobenius, product_is_one
 
 Left = TypeVar("Left")
 Right = TypeVar("Right")
@@ -52,8 +55,8 @@ class Group(Protocol[Left, Right]):
 Projective: TypeAlias = tuple[int, int, int]
 """x / z and y / z of a point of G1."""
 
-_U: Final = 4965661367192848881
-"""The number that the curve is made of."""
+_WINDOW: Final = 4
+"""Bits of a scalar that one addition takes care of."""
 
 G1Point: TypeAlias = tuple[FQ, FQ, FQ]
 G2Point: TypeAlias = tuple[FQ2, FQ2, FQ2]
@@ -89,17 +92,14 @@ class Bn254:
 
     def combine(self, terms: Iterable[tuple[int, G1Point]]) -> G1Point:
         """Straus: all terms share the doublings. On plain integers, as objects would take most of the time."""
-        rest = [
-            (scalar % ORDER, (point[0].n, point[1].n, point[2].n))
-            for scalar, point in terms
-            if not is_inf(point)
-        ]
+        addends: defaultdict[int, list[Projective]] = defaultdict(list)
+        for scalar, point in terms:
+            if not is_inf(point):
+                for bit, multiple in _windows(scalar % ORDER, (point[0].n, point[1].n, point[2].n)):
+                    addends[bit].append(multiple)
         total = (0, 1, 0)
-        for bit in range(max((scalar.bit_length() for scalar, _ in rest), default=0) - 1, -1, -1):
-            total = _added(total, total)
-            for scalar, point in rest:
-                if scalar >> bit & 1:
-                    total = _added(total, point)
+        for bit in range(max(addends, default=-1), -1, -1):
+            total = reduce(_added, addends[bit], _added(total, total))
         x, y, z = map(FQ, total)
         return x, y, z
 
@@ -121,10 +121,20 @@ def _of_order_r(point: G2Point) -> bool:
     `(u+1) Q + f(u Q) + f^2(u Q) = f^3(2u Q)`, `f` the Frobenius: El Housni, Guillevic and Piellard, Co-factor clearing
     and subgroup membership testing on pairing-friendly curves, 2022, section 5.
     """
-    part = multiply(point, _U)
+    part = multiply(point, U)
     once = frobenius(part)
     twice = frobenius(once)
     return eq(add(add(part, point), add(once, twice)), frobenius(double(twice)))
+
+
+def _windows(scalar: int, point: Projective) -> Iterator[tuple[int, Projective]]:
+    """Bits `k` and small odd multiples of a point which, each times `2^k`, add up to `scalar` times the point."""
+    odd = [*accumulate([_added(point, point)] * (2 ** (_WINDOW - 1) - 1), _added, initial=point)]
+    while scalar:
+        bit = (scalar & -scalar).bit_length() - 1
+        digit = (scalar >> bit) % 2**_WINDOW
+        yield bit, odd[digit // 2]
+        scalar -= digit << bit
 
 
 def _added(a: Projective, b: Projective) -> Projective:

@@ -6,29 +6,38 @@ are found in the small field, once for each of the few points that a verificatio
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
+from itertools import accumulate
+from operator import mul
 from typing import Final, TypeAlias
 
 from py_ecc.fields import optimized_bn128_FQ2 as FQ2
 from py_ecc.fields import optimized_bn128_FQ12 as FQ12
-from py_ecc.optimized_bn128.optimized_curve import curve_order, field_modulus
+from py_ecc.optimized_bn128.optimized_curve import field_modulus
 from py_ecc.optimized_bn128.optimized_pairing import pseudo_binary_encoding
 
 Line: TypeAlias = tuple[int, int, int, int]
 """`y - slope x w + shift w^3`: slope and shift, elements `a + b i` of FQ2, as `a - 9b` and `b`, since `i = w^6 - 9`."""
 
+U: Final = 4965661367192848881
+"""The number that the curve is made of."""
+
 _DIGITS: Final = pseudo_binary_encoding[63::-1]
 """Of 6u + 2, without the first, each -1, 0 or 1."""
 
 _XI: Final = FQ2([9, 1])
-_FROBENIUS: Final = _XI ** ((field_modulus - 1) // 3), _XI ** ((field_modulus - 1) // 2)
+_ROOT: Final = _XI ** ((field_modulus - 1) // 6)
+"""`w^(p - 1)`."""
+
+_FROBENIUS: Final = _ROOT**2, _ROOT**3
 """What x and y of a point are multiplied by, once conjugated."""
 
-_SQUARED: Final = int((_XI ** ((field_modulus**2 - 1) // 6)).coeffs[0])
-"""`w^(p^2 - 1)`."""
-
-_HARD: Final = (field_modulus**4 - field_modulus**2 + 1) // curve_order
+_W_TO_P: Final = FQ12(
+    [0, int(_ROOT.coeffs[0] - 9 * _ROOT.coeffs[1]), *[0] * 5, int(_ROOT.coeffs[1]), *[0] * 4]
+)
+_POWERS_TO_P: Final = tuple(accumulate([_W_TO_P] * 11, mul, initial=FQ12.one()))
+"""`w^(k p)` for `k < 12`."""
 
 
 def product_is_one(pairs: Sequence[tuple[tuple[int, int], tuple[FQ2, FQ2]]]) -> bool:
@@ -42,7 +51,7 @@ def product_is_one(pairs: Sequence[tuple[tuple[int, int], tuple[FQ2, FQ2]]]) -> 
     def times_lines(value: FQ12) -> FQ12:
         for lines, (x, y) in sides:
             slope, slope_i, shift, shift_i = next(lines)
-            value *= FQ12([y, -slope * x, 0, shift, 0, 0, 0, -slope_i * x, 0, shift_i, 0, 0])
+            value = _times_few(value, {0: y, 1: -slope * x, 3: shift, 7: -slope_i * x, 9: shift_i})
         return value
 
     value = FQ12.one()
@@ -50,16 +59,55 @@ def product_is_one(pairs: Sequence[tuple[tuple[int, int], tuple[FQ2, FQ2]]]) -> 
         value = times_lines(value * value)
         if digit:
             value = times_lines(value)
-    value = times_lines(times_lines(value))
-    # To the power (p^12 - 1) / r = (p^6 - 1) (p^2 + 1) (p^4 - p^2 + 1) / r.
-    value = _raised(value, -1) / value
-    value = _raised(value, _SQUARED) * value
-    return bool(value**_HARD == FQ12.one())
+    return bool(final_exponentiation(times_lines(times_lines(value))) == FQ12.one())
 
 
-def _raised(value: FQ12, root: int) -> FQ12:
-    """The value to that power of p, p^6 or p^2, of which `w` is multiplied by a root of unity."""
-    return FQ12([c * pow(root, k, field_modulus) for k, c in enumerate(value.coeffs)])
+def final_exponentiation(value: FQ12) -> FQ12:
+    """The value to the power `(p^12 - 1) / r = (p^6 - 1) (p^2 + 1) (p^4 - p^2 + 1) / r`.
+
+    The last factor is `p^3 + (6u^2 + 1) p^2 - (36u^3 + 18u^2 + 12u - 1) p - (36u^3 + 30u^2 + 18u + 2)`: three powers by
+    `u`, a quarter of its bits.
+    """
+    value = _conjugate(value) / value
+    value = _to_p(_to_p(value)) * value
+    # From here on the conjugate is the inverse. These are the powers by 6u, 6u^2 and 36u^3.
+    first = value ** (6 * U)
+    second = first**U
+    third = second ** (6 * U)
+    shared = third * second**3 * first * first
+    result = value
+    for digit in (
+        second * value,
+        _conjugate(shared) * value,
+        _conjugate(shared * second * second * first * value * value),
+    ):
+        result = _to_p(result) * digit
+    return result
+
+
+def _conjugate(value: FQ12) -> FQ12:
+    """The value to the power of p^6, of which `w` is `-w`."""
+    return FQ12([-int(c) if k % 2 else int(c) for k, c in enumerate(value.coeffs)])
+
+
+def _to_p(value: FQ12) -> FQ12:
+    """The value to the power of p."""
+    return sum((power * int(c) for power, c in zip(_POWERS_TO_P, value.coeffs, strict=True)), FQ12.zero())
+
+
+def _times_few(value: FQ12, terms: Mapping[int, int]) -> FQ12:
+    """The product with an element of few terms, given by their powers of `w`; py_ecc multiplies by the zeros, too."""
+    coefficients = [*map(int, value.coeffs)]
+    product = [0] * (12 + max(terms))
+    for power, factor in terms.items():
+        factor %= field_modulus
+        for k, c in enumerate(coefficients, power):
+            product[k] += c * factor
+    while len(product) > 12:
+        top = product.pop()  # w^12 = 18 w^6 - 82
+        product[-6] += 18 * top
+        product[-12] -= 82 * top
+    return FQ12(product)
 
 
 @lru_cache(maxsize=64)
@@ -86,11 +134,17 @@ def _miller(point: tuple[FQ2, FQ2]) -> Iterable[Line]:
 def _through(a: tuple[FQ2, FQ2], b: tuple[FQ2, FQ2]) -> tuple[Line, tuple[FQ2, FQ2]]:
     """The line through two points, or the tangent of one, and their sum."""
     (x, y), (other, height) = a, b
-    slope = 3 * x * x / (2 * y) if a == b else (height - y) / (other - x)
+    slope = 3 * x * x * _inverse(2 * y) if a == b else (height - y) * _inverse(other - x)
     shift = slope * x - y
     third = slope * slope - x - other
     m, m_i, c, c_i = map(int, (*slope.coeffs, *shift.coeffs))
     return (m - 9 * m_i, m_i, c - 9 * c_i, c_i), (third, slope * (x - third) - y)
+
+
+def _inverse(value: FQ2) -> FQ2:
+    """The conjugate over the norm; py_ecc divides polynomials for it."""
+    a, b = map(int, value.coeffs)
+    return FQ2([a, -b]) * pow(a * a + b * b, -1, field_modulus)
 
 
 def frobenius(point: tuple[FQ2, FQ2, FQ2]) -> tuple[FQ2, FQ2, FQ2]:
