@@ -45,6 +45,14 @@ def test_extremes_so_far(which: str, said: str) -> None:
     assert case.holds()
 
 
+@pytest.mark.parametrize("which", ["max", "min"])
+def test_numbers_beyond_63_bits_keep_their_order(which: str) -> None:
+    prices = PRICES.assign(price=pd.Series([2**63 + 9, 7, 1, 2**64 - 1, 0, 2**63, 2], dtype="uint64"))
+    made = prices.assign(peak=prices.groupby("shop").price.transform(f"cum{which}"))
+    claim = getattr(claims, f"running_{which}")("price", within="shop", into="peak")
+    assert Case(claim, committed(made, "out", [committed(prices, "in")])).holds()
+
+
 @pytest.mark.parametrize("row", range(7))
 @pytest.mark.parametrize("value", [0, 77])
 def test_another_value_is_refused(row: int, value: int) -> None:

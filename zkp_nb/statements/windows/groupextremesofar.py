@@ -157,12 +157,12 @@ def so_far_within(
     its own."""
     (hashes,) = hash_rows([keys])
     order, cells = argsort(hashes), cells_of(column)
-    values, ranks = np.unique(cells if greatest else -1 - cells.astype(np.int64), return_inverse=True)
+    values, ranks = np.unique(cells if greatest else ~cells, return_inverse=True)
     first = np.diff(hashes[order], prepend=~hashes[order[:1]]) != 0
     # Each group is above all before it, so that none of these reaches into it.
     level = (np.cumsum(first) - 1) * len(values)
     found = np.maximum.accumulate(level + ranks[order]) - level
-    known = values if greatest else -1 - values
+    known = values if greatest else ~values
     so_far, before = np.empty_like(cells), np.empty_like(cells)
     so_far[order] = known[found]
     before[order] = known[np.where(first, found, np.roll(found, 1))]
