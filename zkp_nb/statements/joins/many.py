@@ -32,7 +32,7 @@ from zkp_nb.statements.terms.named import distinct
 from zkp_nb.statements.terms.values import present_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import Cells
-from zkp_nb.table.vectors import Places, argsort, occurrences, repeated
+from zkp_nb.table.vectors import Places, argsort, groups, occurrences, repeated
 
 NUMBER: Final = ColumnType.integer(32, signed=False)
 """Of the numbers of rows."""
@@ -229,12 +229,16 @@ def _needed(tables: JoinTables, *, keeps_left: bool) -> dict[str, Table]:
 def _numbers(key: Sequence[SourceColumn]) -> tuple[Places, Mask]:
     """The number of each row among those with its key, and which of these is the last."""
     (hashes,) = hash_rows([key])
-    order = argsort(hashes)
-    known = hashes[order]
-    nth, last = np.empty(len(order), np.int64), np.ones(len(order), np.bool_)
-    nth[order] = np.arange(len(order)) - np.searchsorted(known, known)
-    last[order[:-1]] = known[1:] != known[:-1]
-    return nth, last
+    _, of, sizes = groups(hashes)
+    nth = np.empty(len(of), np.int64)
+    nth[argsort(of.astype(np.uint64))] = _counted(sizes)
+    return nth, nth == sizes[of] - 1
+
+
+def _counted(sizes: Places) -> Places:
+    """0, 1, 2 and so on, anew for stretches of these sizes."""
+    numbers: Places = np.arange(sizes.sum()) - np.repeat(np.cumsum(sizes) - sizes, sizes)
+    return numbers
 
 
 def _table(numbers: Places, *marks: Mask) -> Table:
@@ -271,10 +275,11 @@ def pairs_of(
     there = np.flatnonzero(active(right))
     if not len(there):
         raise StatementError(f"`{right[0].source.record.name}` has no keys.")
-    there = there[argsort(theirs[there])]
-    known = theirs[there]
-    start, end = (np.searchsorted(known, ours, side) for side in ("left", "right"))
-    often = np.where(active(left), end - start, 0)
+    keys = groups(np.append(theirs[there], ours))
+    its, mine = np.split(keys.of, [len(there)])
+    there = there[argsort(its.astype(np.uint64))]
+    sizes = np.bincount(its, minlength=len(keys.first))
+    start, often = (np.cumsum(sizes) - sizes)[mine], np.where(active(left), sizes[mine], 0)
     times = np.maximum(often, int(keeps_left))
     total = int(times.sum())
     if output is not None and total != output.extent.rows:
@@ -284,6 +289,5 @@ def pairs_of(
     if total > MAX_ROWS:
         raise StatementError("The join has more rows than a table can have.")
     first = np.repeat(np.arange(len(ours)), times)
-    nth = np.arange(len(first)) - np.repeat(np.cumsum(times) - times, times)
-    places = np.minimum(np.repeat(start, times) + nth, len(there) - 1)
+    places = np.minimum(np.repeat(start, times) + _counted(times), len(there) - 1)
     return first, np.where(np.repeat(often, times) > 0, there[places], -1)
