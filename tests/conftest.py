@@ -2,19 +2,28 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import shutil
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
 
+from zkp_nb import srs
 from zkp_nb.project import Project
 from zkp_nb.statements import statement
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
+
+
+def pytest_collection_finish() -> None:
+    """Modules and tests stay to the end: the garbage collector need not walk through them again and again."""
+    gc.collect()
+    gc.freeze()
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -27,13 +36,23 @@ def own_folders(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         yield
 
 
+@pytest.fixture(scope="session", autouse=True)
+def one_set_up(own_folders: None) -> Iterator[None]:
+    """The run's set-up is read once, and not by each of thousands of projects. Those of other folders are each time."""
+    ours, read = srs.cache_folder(), srs._development
+    once = cache(read)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(srs, "_development", lambda folder: once(folder) if folder == ours else read(folder))
+        yield
+
+
 @pytest.fixture(autouse=True)
 def new_servers(own_folders: None) -> None:
     """Servers of one test are strangers to the next: the system gives out their addresses again."""
     Path(os.environ["ZKP_NB_DATA"], "servers.json").unlink(missing_ok=True)
 
 
-_KEPT = ("_packs", "cheapest", "fastest", "compiled")
+_KEPT = ("fastest", "compiled")
 """What keeps programs for a while."""
 
 

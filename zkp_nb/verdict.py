@@ -157,13 +157,17 @@ def _verify_entry(
     srs_id = srs_id_of(verification_key)
     if any(record.srs_id != srs_id for record in records.values()):
         raise SetupError("A dataset was committed under another set-up than the verification key at hand.")
+    proofs = entry.proof_bytes()
+    # Without layouts a verifier would search for them, for as long as a forger's statement likes.
+    if len(proofs) != len(entry.layouts):
+        raise ProofRejected(
+            f"The entry holds {count_of(len(proofs), 'proof')} and {count_of(len(entry.layouts), 'layout')}.",
+            why="Each proof has a layout, which says how its program is put together.",
+        )
     programs = statement.programs(records, entry.layouts)
     used = {commitment.dataset for program in programs for commitment in program.commitments}
     if not used.issuperset(statement.witnesses):
         raise StatementError("The statement names a witness table that no proof of it is about.")
-    proofs = entry.proof_bytes()
-    if len(proofs) != len(programs):
-        raise ProofRejected(f"The statement takes {len(programs)} proofs; the entry holds {len(proofs)}.")
     claims = []
     for program, proof in zip(programs, proofs, strict=True):
         commitments = [

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from zkp_nb.errors import ProofRejected, SetupError, StatementError, ZkpError
-from zkp_nb.ledger.records import DatasetRecord, ProofEntry, canonical_json
+from zkp_nb.ledger.records import DatasetRecord, Layout, ProofEntry, canonical_json
 from zkp_nb.srs import MIN_DEPTH
 from zkp_nb.verdict import verify_entry
 
@@ -38,7 +38,9 @@ def column(name: str, **changes: Any) -> dict[str, Any]:
     return {"name": name, "type": INTEGER, "nullable": False, "commitments": {"value": POINT}} | changes
 
 
-def checked(*records: DatasetRecord, proofs: int = 1, named: str | None = None, key: bytes = KEY) -> None:
+def checked(
+    *records: DatasetRecord, proofs: int = 1, layouts: int = 1, named: str | None = None, key: bytes = KEY
+) -> None:
     """Looks at the sum of `x` in the first of the tables, with proofs of zeros."""
     statement = {
         "version": 1,
@@ -50,7 +52,10 @@ def checked(*records: DatasetRecord, proofs: int = 1, named: str | None = None, 
         "results": {"columns": [{"column": "x", "sum": "7"}]},
     }
     proof = base64.b64encode(bytes(448)).decode()
-    entry = ProofEntry(statement=statement, proofs=(proof,) * proofs, prover="forger")
+    layout = Layout(tasks=(0,), limb_bits=16, helpers=())
+    entry = ProofEntry(
+        statement=statement, proofs=(proof,) * proofs, layouts=(layout,) * layouts, prover="forger"
+    )
     verify_entry(entry, {named or each.id: each for each in records}, key, "ledger", "reference")
 
 
@@ -105,8 +110,16 @@ def test_tables_of_another_set_up() -> None:
 
 @pytest.mark.parametrize("proofs", [2, 100])
 def test_another_number_of_proofs(proofs: int) -> None:
-    with pytest.raises(ProofRejected, match="takes 1 proofs"):
+    with pytest.raises(ProofRejected, match=f"holds {proofs} proofs and 1 layout"):
         checked(record(), proofs=proofs)
+    with pytest.raises(StatementError, match="each part of it once"):
+        checked(record(), proofs=proofs, layouts=proofs)
+
+
+def test_no_verifier_searches_for_layouts() -> None:
+    """A search would come upon the missing column first."""
+    with pytest.raises(ProofRejected, match="1 proof and 0 layouts"):
+        checked(record(columns=[column("y")]), layouts=0)
 
 
 def test_no_proof_at_all() -> None:

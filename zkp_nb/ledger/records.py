@@ -380,13 +380,13 @@ class ProofEntry(_Claim):
     Attributes:
         statement: the claim, opaque but for the datasets it names.
         proofs: one or more proofs, base64.
-        layouts: one for each proof; none in the entries of earlier versions, whose programs are those of least cost.
+        layouts: one for each proof, or no verifier accepts it.
         prover: name and version of the software that made them.
     """
 
     kind: Literal["proof"] = "proof"
     proofs: Annotated[tuple[str, ...], Field(min_length=1)]
-    # Entries without layouts stay what they are: their hashes are of documents that do not name them.
+    # A log that holds entries without layouts stays readable: their hashes are of documents that name none.
     layouts: tuple[Layout, ...] = Field(default=(), exclude_if=lambda layouts: not layouts)
     prover: str
 

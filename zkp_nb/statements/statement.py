@@ -30,7 +30,7 @@ from zkp_nb.ledger.records import (
 from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.naming import fenced, is_plain, poses, spelled
 from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.packing import Pack, Task, joined, packed
+from zkp_nb.statements.programs.packing import Task, joined, packed
 from zkp_nb.statements.programs.program import Program
 from zkp_nb.statements.programs.ranges import limb_widths
 from zkp_nb.table import Table
@@ -234,8 +234,7 @@ class Statement(Part):
 
     def absorbed(self, layouts: Sequence[Layout]) -> bytes:
         """What the transcripts of its proofs absorb: its canonical JSON, and behind it that of the layouts."""
-        listed = canonical_json([layout.model_dump(mode="json") for layout in layouts]) if layouts else b""
-        return self.canonical() + listed
+        return self.canonical() + canonical_json([layout.model_dump(mode="json") for layout in layouts])
 
     def programs(self, records: Records, layouts: Sequence[Layout] = ()) -> tuple[Program, ...]:
         """The programs that its proofs are proofs of, in order.
@@ -283,7 +282,7 @@ class Statement(Part):
 
     def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Sequence[tuple[Program, Told]]:
         source = self._source(records)
-        return compiled(source, tuple(layouts) or cheapest(_Alike(source)))
+        return compiled(source, tuple(layouts) or fastest(_Alike(source)))
 
 
 class Told(NamedTuple):
@@ -349,23 +348,12 @@ class _Alike:
 
 
 @lru_cache(maxsize=4)
-def _packs(alike: _Alike) -> tuple[Sequence[Pack], Sequence[Task]]:
-    source = alike.source
-    empty = Builder(source.records)
-    tasks = source.statement.tasks(empty)
-    return packed(empty, tasks, source.limb_widths), tasks
-
-
-@lru_cache(maxsize=4)
-def cheapest(alike: _Alike) -> tuple[Layout, ...]:
-    """The layouts of least cost, as the specification has it: those of entries that name none."""
-    return tuple(pack.layout() for pack in _packs(alike)[0])
-
-
-@lru_cache(maxsize=4)
 def fastest(alike: _Alike) -> tuple[Layout, ...]:
     """The layouts that a prover takes: of large tables after a closer look at what a proof takes."""
-    return tuple(pack.layout(spread=True) for pack in joined(*_packs(alike)))
+    empty = Builder(alike.source.records)
+    tasks = alike.source.statement.tasks(empty)
+    packs = packed(empty, tasks, alike.source.limb_widths)
+    return tuple(pack.layout() for pack in joined(packs, tasks))
 
 
 @lru_cache(maxsize=4)

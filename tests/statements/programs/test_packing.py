@@ -255,7 +255,8 @@ def test_a_long_table_and_a_short_one_share_a_proof_where_it_takes_less_time() -
         name: record.model_copy(update={"n_rows": record.n_rows * 250_000, "depth": 1024})
         for name, record in case.records.items()
     }
-    assert len(case.statement.programs(large)) == 2
+    empty = Builder(large)
+    assert len(packed(empty, case.statement.tasks(empty))) == 2
     layouts = case.statement.layouts(large)
     assert [layout.tasks for layout in layouts] == [(0, 1)]
     (program,) = case.statement.programs(case.records, layouts)

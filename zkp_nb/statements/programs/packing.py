@@ -76,14 +76,9 @@ class Pack:
         """What a proof takes, by a closer look than its cost; None where it is not worth one."""
         return self.builder.effort(self.arrangement) if self.arrangement.fits else None
 
-    def layout(self, *, spread: bool = False) -> Layout:
-        """How to make the program again.
-
-        Args:
-            spread: with fractions in other helpers, as many of these, where a proof takes less time then.
-        """
-        groups = self.arrangement.groups
-        helpers = self.builder.spread(self.arrangement) if spread else map(len, groups)
+    def layout(self) -> Layout:
+        """How to make the program again, its fractions spread over its helpers so that a proof takes least time."""
+        helpers = self.builder.spread(self.arrangement)
         return Layout(tasks=self.tasks, limb_bits=self.builder.limb_bits, helpers=tuple(helpers))
 
     def saved(self, alone: Pack, joined: Pack) -> int:
