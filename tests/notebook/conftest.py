@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import atexit
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
@@ -77,6 +78,8 @@ def notebook(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Notebo
     made.run("%load_ext zkp_nb")
     yield made
     session.close()
+    # Else each of a thousand shells would collect all garbage once more when the run ends.
+    atexit.unregister(made.shell.atexit_operations)
     InteractiveShell.clear_instance()
 
 
