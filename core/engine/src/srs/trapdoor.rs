@@ -6,8 +6,8 @@ use crate::error::{Error, Result};
 use crate::key::{Shapes, VerificationKey};
 use crate::store::write_atomically;
 use crate::transcript::Transcript;
-use ark_bn254::G2Projective;
-use ark_ec::{PrimeGroup, ScalarMul};
+use ark_bn254::{G2Affine, G2Projective};
+use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
 use sha2::{Digest, Sha256};
 use std::path::Path;
@@ -79,7 +79,7 @@ pub fn random_stream(purpose: &[u8]) -> Result<crate::transcript::ScalarStream> 
 pub fn key_of(tau: Fr, shapes: Shapes) -> Vec<u8> {
     let mut scalars = vec![tau, tau.pow([LANES as u64])];
     scalars.extend(shapes.all().map(|shape| fold_at(shape, LANES, tau)));
-    let points = G2Projective::generator().batch_mul(&scalars);
+    let points: Vec<G2Projective> = scalars.iter().map(|s| G2Affine::generator() * s).collect();
     scalars.zeroize();
-    VerificationKey::encode(shapes, &points)
+    VerificationKey::encode(shapes, &G2Projective::normalize_batch(&points))
 }
