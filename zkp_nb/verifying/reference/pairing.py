@@ -66,7 +66,7 @@ def final_exponentiation(value: FQ12) -> FQ12:
     """The value to the power `(p^12 - 1) / r = (p^6 - 1) (p^2 + 1) (p^4 - p^2 + 1) / r`.
 
     The last factor is `p^3 + (6u^2 + 1) p^2 - (36u^3 + 18u^2 + 12u - 1) p - (36u^3 + 30u^2 + 18u + 2)`: three powers by
-    `u`, a quarter of its bits.
+    `u`, together a quarter of its bits.
     """
     value = _conjugate(value) / value
     value = _to_p(_to_p(value)) * value
