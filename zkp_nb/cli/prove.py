@@ -1,0 +1,84 @@
+"""`zkp prove`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from zkp_nb.cli.common import open_project, print_receipt, table_name
+from zkp_nb.cli.output import data_file, project_option, quiet_option, say
+from zkp_nb.errors import StatementError
+
+if TYPE_CHECKING:
+    from zkp_nb.receipt import Receipt
+
+
+@click.command()
+@click.argument("children", nargs=-1, required=True, metavar="CHILD_FILE...", type=data_file)
+@click.option(
+    "--from", "parents", multiple=True, type=data_file, metavar="PARENT_FILE", help="What it came from."
+)
+@click.option(
+    "--claim", "wanted", multiple=True, metavar="CLAIM", help="""Such as 'mean("x")'; may be repeated."""
+)
+@click.option("--where", metavar="PREDICATE", help="""Short for --claim 'filter("PREDICATE")'.""")
+@click.option(
+    "--out", type=data_file, help="Where the receipt goes; by default CHILD_FILE's name with .zkp, here."
+)
+@project_option
+@quiet_option
+def prove(
+    children: Sequence[Path],
+    parents: Sequence[Path],
+    wanted: Sequence[str],
+    where: str | None,
+    out: Path | None,
+    folder: Path,
+    quiet: bool,
+) -> None:
+    """Prove how a table came from another, or what is true of it.
+
+    Without a claim the strongest statement that holds between CHILD_FILE and PARENT_FILE is found; where none
+    does, the change is logged as asserted. Several files are proven to be a split of PARENT_FILE.
+    """
+    from zkp_nb.notebook.code.claimtext import read_claim
+    from zkp_nb.progress import progress_bar
+    from zkp_nb.statements import claims as catalogue
+    from zkp_nb.table import read_file
+
+    claims = [read_claim(each) for each in wanted]
+    if where is not None:
+        claims.append(catalogue.filter(where))
+    if len(children) > 1 and claims:
+        raise StatementError(
+            "A claim is about one table; several are named.",
+            todo="Leave out the claims to prove a split, or prove them one file at a time.",
+        )
+    first, *others = [read_file(each) for each in children]
+    project = open_project(folder)
+    with progress_bar(quiet) as progress:
+        sources = [
+            project.commit(read_file(parent), table_name(parent), progress=progress) for parent in parents
+        ]
+        if others:
+            rest = [
+                project.commit(table, table_name(path), progress=progress)
+                for table, path in zip(others, children[1:], strict=True)
+            ]
+            claims = [catalogue.split(*rest)]
+        receipt = project.prove(
+            first, claims, name=table_name(children[0]), parents=sources, progress=progress
+        )
+    # Before anything is printed: the reader of a pipe may be gone, and with it this process.
+    path = receipt.save(out or _free_name(children[0], receipt))
+    print_receipt(receipt)
+    say(f"  receipt     {path} ({len(receipt.to_bytes()):,} bytes)")
+
+
+def _free_name(child: Path, receipt: Receipt) -> Path:
+    """A file in the working directory that does not replace another receipt."""
+    path = Path(f"{table_name(child)}.zkp")
+    return path if not path.exists() else Path(f"{table_name(child)}-{receipt.index}.zkp")

@@ -1,0 +1,269 @@
+"""`zkp verify`, `zkp trace` and `zkp page`. They need no data libraries."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sys
+import textwrap
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final
+
+import click
+
+from zkp_nb._deferred import defer_data_libraries
+from zkp_nb.cli.output import data_file, say, tell
+from zkp_nb.errors import ReceiptError
+from zkp_nb.notebook.views.words import SHAPES
+
+if TYPE_CHECKING:
+    from zkp_nb.provenance import Answer, Trace
+    from zkp_nb.provenance.said import Said
+    from zkp_nb.verdict import Verdict, Verifier
+
+_NARROWEST: Final = 40
+"""Columns of a terminal, at least."""
+
+
+def _read_keys(_: click.Context, option: click.Parameter, given: Sequence[str]) -> Sequence[str]:
+    from zkp_nb.ledger.note import NoteError, VerifierKey
+
+    try:
+        return [str(VerifierKey.parse(key)) for key in given]
+    except NoteError as error:
+        raise click.BadParameter(str(error), param=option) from None
+
+
+_verifier = click.option(
+    "--verifier",
+    type=click.Choice(["auto", "native", "reference", "both"]),
+    default="auto",
+    show_default=True,
+    help="Compiled, plain Python, or both; auto is the compiled one where it is installed.",
+)
+
+
+_ledger_keys = click.option(
+    "--ledger-key",
+    "keys",
+    multiple=True,
+    metavar="VKEY",
+    callback=_read_keys,
+    help="Key of a log that you know, as zkp log prints it; receipts of others are refused.",
+)
+
+
+_allow_asserted = click.option(
+    "--allow-asserted", is_flag=True, help="Do not fail for a change that is only asserted."
+)
+
+
+@click.command()
+@click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
+@_verifier
+@_ledger_keys
+@click.option(
+    "--table", type=data_file, metavar="FILE", help="A table that you were given: is it the one spoken of?"
+)
+@click.option(
+    "--opening",
+    type=data_file,
+    metavar="FILE",
+    help="The .opening file that came with it; by default FILE.opening.",
+)
+@_allow_asserted
+@click.option("--json", "as_json", is_flag=True, help="One JSON array on stdout.")
+def verify(
+    paths: Sequence[Path],
+    verifier: Verifier,
+    keys: Sequence[str],
+    table: Path | None,
+    opening: Path | None,
+    allow_asserted: bool,
+    as_json: bool,
+) -> int:
+    """Check receipts, or folders of them, offline and without the data.
+
+    Exit code 0 only where every receipt verifies. One that is only asserted holds no proof: it fails, unless
+    --allow-asserted is given.
+    """
+    defer_data_libraries()
+    from zkp_nb.openings import SUFFIX
+    from zkp_nb.provenance.reading import receipt_files
+    from zkp_nb.statements.naming import fenced
+    from zkp_nb.verdict import called_alike, verify_together
+
+    if table is not None and opening is None and (beside := Path(f"{table}{SUFFIX}")).exists():
+        opening = beside
+    if (table is None) != (opening is None):
+        raise click.UsageError("--table and --opening go together.")
+    files = [file for path in paths for file in receipt_files(path)]
+    found = verify_together(files, verifier=verifier, ledger_keys=keys, table=table, opening=opening)
+    verdicts = list(zip(files, found, strict=True))
+    if as_json:
+        click.echo(json.dumps([_verdict_document(file, verdict) for file, verdict in verdicts], indent=2))
+    else:
+        for file, verdict in verdicts:
+            _print_verdict(file, verdict)
+        for name, about in called_alike(verdict for _, verdict in verdicts).items():
+            say(
+                f"Note: what {len(about)} receipts call {fenced(name)} is not one table; the ids tell which is meant."
+            )
+    complaints = [(file, _complaint(verdict, allow_asserted)) for file, verdict in verdicts]
+    for file, complaint in complaints:
+        if complaint:
+            say(f"Error: {file} is not accepted. {complaint}", err=True)
+    return 1 if any(complaint for _, complaint in complaints) else 0
+
+
+@click.command()
+@click.argument("receipts", nargs=-1, metavar="[PATH]...", type=data_file)
+@click.option("--out", type=data_file, default=Path("check-receipts.html"), show_default=True)
+def page(receipts: Sequence[Path], out: Path) -> None:
+    """Write a page that checks receipts in any browser, offline and with nothing installed.
+
+    It checks those that are dropped on it, and the receipts in PATH, files or folders, as soon as it is opened.
+    """
+    from zkp_nb.page.writing import write_page
+    from zkp_nb.provenance.reading import receipt_files
+    from zkp_nb.verdict import read_receipt
+
+    held = []
+    for file in (file for path in receipts for file in receipt_files(path)):
+        try:
+            held.append((file.name, read_receipt(file).to_bytes()))
+        except ReceiptError as error:
+            raise ReceiptError(f"{file}: {error.what}", why=error.why, todo=error.todo) from None
+    written, digest = write_page(out, held)
+    say(f"{written}, {written.stat().st_size / 2**20:.0f} MiB, SHA-256 {digest}")
+    if held:
+        say("Whoever opens it sees what its receipts say, and whether it is true.")
+    else:
+        say("Give it to whoever gets receipts. The same version writes the same file for everybody.")
+
+
+@click.command()
+@click.argument("receipts", nargs=-1, required=True, metavar="PATH...", type=data_file)
+@click.option("--to", "table", metavar="TABLE", help="Ask about this table, by its name or id.")
+@click.option(
+    "--from",
+    "sources",
+    multiple=True,
+    metavar="TABLE",
+    help="Whether it came from this one, and nothing else; may be repeated.",
+)
+@_verifier
+@_ledger_keys
+@_allow_asserted
+@click.option("--json", "as_json", is_flag=True, help="One JSON object on stdout.")
+def trace(
+    receipts: Sequence[Path],
+    table: str | None,
+    sources: Sequence[str],
+    verifier: Verifier,
+    keys: Sequence[str],
+    allow_asserted: bool,
+    as_json: bool,
+) -> int:
+    """Say where tables came from, by all their receipts together. PATH is a receipt, or a folder of them.
+
+    Exit code 0 only where every receipt verifies and all that is said is proven; with --to, where that table came from
+    those that --from names, by proven steps alone.
+    """
+    if sources and table is None:
+        raise click.UsageError("--from asks where a table came from; name that one with --to.")
+    defer_data_libraries()
+    from zkp_nb.provenance import trace
+    from zkp_nb.provenance.words import complaint, lines
+
+    found = trace(receipts, verifier=verifier, ledger_keys=keys)
+    answer = None if table is None else found.came_from(table, *sources, allow_asserted=allow_asserted)
+    if answer is None:
+        trouble = complaint(found, allow_asserted=allow_asserted)
+    else:
+        trouble = "" if answer else "That is not proven."
+    if as_json:
+        click.echo(json.dumps(_trace_document(found, answer, ok=not trouble), indent=2))
+    else:
+        for line in lines(found, answer):
+            _say_within(line.indent, line.text)
+    if trouble:
+        say(f"Error: {trouble}", err=True)
+    return 1 if trouble else 0
+
+
+def _say_within(indent: int, text: str) -> None:
+    """Prints one line; on a terminal broken between words, so that what belongs together is seen."""
+    if not sys.stdout.isatty():
+        say(" " * indent + text)
+        return
+    width = max(shutil.get_terminal_size().columns, _NARROWEST)
+    wrapper = textwrap.TextWrapper(width, " " * indent, " " * (indent + 2))
+    wrapper.break_long_words = wrapper.break_on_hyphens = False
+    for part in wrapper.wrap(text) or [""]:
+        say(part)
+
+
+def _print_verdict(file: Path, verdict: Verdict) -> None:
+    from zkp_nb.statements.naming import fenced
+
+    if not verdict.ok or not verdict.status:
+        say(f"{SHAPES['refused']} {file}: REFUSED")  # why is said on stderr
+        return
+    tell(f"{SHAPES[verdict.status]} {file}:", str(verdict))
+    for check in verdict.checks:
+        if check.name == "table":
+            say(f"    {check.detail}")
+    for name, dataset in verdict.tables.items():
+        say(f"    table  {dataset} is {fenced(name)}")
+
+
+def _complaint(verdict: Verdict, allow_asserted: bool) -> str:
+    """Why a receipt is not accepted; empty where it is."""
+    if verdict.status == "asserted" and verdict.ok and not allow_asserted:
+        return "It holds no proof; --allow-asserted accepts it."
+    return verdict.failure
+
+
+def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[str, Any]:
+    from zkp_nb.provenance.words import answers, remarks
+
+    def written(said: Said) -> dict[str, Any]:
+        return {name: value for name, value in vars(said).items() if name != "statement"}
+
+    tables = [
+        {
+            "id": table.id,
+            "name": table.record.name,
+            "rows": table.rows,
+            "parents": table.parents,
+            "steps": [*map(written, table.steps)],
+            "facts": [*map(written, table.facts)],
+        }
+        for table in trace.tables
+    ]
+    return {
+        "ok": ok,
+        "answers": [
+            {"ok": each.ok, "sentence": each.sentence}
+            for each in (answers(trace) if answer is None else [answer])
+        ],
+        "tables": tables,
+        "remarks": [*remarks(trace)],
+        "receipts": [_verdict_document(Path(each.name), each.verdict) for each in trace.receipts],
+    }
+
+
+def _verdict_document(file: Path, verdict: Verdict) -> dict[str, Any]:
+    return {
+        "file": str(file),
+        "ok": verdict.ok,
+        "status": verdict.status,
+        "sentence": verdict.sentence,
+        "failure": verdict.failure,
+        "origin": verdict.origin,
+        "log_known": verdict.log_known,
+        "tables": dict(verdict.tables),
+        "checks": [vars(check) for check in verdict.checks],
+    }
