@@ -1,0 +1,59 @@
+"""Pins: ids that the reader of a receipt knew beforehand, by the name of their table.
+
+A name is its owner's word, and anybody can commit another table under it. A sample, for one, is random only if its
+parent was fixed before the seed was known: the reader notes the parent's id then, and pins it later.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from zkp_nb.statements.naming import fenced
+
+_ID: Final = re.compile("[0-9a-fA-F]{64}")
+
+
+def malformed(name: object, pinned: object) -> str:
+    """What is wrong with a pin; "" if nothing is."""
+    # No prefix will do: whoever makes both tables finds two with the same 16 digits in 2^32 trials.
+    if isinstance(name, str) and name and isinstance(pinned, str) and _ID.fullmatch(pinned):
+        return ""
+    return "A pin is the name of a table and all 64 digits of its id, as `zkp verify` prints them."
+
+
+def pin_checks(
+    receipts: Sequence[Mapping[str, str]], pinned: Mapping[str, str]
+) -> list[list[tuple[bool, str]]]:
+    """For each receipt, whether each pin that concerns it holds, and a sentence about that.
+
+    A pin concerns the receipts that have a table of its name. If none has, it fails for all of them: renaming a table
+    must not get around it.
+
+    Args:
+        receipts: the ids of the tables that each receipt speaks of, by the names in its sentence.
+        pinned: ids by name.
+    """
+    found: list[list[tuple[bool, str]]] = [[] for _ in receipts]
+    for name, wanted in pinned.items():
+        wrong = malformed(name, wanted)
+        each_checks = [] if wrong else [[*_compared(tables, name, wanted.lower())] for tables in receipts]
+        if not any(each_checks):
+            why = wrong or f"No table is called {fenced(name)}, which you pinned."
+            each_checks = [[(False, why)] for _ in receipts]
+        for checks, more in zip(found, each_checks, strict=True):
+            checks += more
+    # The last check of a refused receipt is one that failed.
+    return [sorted(checks, key=lambda each: not each[0]) for checks in found]
+
+
+def _compared(tables: Mapping[str, str], name: str, wanted: str) -> Iterator[tuple[bool, str]]:
+    for shown, dataset in tables.items():
+        # Tables of one name are told apart by the first digits of their ids.
+        plain, _, digits = shown.rpartition(" ")
+        if name == shown or (name == plain and len(digits) >= 8 and dataset.startswith(digits)):
+            if dataset == wanted:
+                yield True, f"{fenced(shown)} is the table that you pinned."
+            else:
+                yield False, f"{fenced(shown)} is not the table that you pinned: its id is {dataset}."
