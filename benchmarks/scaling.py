@@ -1,68 +1,28 @@
 """Cost over rows: `zkp bench` at several sizes, as a table and a plot.
 
-    python benchmarks/scaling.py --rows 1000 10000 100000 1000000 10000000 --out docs/benchmarks
+    python benchmarks/scaling.py --rows 1000 10000 100000 1000000 10000000
     python benchmarks/scaling.py --rows 1000000 10000000 --all --out folder
 
-Each statement is measured at one size after the other, as often as `--runs` says; the table has the fastest run, and
-how many times as long that is as at the size before.
+Each statement is measured at each size, `--runs` times. The table has the fastest run
+and its ratio to the previous size.
 
-Ten million rows take ten gigabytes of memory, a set-up of one gigabyte, and minutes.
+Ten million rows take ten gigabytes of memory, a trusted setup of one gigabyte, and minutes.
 Needs matplotlib (`pip install zkp-nb[bench]`). Every figure is of this machine, in this run.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
-import os
-import platform
-import subprocess
-import sys
-from collections.abc import Sequence
-from itertools import chain, pairwise
+from itertools import pairwise
 from pathlib import Path
-from typing import Any, TypeAlias
 
 from matplotlib.figure import Figure
+from performance import Line, machine, measure
 
 from zkp_nb.cli.cases import CASES
 
 STATEMENTS = ("sum", "variance", "same_rows", "filter", "unique")
-"""Those of the plot."""
-
-Line: TypeAlias = dict[str, Any]
-
-
-def measure(sizes: Sequence[int], names: Sequence[str], runs: int) -> list[Line]:
-    """The lines of `zkp bench`."""
-    options = [("--rows", str(rows)) for rows in sizes] + [("--statement", name) for name in names]
-    command = [
-        sys.executable,
-        "-c",
-        "from zkp_nb.cli import main; main()",
-        "bench",
-        "--json",
-        f"--runs={runs}",
-        *chain.from_iterable(options),
-    ]
-    done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True)
-    return [json.loads(line) for line in done.stdout.splitlines()]
-
-
-def machine() -> str:
-    """Processor and number of cores, for the caption."""
-    model = platform.processor()
-    info = Path("/proc/cpuinfo")
-    if info.exists():
-        names = [
-            line.split(":", 1)[1].strip()
-            for line in info.read_text().splitlines()
-            if line.startswith("model name")
-        ]
-        model = names[0] if names else model
-    # macOS does not tell which cores a process may use.
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
-    return f"{model}, {cores} cores"
+"""The statements in the plot."""
 
 
 def write_table(lines: list[Line], path: Path) -> None:
@@ -100,7 +60,7 @@ def draw(lines: list[Line], path: Path) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--rows", type=int, nargs="+", default=[10**power for power in range(3, 8)])
-    parser.add_argument("--out", type=Path, default=Path("docs/benchmarks"), help="folder for table and plot")
+    parser.add_argument("--out", type=Path, default=Path("dist/scaling"), help="folder for table and plot")
     parser.add_argument("--all", action="store_true", help="every statement, not only those of the plot")
     parser.add_argument("--runs", type=int, default=1, help="how often each line is measured")
     given = parser.parse_args()

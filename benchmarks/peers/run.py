@@ -1,6 +1,6 @@
 """What somebody would pick instead, on the same rows and the same machine.
 
-    python benchmarks/peers/run.py --rows 1000 10000 100000 --seconds 120 --out docs/benchmarks/peers.md
+    python benchmarks/peers/run.py --rows 1000 10000 100000 --seconds 120 --out peers.md
 
 Needs Go for gnark, Node for snarkjs, cargo for Proof of SQL, and `pip install ezkl onnx` for ezkl; a peer that
 cannot be built, or is stopped for its time or memory, is named with the reason. Each is built in a folder of its
