@@ -1,12 +1,9 @@
-# The documentation as a site: .venv/bin/mkdocs build --strict. Nothing is fetched from the network, neither by the build nor by the pages.
+# Build with `.venv/bin/mkdocs build --strict`. Neither the build nor the pages use the network.
 site_name: zkp_nb
-site_description: "How do I know that this table really came from that data?"
+site_description: Zero-knowledge proofs for DataFrames
 docs_dir: docs
 site_dir: dist/site
 use_directory_urls: false
-not_in_nav: |
-  decisions/
-  benchmarks/scaling.md
 exclude_docs: |
   site/
   screenshots.py
@@ -50,7 +47,10 @@ markdown_extensions:
 validation:
   anchors: warn
 nav:
-  - index.md
+  - Home: index.md
+  - Concepts:
+      - How it works: how-it-works.md
+      - Glossary: glossary.md
   - Tutorials:
       - tutorials/01-first-proof.md
       - tutorials/02-tracking.md
@@ -59,36 +59,38 @@ nav:
       - tutorials/05-an-auditor.md
       - tutorials/06-a-shared-server.md
       - tutorials/07-the-catalogue.md
-  - How to:
-      - Work in a notebook: notebook.md
-      - Follow a script: scripts.md
-      - Work in SQL: sql.md
-      - Prove how good a model is: models.md
-      - Follow frames and draw the graph: tracking.md
-      - Use JupyterLab and Notebook: jupyterlab.md
-      - Work on the command line: command-line.md
-      - Make a set-up that others trust: ceremony.md
-      - Run a ledger node: server.md
-      - Run a ledger on three machines: cluster.md
-      - Watch, back up, restore: operations.md
-  - Reference:
-      - The catalogue: catalogue.md
-      - Python, claims: reference/claims.md
-      - Python, everything else: reference/python.md
-      - How frames become cells: tables.md
+  - Guides:
+      - Notebooks: notebook.md
+      - Tracking: tracking.md
+      - Scripts: scripts.md
+      - SQL: sql.md
+      - Models: models.md
+      - JupyterLab: jupyterlab.md
+      - Trusted setup: ceremony.md
+  - For auditors:
       - Receipts: receipt.md
       - The ledger: ledger.md
-      - Specification:
-          - specification/argument.md
-          - specification/encodings.md
-          - specification/programs.md
-          - specification/statements.md
-          - specification/openings.md
-          - specification/ceremonies.md
-          - specification/soundness.md
-  - Explanation:
-      - How it works: how-it-works.md
-      - How far to trust it: security.md
-      - What was measured: benchmarks.md
-      - What changed: changes.md
-      - Working on it: contributing.md
+      - Security: security.md
+  - Reference:
+      - Statement catalogue: catalogue.md
+      - Claims: reference/claims.md
+      - Tables and types: tables.md
+      - Python API: reference/python.md
+      - Command line: command-line.md
+  - Deployment:
+      - Server: server.md
+      - Cluster: cluster.md
+      - Operations: operations.md
+  - Performance: benchmarks.md
+  - Specification:
+      - specification/argument.md
+      - specification/encodings.md
+      - specification/programs.md
+      - specification/statements.md
+      - specification/openings.md
+      - specification/ceremonies.md
+      - specification/soundness.md
+  - Development:
+      - Architecture: architecture.md
+      - Contributing: contributing.md
+      - Changelog: changes.md

@@ -1,4 +1,4 @@
-"""What the site has beside the pages in docs/: tutorials from the notebooks, every claim, and the root's own pages.
+"""Generated pages of the site: tutorials, the claims reference, and the Markdown files of the repository's root.
 
 Run by mkdocs (mkdocs.yml). Pages are made in memory; nothing is written next to their sources.
 """
@@ -40,7 +40,7 @@ def on_page_markdown(markdown: str, *, page: Any, **_: Any) -> str:
         markdown = re.sub(rf"\]\((?:\.\./)*{re.escape(source)}", f"]({up}{target}", markdown)
     # Folders of the repository are no pages.
     return re.sub(
-        r"\[([^\]]*)\]\((?:\.\./)*(?:notebooks|docs/decisions|config|benchmarks)/?\)", r"\1", markdown
+        r"\[([^\]]*)\]\((?:\.\./)*(?:notebooks|config|benchmarks)/?\)", r"\1", markdown
     )
 
 
@@ -55,7 +55,7 @@ def _claims() -> str:
     """A section for each claim that the package offers, so that none is missing."""
     parts = [
         "# Claims",
-        "What is written as `zkp.NAME(...)`. What each says and how large it is: [the catalogue](../catalogue.md).",
+        "Claims are written as `zkp.NAME(...)`. The [catalogue](../catalogue.md) lists their proof sizes and limits.",
     ]
     for name in claims.__all__:
         parts.append(f"::: {getattr(claims, name).__module__}.{name}")
