@@ -65,14 +65,16 @@ def _named(receipts: Iterable[AnyReceipt]) -> Iterator[tuple[str, AnyReceipt]]:
 
 
 def receipt_files(path: Path) -> list[Path]:
-    """The file itself, or all receipts in a folder and below it.
+    """The file itself, or all receipts in a folder and below it, except in Jupyter's checkpoints.
 
     Raises:
         ReceiptError: a folder holds none.
     """
     if not path.is_dir():
         return [path]
-    files = sorted(file for file in path.rglob(f"*{SUFFIX}") if file.is_file())
+    found = (file for file in path.rglob(f"*{SUFFIX}") if file.is_file())
+    # Jupyter keeps stale copies there.
+    files = sorted(file for file in found if ".ipynb_checkpoints" not in file.relative_to(path).parts)
     if not files:
         raise ReceiptError(f"There are no receipts in {path}.", todo=f"Their names end with {SUFFIX}.")
     return files

@@ -12,6 +12,7 @@ from typing import Literal
 
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
+from zkp_nb.statements.exactness import Chain
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.sentences import sentence_with_notes
 from zkp_nb.statements.statement import Statement, listed, name_of, parse, quoted
@@ -34,6 +35,7 @@ class Said:
         sentence: what is said.
         receipts: names of the receipts that say it.
         doubt: why it may be false all the same, a sentence; "" where nothing speaks for that.
+        weakness: what its proof leaves to the prover's choice, a sentence; "" where it is exact or has no proof.
     """
 
     status: Literal["proven", "asserted"]
@@ -44,11 +46,17 @@ class Said:
     receipts: tuple[str, ...]
     doubt: str = ""
     statement: Statement | None = field(default=None, repr=False, compare=False)
+    weakness: str = ""
 
     @property
     def proven(self) -> bool:
         """Whether it has a proof, and nothing speaks against it."""
         return self.status == "proven" and not self.doubt
+
+    @property
+    def exact(self) -> bool:
+        """Whether it is proven, and leaves the prover no choice of rows or values."""
+        return self.proven and not self.weakness
 
     @property
     def grows(self) -> bool:
@@ -94,8 +102,8 @@ class Order:
     """What was said, and what follows from it.
 
     Attributes:
-        origins: by table how it came to be, where anything says so: proven, where there is a choice. Nothing came from
-            itself in a roundabout way.
+        origins: by table how it came to be, where anything says so: exact, or else proven, where there is a choice.
+            Nothing came from itself in a roundabout way.
         changes, facts: all that is said, with what speaks against it.
     """
 
@@ -127,6 +135,8 @@ class _Ordering:
         for fact in facts:
             if fact.statement is not None:
                 self._proven[fact.inputs[0]].append(fact.statement)
+        documents = (each.statement.document() for each in facts if each.statement and each.kind == "sorted")
+        self._chain = Chain(documents, records, names)
         self._types: dict[str, Reaches] = {}
         self._known: dict[str, Reaches | None] = {}
         self._origins: dict[str, Said] = {}
@@ -154,18 +164,18 @@ class _Ordering:
             self._known.setdefault(each, None)
 
     def _followed(self, waiting: Sequence[Said]) -> list[Said]:
-        """Goes as far as proofs lead, and where they lead nowhere one step further; returns what is left."""
+        """Goes as far as exact proofs lead, and where they lead nowhere one step further; returns what is left."""
         left, others = [], []
         for change in waiting:
             if not self._known.keys() >= {*change.inputs}:
                 left.append(change)
-            elif (examined := self._examined(change)).proven and not examined.grows:
+            elif (examined := self._graded(self._examined(change))).exact:
                 self._follow(examined)
             else:
                 others.append(examined)
         if len(left) + len(others) == len(waiting):
             if others:
-                others.sort(key=lambda each: not each.proven)  # rows appended go before what is only asserted
+                others.sort(key=lambda each: (not each.proven, each.grows))  # what says most goes first
                 self._follow(others.pop(0))
             elif self._whole:  # they go in a circle, which the first one began
                 self._begin(left[0].inputs)
@@ -174,6 +184,8 @@ class _Ordering:
 
     def _follow(self, change: Said) -> None:
         self._changes.append(change)
+        if change.statement is not None:
+            self._chain.add(change.statement.document())
         found = follow(change.statement, self._tables(change.statement))[0] if change.statement else {}
         for each in change.outputs:
             if each not in self._known:
@@ -206,6 +218,12 @@ class _Ordering:
         again = {id(each): self._examined(each) for each in self._changes}
         self._changes = [*again.values()]
         self._origins = {table: again[id(change)] for table, change in self._origins.items()}
+
+    def _graded(self, change: Said) -> Said:
+        """The same, with what makes it weak after the steps that were followed so far."""
+        if change.statement is None:
+            return change
+        return replace(change, weakness=self._chain.weakness(change.statement.document()))
 
     def _examined(self, said: Said) -> Said:
         """The same, with what speaks against it."""

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
+from typing import Literal
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.receipt import ReceiptFile
@@ -62,6 +63,15 @@ class Table:
         """How many it has."""
         return self.record.n_rows
 
+    @property
+    def grade(self) -> Literal["committed", "asserted", "weak", "proven"]:
+        """How far its own steps are shown; "proven" only if all are exact."""
+        if not self.steps:
+            return "committed"
+        if not all(each.proven for each in self.steps):
+            return "asserted"
+        return "proven" if all(each.exact for each in self.steps) else "weak"
+
 
 @dataclass(frozen=True)
 class Answer:
@@ -72,12 +82,14 @@ class Answer:
         sentence: the answer in words.
         tables: those on the way, each after those that it came from.
         begins: ids of those that were named, of which it does not matter where they came from.
+        exact: it is ok, and every step is proven and exact: none left the prover a choice of rows or values.
     """
 
     ok: bool
     sentence: str
     tables: tuple[Table, ...] = field(repr=False)
     begins: tuple[str, ...] = field(default=(), repr=False)
+    exact: bool = False
 
     def __bool__(self) -> bool:
         return self.ok
@@ -176,7 +188,9 @@ class Trace:
             order = ordered([*order.changes, *order.facts], self.records, self.names, named)
         tables = self._tables(order, [wanted])
         if wanted in named:
-            return Answer(True, f"{name_of(self.names, wanted)} is that table itself.", tables, named)
+            return Answer(
+                True, f"{name_of(self.names, wanted)} is that table itself.", tables, named, exact=True
+            )
         if named and wanted not in order.origins:
             return Answer(False, words.no_answer(self, wanted, named), self._tables(self.order, [wanted]))
         steps, began = _way(wanted, order.origins.get)
@@ -184,8 +198,10 @@ class Trace:
         grown = [each for step in steps if step.grows for each in step.outputs]
         ok = all(each.proven or (allow_asserted and not each.doubt) for each in steps)
         ok = ok and (allow_asserted or not grown)
-        sentence = words.answer(self, wanted, began, steps) + words.further(self, grown) + words.but(doubts)
-        return Answer(ok and bool(steps) and not doubts, sentence, tables, named)
+        ok = ok and bool(steps) and not doubts
+        sentence = words.answer(self, wanted, began, steps) + words.weak(steps)
+        sentence += words.further(self, grown) + words.but(doubts)
+        return Answer(ok, sentence, tables, named, exact=ok and all(each.exact for each in steps))
 
     def above(self, table: str) -> tuple[str, ...]:
         """Ids of a table and all that it came from."""

@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 SHORT: Final = 16
 """Digits of an id that people compare. To make a table with the same ones takes 2^64 trials."""
 
+SHAPES: Final = {"committed": "●", "asserted": "~", "weak": "◐", "proven": "✓"}
+
 _INDENT: Final = 4
 
 _SHOWN: Final = 8
@@ -53,7 +55,7 @@ def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator
     Args:
         begins: nobody asks where it came from.
     """
-    shape = "●" if begins or not table.steps else "✓" if all(each.proven for each in table.steps) else "~"
+    shape = SHAPES["committed" if begins else table.grade]
     yield Line(
         0, f"{shape} {_called(trace, [table.id])}, {count_of(table.rows, 'row')}, id {table.id[:SHORT]}"
     )
@@ -77,20 +79,28 @@ def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[Sai
     """Where a table came from, and how far that is shown."""
     if not steps:
         return f"Nothing is said of where {_called(trace, [table])} came from."
-    weak = [each for each in steps if not each.proven]
-    if len(steps) == len(weak) == 1:
+    unproven = [each for each in steps if not each.proven]
+    if len(steps) == len(unproven) == 1:
         return " ".join(filter(None, (steps[0].sentence, steps[0].doubt)))
     who, whence = _called(trace, [table]), _called(trace, sources)
-    if not weak:
+    if not unproven:
         return f"{who} came from {whence} by {count_of(len(steps), 'proven step')}."
-    asserted = [each.sentence for each in weak if each.status == "asserted"]
-    doubts = [f"{each.sentence} {each.doubt}" for each in weak if each.doubt]
+    asserted = [each.sentence for each in unproven if each.status == "asserted"]
+    doubts = [f"{each.sentence} {each.doubt}" for each in unproven if each.doubt]
     parts = [
         f"{_number(len(found))} {what}: {_some(found)}"
         for found, what in ((asserted, "only asserted"), (doubts, "in doubt"))
         if found
     ]
     return f"{who} is said to have come from {whence} by {len(steps)} steps, of which {' And '.join(parts)}"
+
+
+def weak(steps: Sequence[Said]) -> str:
+    """What is to be added where proven steps are weak; `further` speaks of those that add rows."""
+    found = [each.weakness for each in steps if each.proven and each.weakness and not each.grows]
+    if not found:
+        return ""
+    return f" {'One step is' if len(found) == 1 else f'{len(found)} steps are'} weak. {_some(found)}"
 
 
 def further(trace: Trace, grown: Sequence[str]) -> str:
@@ -170,7 +180,11 @@ def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
 
 def told(each: Said) -> str:
     """A sentence, after how far it is shown."""
-    return f"in doubt: {each.sentence} {each.doubt}" if each.doubt else f"{each.status}: {each.sentence}"
+    if each.doubt:
+        return f"in doubt: {each.sentence} {each.doubt}"
+    if each.weakness:
+        return f"proven, weak: {each.sentence} {each.weakness}"
+    return f"{each.status}: {each.sentence}"
 
 
 def _is(tables: Sequence[str]) -> str:

@@ -66,6 +66,10 @@ def weaknesses(entries: Iterable[object], records: Records) -> tuple[str, ...]:
     return tuple(filter(None, map(chain.add, steps)))
 
 
+def _made(step: Document) -> list[str]:
+    return [each for each in step["outputs"] if each not in step["inputs"]]
+
+
 class Chain:
     """Follows steps from the sources on, and knows of which tables the prover chose the order.
 
@@ -81,13 +85,14 @@ class Chain:
         self._open: dict[str, str] = {}
         """For each table in unproven order, the first table that was in this order."""
 
+    def weakness(self, step: Document) -> str:
+        """Why a step would be weak after those that were added; "" if it is exact."""
+        return next(self._reasons(step), "") if _made(step) else ""
+
     def add(self, step: Document) -> str:
-        """Takes the next step, and says why it is weak; "" if it is exact."""
-        outputs = [each for each in step["outputs"] if each not in step["inputs"]]
-        if not outputs:
-            return ""
-        why = next(self._reasons(step), "")
-        for each in outputs:
+        """Takes the next step, and gives its `weakness`. Of several steps that make one table, the first counts."""
+        why = self.weakness(step)
+        for each in _made(step):
             if each not in self._made and each not in self._sorted and (first := self._opened(step, each)):
                 self._open[each] = first
             self._made.add(each)
@@ -123,7 +128,10 @@ class Chain:
             return [each for each in unordered if self._records[each].made_for_a_proof]
         if kind == "side-by-side" and len({self._open.get(each) for each in inputs}) == 1:
             return []  # All are in the same order, whichever it is.
-        reads = ORDER_OF.get(kind) is Order.READ or (kind, step["parameters"].get("method")) == ("rank", "first")
+        reads = ORDER_OF.get(kind) is Order.READ or (kind, step["parameters"].get("method")) == (
+            "rank",
+            "first",
+        )
         return unordered if reads else []
 
     def _opened(self, step: Document, output: str) -> str | None:

@@ -6,13 +6,14 @@ from typing import Any, Final
 
 SHAPES: Final = {
     "proven": "✓",
+    "weak": "◐",
     "asserted": "~",
     "committed": "●",
     "refused": "✗",
     "pending": "…",
     "failed": "✗",
 }
-"""The shape that goes with each status, so that it is not told by colour alone."""
+"""The shape that goes with each status, so that it is not told by colour alone. "weak" is proven, but not exact."""
 
 
 def origin_words(origin: str) -> str:
