@@ -519,7 +519,7 @@ def assert_said(notebook: Notebook, cell: str, said: list[str]) -> None:
         ),
         (
             "out = sales.set_index('day').resample('D')['count'].sum().reset_index()",
-            ["count = sum of count, and 0 for each day that is not there"],
+            ["count = sum of count, and possibly rows of 0 for any other day"],
         ),
         (
             "out = sales.groupby('state').price.first().reset_index()",

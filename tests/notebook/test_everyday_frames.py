@@ -132,7 +132,7 @@ def frames(notebook: Notebook) -> Notebook:
         ),
         (
             "out = orders.iloc[10:50]",
-            ["is rows 11 to 50 of `orders`, in the same order."],
+            ["is rows 11 to 50 of `orders`, in the same order (any 40 rows, unless"],
         ),
         (
             "out = orders.set_index('at').loc['2024-01-20':'2024-01'].reset_index()",

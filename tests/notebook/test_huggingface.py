@@ -87,7 +87,8 @@ def test_the_example_of_the_documentation_runs(notebook: Notebook) -> None:
     proven = [line.sentence for line in session.project().log() if line.status == "proven"]
     assert proven == [
         "No messages of `parts['train']` occurs in `parts['test']`, nulls aside.",
-        "Each row of `early` is in exactly one of `parts['train']` and `parts['test']`, and they have no other rows.",
+        "Each row of `early` is in exactly one of `parts['train']` and `parts['test']`, and they have no other rows."
+        " The assignment is not proven to be random, and duplicate rows can be in different parts.",
         "`early` is exactly the rows of `chats` with user < 20, in any order.",
     ]
 

@@ -124,7 +124,9 @@ def test_a_split(project: Project, people: pd.DataFrame) -> None:
     project.commit(test, "test")
     receipt = project.prove(train, [claims.split(test)], name="train", parents=[people])
     assert_proven(
-        receipt, "Each row of `people` is in exactly one of `train` and `test`, and they have no other rows."
+        receipt,
+        "Each row of `people` is in exactly one of `train` and `test`, and they have no other rows."
+        " The assignment is not proven to be random, and duplicate rows can be in different parts.",
     )
 
 

@@ -1,14 +1,15 @@
-"""What a statement says of tables whose records are at hand: its sentence, and which of the numbers in it were rounded
-before they were committed. The least value of a column that was rounded need not be the least of the frame, and rows
-with a score of 0.1 may be others.
+"""The sentence of a statement, with the notes that only the records of its tables can add: which columns were rounded
+before they were committed, and how nulls are treated in columns that can have them.
+
+The minimum of a rounded column need not be that of the frame, and `not (age < 18)` holds for a null age.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping, Sequence, Set
 from itertools import groupby
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.errors import StatementFalse
 from zkp_nb.ledger.records import DatasetRecord
@@ -29,6 +30,24 @@ _OF_CELLS: Final = (
 )
 """Changes that only put cells elsewhere: whether rounded before or after, they are the same."""
 
+_COMPLETE_ROWS: Final = (
+    *(
+        "covariance",
+        "correlation",
+        "regression",
+        "prediction-errors",
+        "t-test",
+        "chi-squared",
+        "weighted-mean",
+    ),
+)
+"""Statistics of several columns that skip a row with a null in one of them."""
+
+_MATCHING: Final = (
+    *("left-join", "inner-join", "right-join", "outer-join", "many-to-many-join", "asof-join", "semi-join"),
+)
+"""Joins. In pandas a null key matches another one; here, as in SQL, it does not."""
+
 
 def sentence_with_notes(
     statement: Statement, records: Records, names: Mapping[str, str] | None = None
@@ -47,12 +66,51 @@ def sentence_with_notes(
         columns = {name: digits for each in about for name, digits in _rounded(each, dataset, records)}
         if columns:
             notes.append(f"{name_of(names, dataset)} was committed with {_listed(columns)}.")
-        nullable = {column.name for column in records[dataset].columns if column.nullable}
+        if nullable := {column.name for column in records[dataset].columns if column.nullable}:
+            notes += _null_notes(about, dataset, nullable)
+    return " ".join([statement.sentence(names), *dict.fromkeys(notes)])
+
+
+def _null_notes(claims: Sequence[Statement], dataset: str, nullable: Set[str]) -> Iterator[str]:
+    """How claims treat the nulls of an input, where their sentences could be read otherwise."""
+    compared, skipped, keys = set[str](), set[str](), set[str]()
+    for claim in claims:
         # Whoever leaves labels out can make a score look better.
-        if labels := nullable.intersection(label for each in about for label in each.outcomes):
-            may = listed(map(quoted, sorted(labels)))
-            notes.append(f"Comparisons of nulls, of which {may} may have some, count as no.")
-    return " ".join([statement.sentence(names), *notes])
+        compared |= claim.outcomes
+        if claim.kind in _COMPLETE_ROWS:
+            skipped |= _named(claim, ())
+        elif claim.kind in _MATCHING and dataset == claim.inputs[0]:
+            keys.update(claim.document()["parameters"]["on"])
+        elif claim.kind in ("filter", "share", "flagged", "choice"):
+            compared |= _negated(claim.document()["parameters"])
+    if columns := sorted(nullable & compared):
+        yield f"Comparisons of nulls, of which {listed(map(quoted, columns))} may have some, count as no."
+    if columns := sorted(nullable & skipped):
+        yield f"Rows with a null in {listed(map(quoted, columns), 'or')} are left out."
+    if columns := sorted(nullable & keys):
+        yield f"A null in {listed(map(quoted, columns), 'or')} matches nothing."
+
+
+def _negated(parameters: Mapping[str, Any]) -> set[str]:
+    """Columns under `not` or `!=`, on which pandas and SQL disagree, unless the statement itself says what nulls do."""
+    if parameters.get("unknown"):
+        return set()
+    terms = [*_terms(parameters)]
+    negated = (each for each in terms if each["op"] in ("not", "!=") or each.get("sign") == "!=")
+    return {name for each in negated for name in _texts(each)} - {
+        each["column"] for each in terms if each["op"] == "null"
+    }
+
+
+def _terms(document: object) -> Iterator[Mapping[str, Any]]:
+    """Every node of the predicates and formulas in a document."""
+    if isinstance(document, Mapping):
+        if "op" in document:
+            yield document
+        document = [*document.values()]
+    if isinstance(document, (list, tuple)):
+        for each in document:
+            yield from _terms(each)
 
 
 def stated(claim: Claim, subject: Subject) -> Statement:

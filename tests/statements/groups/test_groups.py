@@ -230,7 +230,7 @@ def test_days_without_rows_have_totals_of_0() -> None:
     assert case.holds()
     assert case.sentence == (
         "`days` has one row for each day of `sales` that is not null, with `sum` = sum of paid and count = count of "
-        "paid, and 0 for each day that is not there."
+        "paid, and possibly rows of 0 for any other day."
     )
     (output,) = (case.subjects[each] for each in case.statement.outputs)
     for row in range(4):

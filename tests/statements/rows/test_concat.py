@@ -83,7 +83,8 @@ def test_an_appended_table() -> None:
     case = Case(claims.append(), committed(pd.concat([A, B]), "new", [old]))
     assert case.sizes == [544]
     assert case.sentence == (
-        "`new` begins with the rows of `old`, in the same order; rows were only appended."
+        "`new` begins with the rows of `old`, in the same order; rows were only appended, and nothing is proven "
+        "about them."
     )
     assert case.holds()
 

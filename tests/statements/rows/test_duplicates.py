@@ -52,7 +52,8 @@ def test_of_a_subset_one_row_each_is_kept() -> None:
     case = dropped("id")
     assert case.sizes == [768, 704]
     assert case.sentence == (
-        "`unique` has one row of `all` for each different id, none of them null, and no other rows."
+        "`unique` has one row of `all` for each different id, none of them null, and no other rows; any row of each "
+        "can be the one kept."
     )
     assert case.holds()
 

@@ -53,6 +53,7 @@ def test_folds() -> None:
     assert case.sizes == [672]
     assert case.sentence == (
         "Each row of `t` is in exactly one of the folds `f0`, `f1` and `f2`, and they have no other rows."
+        " The assignment is not proven to be random, and duplicate rows can be in different parts."
     )
     assert case.holds()
 
@@ -81,7 +82,7 @@ def test_folds_with_what_is_trained_on_and_no_patient_in_two() -> None:
     assert case.sentence == (
         "Each row of `t` is in exactly one of the folds `f0`, `f1` and `f2`, and they have no other rows; no patient "
         "is in two of them, nulls aside; the rows outside of each are `r0` without `f0`, `r1` without `f1` and `r2` "
-        "without `f2`."
+        "without `f2`. The assignment is not proven to be random."
     )
     assert case.holds()
 
@@ -163,6 +164,7 @@ def test_a_stratified_split() -> None:
     assert case.sentence == (
         "Each row of `t` is in exactly one of `f0` and `f1`, and they have no other rows; in each of them the share of "
         "every label differs from that in `t` by at most 0.05."
+        " The assignment is not proven to be random, and duplicate rows can be in different parts."
     )
     assert case.records[case.statement.witnesses[0]].n_rows == 2
     assert case.holds()

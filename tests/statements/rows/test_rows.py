@@ -146,6 +146,7 @@ def test_a_split() -> None:
     assert (
         case.sentence
         == "Each row of `all` is in exactly one of `train` and `test`, and they have no other rows."
+        " The assignment is not proven to be random, and duplicate rows can be in different parts."
     )
     edit = {test.dataset_id: edited(test, "id", "value", 0, 4)}
     assert case.violations(case.witness(), edit)

@@ -30,7 +30,8 @@ def test_a_sample() -> None:
     case = sampled()
     assert case.sizes == [608]
     assert case.sentence == (
-        "`out` is exactly the 8 rows of `in` that the seed 'beacon 41' draws (at random only if nobody chose the seed)."
+        "`out` is exactly the 8 rows of `in` that the seed 'beacon 41' draws (at random only if nobody chose the seed, "
+        "and `in` was fixed before the seed was known: pin its id)."
     )
     assert case.holds()
     narrow = committed(FRAME.iloc[DRAWN][["v"]], "out", [PARENT])

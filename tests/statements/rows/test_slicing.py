@@ -32,14 +32,17 @@ def piece(rows: slice, columns: list[str] | None = None) -> Case:
 )
 def test_a_piece_is_told_by_its_places(rows: slice, said: str) -> None:
     case = piece(rows)
-    assert case.sentence == f"`part` is {said}, in the same order."
+    assert case.sentence.startswith(f"`part` is {said}, in the same order (any ")
     assert case.sizes == [544]
     assert case.holds()
 
 
 def test_columns_can_be_left_out() -> None:
     case = piece(slice(3, 9), ["name"])
-    assert case.sentence == "`part` is rows 4 to 9 of `table`, reduced to name, in the same order."
+    assert case.sentence == (
+        "`part` is rows 4 to 9 of `table`, reduced to name, in the same order (any 6 rows, unless the order of "
+        "`table` is proven or was fixed first)."
+    )
     assert case.holds()
 
 

@@ -104,9 +104,10 @@ class InKey(Statement):
 
     def sentence(self, names: Mapping[str, str]) -> str:
         table, other = (name_of(names, each) for each in self.inputs)
-        what = "value" if len(self.columns) == 1 else "combination of values"
+        one = len(self.columns) == 1
+        what, complete = ("value", "is not null") if one else ("combination of values", "has no null")
         where = f"{listed(map(quoted, self.key))} of {other}"
-        return f"Every {what} of {listed(map(quoted, self.columns))} in {table} that is not null occurs in {where}."
+        return f"Every {what} of {listed(map(quoted, self.columns))} in {table} that {complete} occurs in {where}."
 
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         first, second = (tables[each] for each in self.inputs)

@@ -143,7 +143,7 @@ class GroupTable(Statement):
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
         keys = listed(map(quoted, self.by))
-        others = f", and 0 for each {keys} that is not there" if self.empty else ""
+        others = f", and possibly rows of 0 for any other {keys}" if self.empty else ""
         return (
             f"{output} has one row for each {keys} of {source} that is not null, with "
             f"{listed(map(str, self.aggregates))}{others}."

@@ -139,7 +139,7 @@ class Append(Together):
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
         return (
             f"{output} begins with the rows of {source}{self.of_columns()}, in the same order; "
-            f"rows were only appended."
+            "rows were only appended, and nothing is proven about them."
         )
 
     @property

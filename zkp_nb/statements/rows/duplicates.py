@@ -63,7 +63,7 @@ class DropDuplicates(Statement):
         if self.subset is not None:
             return (
                 f"{output} has one row of {source} for each different {listed(map(quoted, self.subset))}, "
-                "none of them null, and no other rows."
+                "none of them null, and no other rows; any row of each can be the one kept."
             )
         end = (
             "it may still hold some of them several times"

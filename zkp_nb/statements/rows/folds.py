@@ -23,7 +23,13 @@ from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.rows.partition import MAX_PARTS, column_names, hide_rests, partition, rests
-from zkp_nb.statements.rows.subsets import RowsStatement, compile_same, split_columns
+from zkp_nb.statements.rows.subsets import (
+    NOT_RANDOM,
+    SPLIT_LIMITS,
+    RowsStatement,
+    compile_same,
+    split_columns,
+)
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.terms.named import Name, distinct
@@ -75,7 +81,8 @@ class Folds(RowsStatement):
                 f"{name_of(names, rest)} without {fold}" for rest, fold in zip(self.rest, folds, strict=True)
             )
             parts.append(f"the rows outside of each are {listed(pairs)}")
-        return f"{'; '.join(parts)}."
+        limits = SPLIT_LIMITS if self.key is None else f"{NOT_RANDOM}."
+        return f"{'; '.join(parts)}. {limits}"
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         left, keyed = rests(self.count), self.key is not None

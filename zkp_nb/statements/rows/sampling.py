@@ -81,7 +81,8 @@ class Sample(RowsStatement):
         seed = spelled(self.seed).encode("ascii", "backslashreplace").decode()
         return (
             f"{output} is exactly the {count_of(self.size, 'row')} of {source}{self.of_columns()} that the seed "
-            f"{seed} draws (at random only if nobody chose the seed)."
+            f"{seed} draws (at random only if nobody chose the seed, and {source} was fixed before the seed was "
+            "known: pin its id)."
         )
 
     def compile(self, builder: Builder) -> None:

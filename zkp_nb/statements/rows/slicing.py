@@ -42,7 +42,10 @@ class Slice(Together):
                 if not self.start
                 else f"rows {self.start + 1:,} to {self.end:,}"
             )
-        return f"{output} is {which} of {source}{self.of_columns()}, in the same order."
+        return (
+            f"{output} is {which} of {source}{self.of_columns()}, in the same order (any "
+            f"{count_of(self.end - self.start, 'row')}, unless the order of {source} is proven or was fixed first)."
+        )
 
     def compile(self, builder: Builder) -> None:
         (whole,), piece = self.tables(builder)

@@ -27,7 +27,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.rows.partition import MAX_PARTS, column_names, hide_rests, partition, rests
-from zkp_nb.statements.rows.subsets import RowsStatement, split_columns
+from zkp_nb.statements.rows.subsets import SPLIT_LIMITS, RowsStatement, split_columns
 from zkp_nb.statements.statement import listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.terms.figures import shown
@@ -60,7 +60,7 @@ class Stratified(RowsStatement):
         return (
             f"Each row of {source}{self.of_columns()} is in exactly one of {parts}, and they have no other rows; in "
             f"each of them the share of every {quoted(self.label)} differs from that in {source} by at most "
-            f"{self.tolerance}."
+            f"{self.tolerance}. {SPLIT_LIMITS}"
         )
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

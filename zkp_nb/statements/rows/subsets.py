@@ -18,6 +18,10 @@ from zkp_nb.statements.subject import Subject, source_of
 MAX_SPLIT: Final = 6
 """Parts of a split; folds may be more."""
 
+NOT_RANDOM: Final = "The assignment is not proven to be random"
+SPLIT_LIMITS: Final = f"{NOT_RANDOM}, and duplicate rows can be in different parts."
+"""What the sentence of a split must not be taken for."""
+
 
 class RowsStatement(Statement):
     """A statement that compares whole rows.
@@ -123,7 +127,9 @@ class Split(RowsStatement):
         parts = listed(name_of(names, each) for each in self.outputs)
         source = name_of(names, self.inputs[0])
         whole = f"{source}{self.of_columns()}"
-        return f"Each row of {whole} is in exactly one of {parts}, and they have no other rows."
+        return (
+            f"Each row of {whole} is in exactly one of {parts}, and they have no other rows. {SPLIT_LIMITS}"
+        )
 
     def compile(self, builder: Builder) -> None:
         compile_same(builder, *self.rows(builder))
