@@ -23,7 +23,8 @@ from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.srs import srs_id_of, table_depth
 from zkp_nb.table import ColumnType, Table, from_frame, vectors
 from zkp_nb.table.columns import Column
-from zkp_nb.table.frames import at_hand
+from zkp_nb.table.frames import at_hand, may_be_mixed
+from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
@@ -136,16 +137,24 @@ class CommittedTables:
         digest = from_frame(frame).digest if is_rounded else table.digest
         known = self._meant(digest, variable)
         types: dict[str, ColumnType] = {}
+        names = {*table.names}
         for name in sources or (() if known else self._with_rows_of(table)):
             for column in self._held[name].table.columns:
-                untyped = column.name in table.names and column.name not in types
-                if untyped and _may_come_from(table.column(column.name), column):
+                if (
+                    column.name in names
+                    and column.name not in types
+                    and _may_come_from(table.column(column.name), column)
+                ):
                     types[column.name] = column.type
         types |= _renamed(table, types, [self._held[name].table for name in sources])
         for record in known[0].record.columns if known else ():
             types.setdefault(record.name, ColumnType.from_json(record.type))
         for declared in [*(scales or ()), *(widths or ())]:
             types.pop(declared, None)
+        if MIXED in types.values():
+            # Any value can be tagged, but a column that was converted to numbers must keep its sums and its order.
+            untyped = may_be_mixed(frame)
+            types = {name: type_ for name, type_ in types.items() if type_ != MIXED or name in untyped}
         return Content(table.aligned(types), known, digest)
 
     def _with_rows_of(self, table: Table) -> Sequence[str]:

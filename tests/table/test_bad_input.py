@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import datetime as dt
-import uuid
 from decimal import Decimal
 from fractions import Fraction
 from typing import Any
@@ -45,12 +44,7 @@ NOT_WHOLE_DAYS = pa.Array.from_buffers(pa.date64(), 1, [None, pa.py_buffer(np.ar
         (pd.DataFrame(), "no columns"),
         (pl.DataFrame(), "no columns"),
         (pa.table({}), "no columns"),
-        (pd.DataFrame({"x": []}), "no rows"),
-        (pl.DataFrame({"x": []}, schema={"x": pl.Int64}), "no rows"),
-        (arrow(pa.array([], pa.int8())), "no rows"),
         (pl.LazyFrame({"x": [1]}), "collect"),
-        (pd.Series([1]), "to_frame"),
-        (pl.Series([1]), "to_frame"),
         ({"x": [1]}, "dict is not a frame"),
         (np.zeros((2, 2)), "ndarray is not a frame"),
         (None, "not a frame"),
@@ -60,11 +54,6 @@ NOT_WHOLE_DAYS = pa.Array.from_buffers(pa.date64(), 1, [None, pa.py_buffer(np.ar
         (pd.DataFrame([[1, 2]], columns=[1, "1"]), "named '1'"),
         (pl.DataFrame({"x": [1], "": [2]}), "Column 2 of the frame has an empty name"),
         (pd.DataFrame([[1]], columns=pd.Index(["\ud800"], dtype=object)), "surrogate"),
-        (pd.DataFrame({"x": [1]}, index=["a"]), "reset_index"),
-        (pd.DataFrame({"x": [1]}, index=[1.5]), "reset_index"),
-        (pd.DataFrame({"x": [1]}, index=pd.to_datetime(["2020"])), "reset_index"),
-        (pd.DataFrame({"x": [1]}, index=pd.MultiIndex.from_tuples([(1, 2)])), "reset_index"),
-        (pd.DataFrame({"x": [1]}, index=pd.Index([1], name="x")), "named 'x'"),
     ],
 )
 def test_frames(frame: object, says: str) -> None:
@@ -74,24 +63,14 @@ def test_frames(frame: object, says: str) -> None:
 @pytest.mark.parametrize(
     ("frame", "says"),
     [
-        (objects(1, "a"), "int, text"),
-        (objects("a", b"b"), "bytes, text"),
-        (objects(True, 2), "bool, int"),
-        (objects(Decimal(1), 0.5), "decimal, float"),
-        (objects(2**60 + 1, 0.5), "float, int"),
-        (objects(10**400, 0.5), "float, int"),
-        (objects(dt.date(2020, 1, 1), dt.datetime(2020, 1, 1)), "date, timestamp"),
-        (objects(dt.timedelta(1), 1), "duration, int"),
-        (objects(dt.datetime(2020, 1, 1), dt.datetime(2020, 1, 1, tzinfo=dt.UTC)), "different zones"),
-        (objects(dt.datetime(2020, 1, 1, tzinfo=BERLIN), dt.datetime(2020, 1, 1, tzinfo=dt.UTC)), "zones"),
+        (objects(10**400, 0.5), "38 digits"),
         (objects([1, "a"]), "different kinds"),
         (objects(["a", b"b"]), "different kinds"),
-        (objects([1], {"a": 1}), "list, record"),
         (objects([{"day": dt.date(2020, 1, 1)}]), "date32[day] within lists or records"),
         (objects(object()), "object"),
         (objects(1j), "complex"),
-        (objects(uuid.UUID(int=1)), "UUID"),
-        (objects(dt.time(1)), "time"),
+        (objects(dt.time(1, tzinfo=BERLIN)), "time zone"),
+        (objects("a", object()), "map(str)"),
         (objects(Fraction(1, 2)), "Fraction"),
         (objects("\ud800"), "surrogate"),
         (objects(10**39), "38 digits"),
@@ -103,14 +82,11 @@ def test_frames(frame: object, says: str) -> None:
         (pd.DataFrame({"x": [1j]}), "complex"),
         (pd.DataFrame({"x": np.array([1.5], np.longdouble)}), np.dtype(np.longdouble).name),
         (pd.DataFrame({"x": pd.arrays.SparseArray([0, 1])}), "to_dense"),
-        (pd.DataFrame({"x": pd.Categorical([1, "a"])}), "int, text"),
         (pl.DataFrame({"x": [[2**63]]}, schema={"x": pl.List(pl.UInt64)}), "from 2^63 on"),
         (pl.DataFrame({"x": pl.Series([object()], dtype=pl.Object)}), "Python objects"),
-        (pl.DataFrame({"x": [dt.time(1)]}), "times of day"),
         (pl.DataFrame({"x": pl.Series([2**127 - 1], dtype=pl.Int128)}), "38 digits"),
         (arrow(pa.array([[("a", 1)]], pa.map_(pa.string(), pa.int64()))), "maps or unions"),
         (arrow(pa.array([(1, 2, 3)], pa.month_day_nano_interval())), "calendar intervals"),
-        (arrow(pa.array([b"0" * 16], pa.uuid())), "uuid"),
         (arrow(pa.array([2**62], pa.timestamp("s"))), "64 bits in microseconds"),
         (arrow(pa.array([-(2**62)], pa.duration("ms"))), "64 bits in microseconds"),
         (arrow(NOT_WHOLE_DAYS), "whole days"),
@@ -154,7 +130,7 @@ def test_declarations(declared: dict[str, Any], says: str) -> None:
 
 def test_no_message_shows_a_value() -> None:
     times = arrow(pa.array([424242 << 40], pa.timestamp("s")))
-    for frame in (objects("secret", 424242), objects(10**38 * 424242), times):
+    for frame in (objects("secret", 424242j), objects(10**38 * 424242), times):
         message = str(refused(frame))
         assert "secret" not in message
         assert "424242" not in message

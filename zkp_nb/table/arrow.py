@@ -67,7 +67,6 @@ def _converted(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> Col
     type_ = data.type
     for test, what, todo in (
         (pt.is_nested, "maps or unions", "Convert it to lists or records."),
-        (pt.is_time, "times of day", "Convert it to a duration since midnight, or to text."),
         (pt.is_interval, "calendar intervals", "Convert it to a duration."),
     ):
         if test(type_):

@@ -15,7 +15,9 @@ Bytes: TypeAlias = "npt.NDArray[np.uint8]"
 FIELD_MODULUS: Final = 21888242871839275222246405745257275088548364400416034343698204186575808495617
 """Order r of BN254's groups: cells are integers modulo r."""
 
-HASH_TAGS: Final = {kind: f"zkp_nb/{kind}\0".encode() for kind in ("text", "bytes", "list", "record")}
+HASH_TAGS: Final = {
+    kind: f"zkp_nb/{kind}\0".encode() for kind in ("text", "bytes", "list", "record", "value")
+}
 """Prefixes that separate the hashes of one kind of values from those of others, and from any other use of SHA-256."""
 
 _SIGN: Final = 1 << 63

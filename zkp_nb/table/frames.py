@@ -5,25 +5,26 @@ Every frame comes in as Arrow columns. A library is looked at only if the user h
 
 from __future__ import annotations
 
-import json
-from collections.abc import Collection, Mapping
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any, TypeAlias
 
 import numpy as np
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.arrow import column_from_arrow
 from zkp_nb.table.columns import Column
 from zkp_nb.table.exports import exported, exports_table, is_of
-from zkp_nb.table.from_pandas import pandas_column, pandas_columns
+from zkp_nb.table.extensions import converted
+from zkp_nb.table.from_pandas import pandas_column, pandas_columns, untyped_columns
 from zkp_nb.table.from_polars import polars_columns
+from zkp_nb.table.index import row_label_fields
 from zkp_nb.table.natural import cast, check_scale
-from zkp_nb.table.nested import is_nested, nested_column
+from zkp_nb.table.objects import canonical
 from zkp_nb.table.table import Table
 from zkp_nb.table.types import ColumnType
 
-Named: TypeAlias = "list[tuple[str, pa.ChunkedArray[Any]]]"
+Named: TypeAlias = "Sequence[tuple[str, pa.ChunkedArray[Any] | Column]]"
 
 _WIDTHS = {f"{sign}int{bits}": (bits, not sign) for sign in ("", "u") for bits in (8, 16, 32, 64)}
 
@@ -38,8 +39,27 @@ def is_pandas(obj: object) -> bool:
     return is_of(obj, "pandas", "DataFrame")
 
 
+def is_series(obj: object) -> bool:
+    """Whether it is a Series of pandas or polars."""
+    return is_of(obj, "pandas", "Series") or is_of(obj, "polars", "Series")
+
+
+def as_frame(obj: Any) -> Any:
+    """The frame of a Series; anything else unchanged. An unnamed Series gives the column `0`, as in pandas."""
+    if not is_series(obj):
+        return obj
+    return obj.to_frame("0") if isinstance(obj.name, str) and not obj.name else obj.to_frame()
+
+
+def may_be_mixed(frame: object) -> set[str]:
+    """Names of the columns that the frame's library allows to hold values of several kinds."""
+    frame = as_frame(frame)
+    return untyped_columns(frame) if is_pandas(frame) else set()
+
+
 def at_hand(frame: object) -> Any:
     """A frame that can be read again and again: of a query, a stream or what lies on disk the rows that it has now."""
+    frame = as_frame(frame)
     if is_pandas(frame) or is_of(frame, "polars", "DataFrame") or isinstance(frame, pa.Table):
         return frame
     return exported(frame) if exports_table(frame) else frame
@@ -51,6 +71,9 @@ def column_of(frame: Any, name: str) -> Any:
     Raises:
         KeyError, TypeError: there is none, or it is no frame.
     """
+    frame = as_frame(frame)
+    if isinstance(frame, pa.Table):
+        return converted(name, frame[name], frame.field(name).metadata)
     return pandas_column(frame, name) if is_pandas(frame) else frame[name]
 
 
@@ -67,8 +90,8 @@ def from_frame(
     Without declarations every column gets its natural type (docs/tables.md). The result is a snapshot.
 
     Args:
-        frame: pandas or polars DataFrame, dataset of Hugging Face or pyarrow, or any table with the Arrow PyCapsule
-            interface.
+        frame: pandas or polars DataFrame or Series, dataset of Hugging Face or pyarrow, or any table with the Arrow
+            PyCapsule interface.
         scales: digits after the point, for columns of numbers. Floats without a last digit are rounded, and the
             column's type says so; of all others every value must be exact with that many.
         widths: bits (8, 16, 32, 64, signed) or a name such as `"uint16"`, for columns of int or decimal. A
@@ -78,25 +101,19 @@ def from_frame(
             column.
 
     Raises:
-        TableError: not a frame, or empty, or a column cannot be committed or declared so; says which, and
+        TableError: not a frame, or a column cannot be committed or declared so; says which, and
             what to do.
     """
     _check_mapping("scales", scales, '{"price": 2}')
     _check_mapping("widths", widths, '{"age": 8}')
-    named = _columns(frame)
+    named = _columns(as_frame(frame))
     _check_names([name for name, _ in named])
     scales, widths, types = scales or {}, widths or {}, types or {}
     for declared in (scales, widths, nullable, types):
         _check_declared(declared, [name for name, _ in named])
-    if len(named[0][1]) == 0:
-        raise TableError(
-            "The frame has no rows.",
-            why="There is nothing to commit.",
-            todo="Check the filter that it comes from.",
-        )
     columns = []
     for name, data in named:
-        column = (nested_column if is_nested(data.type) else column_from_arrow)(name, data)
+        column = canonical(name, data)
         if name in types:
             if name in scales or name in widths:
                 raise TableError(
@@ -108,9 +125,9 @@ def from_frame(
         if name in widths:
             column = _with_width(column, widths[name])
         if name in nullable and not column.nullable:
-            column = Column.of(name, column.type, column.data, np.zeros(len(data), np.bool_))
+            column = Column.of(name, column.type, column.data, np.zeros(len(column.data[0]), np.bool_))
         columns.append(column)
-    return Table(len(named[0][1]), tuple(columns))
+    return Table(len(columns[0].data[0]), tuple(columns))
 
 
 def _columns(frame: Any) -> Named:
@@ -123,8 +140,6 @@ def _columns(frame: Any) -> Named:
             "A LazyFrame has no rows yet, and the order that they will come in is not fixed.",
             todo="State the order and collect it first: frame.sort(...).collect().",
         )
-    if is_of(frame, "pandas", "Series") or is_of(frame, "polars", "Series"):
-        raise TableError("A single series is not a frame.", todo="Turn it into one with .to_frame().")
     if isinstance(frame, Mapping) and any(map(is_frame, frame.values())):
         raise TableError(
             f"The {type(frame).__name__} holds several tables.", todo='Take them one by one: parts["train"].'
@@ -135,21 +150,12 @@ def _columns(frame: Any) -> Named:
             todo="Give a pandas or polars DataFrame, or a table that exports Arrow.",
         )
     table = frame if isinstance(frame, pa.Table) else exported(frame)
-    unnamed = _unnamed_index(table)
+    omitted = row_label_fields(table)
     return [
-        (name, table.column(at))
-        for at, name in enumerate(table.column_names)
-        if not (name in unnamed and pa.types.is_integer(table.schema.field(at).type))
+        (field.name, converted(field.name, data, field.metadata))
+        for field, data in zip(table.schema, table.columns, strict=True)
+        if field.name not in omitted
     ]
-
-
-def _unnamed_index(table: pa.Table) -> set[str]:
-    """Row numbers that pandas left in an Arrow table or Parquet file: ignored, as in a pandas frame."""
-    try:
-        index = json.loads((table.schema.metadata or {}).get(b"pandas", b"{}")).get("index_columns", [])
-    except (ValueError, AttributeError):
-        return set()
-    return {name for name in index if isinstance(name, str) and name.startswith("__index_level_")}
 
 
 def _check_names(names: list[Any]) -> None:
@@ -171,7 +177,7 @@ def _check_names(names: list[Any]) -> None:
             why="Claims speak of columns by their names.",
             todo="Rename it, or leave it out.",
         )
-    doubled = sorted({name for name in names if names.count(name) > 1})
+    doubled = sorted(name for name, count in Counter(names).items() if count > 1)
     if doubled:
         raise TableError(
             f"More than one column is named {doubled[0]!r}.",

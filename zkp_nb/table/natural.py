@@ -3,7 +3,7 @@
 Natural: whole numbers are `int64` (else `uint64`, else a 128-bit `decimal(0)`); numbers that are exact
 decimals are `decimal` of the smallest scale that holds them all; other floats are `float64`; times are in
 microseconds unless one of them is finer; a null companion exists only where there is a null; a column of
-nothing but nulls is `int64`.
+nothing but nulls, or without rows, is `int64`.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from zkp_nb.table.cells import (
     wide_from_ints,
 )
 from zkp_nb.table.columns import Column
+from zkp_nb.table.mixed import MIXED, as_mixed
 from zkp_nb.table.rounding import how_exact, rounded
 from zkp_nb.table.types import MAX_SCALE, UNITS, ColumnType
 
@@ -35,6 +36,8 @@ _PROBE: Final = 4096  # rows looked at before a whole column is: most refusals c
 
 def natural(column: Column) -> Column:
     """The same values in their natural type."""
+    if not len(column.data[0]):
+        return no_rows(column.name, ColumnType.integer())
     null = column.null if column.nullable and column.part("null").cells.any() else None
     type_, data = column.type, column.data
     if null is not None and null.all():
@@ -119,6 +122,11 @@ def empty(name: str, type_: ColumnType, null: Cells) -> Column:
     return Column.of(name, type_, (np.zeros(*_layout(type_, n)),), null)
 
 
+def no_rows(name: str, type_: ColumnType) -> Column:
+    """A column of a table without rows, of any type."""
+    return empty(name, type_, np.zeros(0, np.bool_)).never_null()
+
+
 def cast(column: Column, target: ColumnType) -> Column:
     """The same values in a declared type; the nearest ones where it is a rounded one.
 
@@ -130,6 +138,10 @@ def cast(column: Column, target: ColumnType) -> Column:
         return column
     if null is not None and null.all():
         return empty(column.name, target, null)
+    if not len(column.data[0]):
+        return no_rows(column.name, target)
+    if target == MIXED:
+        return as_mixed(column)
     if target.rounded:
         return rounded(column, target)
     if type_.kind == "float64" and target.kind in ("int", "decimal"):

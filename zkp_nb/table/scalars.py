@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-from datetime import UTC, date, datetime, timedelta, tzinfo
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from decimal import Decimal
 from fractions import Fraction
 from numbers import Integral, Rational
 from typing import TYPE_CHECKING
+from uuid import UUID
 from zoneinfo import ZoneInfo
 
 import numpy as np
@@ -30,8 +31,10 @@ def is_numpy(value: object) -> bool:
 
 def plain(value: object) -> object:
     """A number, text or truth value of numpy as one of Python; a float of fewer than 64 bits as the number that it
-    prints as, which is its cell, too. Anything else as it is.
+    prints as, which is its cell, too; a UUID as its string. Anything else as it is.
     """
+    if isinstance(value, UUID):
+        return str(value)
     if not is_numpy(value) or not isinstance(value, np.generic):
         return value
     if isinstance(value, (np.datetime64, np.timedelta64)):
@@ -49,7 +52,13 @@ def encode_hashed(type_: ColumnType, value: object) -> tuple[int, int]:
             why="They are committed as hashes of all that they hold.",
             todo="Make a column of what is looked for first.",
         )
-    if type_.kind == "text" and isinstance(value, str):
+    if type_.kind == "mixed" and not isinstance(value, str):
+        raise TableError(
+            "A column of mixed values can be compared with strings only.",
+            why="Its values are committed as hashes.",
+            todo='Convert it to one type first, for example with pd.to_numeric(column, errors="coerce").',
+        )
+    if type_.kind in ("text", "mixed") and isinstance(value, str):
         try:
             return hash_scalar("text", str(value).encode())
         except UnicodeEncodeError:
@@ -98,7 +107,7 @@ def floor_cell(type_: ColumnType, value: object) -> tuple[int, bool]:
             ns = _duration_ns(value)
             if ns is not None:
                 return _floor(Fraction(ns, _NS[type_.unit or "us"]))
-        case "text" | "bytes" | "nested":
+        case _ if type_.is_hashed:
             raise TableError(
                 f"A column of {type_.kind} has no order.",
                 why="It is committed as hashes.",
@@ -132,7 +141,7 @@ def decode_cell(type_: ColumnType, cell: int) -> object:
             return _decode_timestamp(cell, type_.unit or "us", type_.zone)
         case "duration":
             return _decode_duration(cell, type_.unit or "us")
-        case "text" | "bytes" | "nested":
+        case _ if type_.is_hashed:
             raise TableError(f"A cell of {type_.kind} cannot be read back.", why="It is a part of a hash.")
     raise TableError(f"The cell is not the code of any {type_.kind} value.")
 
@@ -258,6 +267,8 @@ def zone_info(zone: str) -> tzinfo:
 
 
 def _duration_ns(value: object) -> int | None:
+    if isinstance(value, time) and value.tzinfo is None:  # times of day are committed as durations
+        value = datetime.combine(_EPOCH, value) - _EPOCH
     asm8 = getattr(value, "asm8", None)
     if isinstance(asm8, np.timedelta64):
         return _numpy_ns(asm8)

@@ -31,7 +31,7 @@ class Table:
     """A snapshot of a frame: it shares no memory that a later edit of the frame could change.
 
     Attributes:
-        n_rows: at least 1.
+        n_rows: may be 0; such a table can be committed, but no circuit reads it.
         columns: at least one, with distinct names.
     """
 
@@ -49,12 +49,15 @@ class Table:
         Raises:
             TableError: there is none.
         """
-        for column in self.columns:
-            if column.name == name:
-                return column
+        if isinstance(name, str) and name in self._by_name:
+            return self._by_name[name]
         raise TableError(
             f"There is no column {name!r}.", todo=f"The columns are {', '.join(map(repr, self.names))}."
         )
+
+    @cached_property
+    def _by_name(self) -> dict[str, Column]:
+        return {column.name: column for column in reversed(self.columns)}
 
     @cached_property
     def column_digests(self) -> tuple[bytes, ...]:

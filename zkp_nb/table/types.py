@@ -28,6 +28,7 @@ _FIELDS: Final[Mapping[str, tuple[str, ...]]] = {
     "text": (),
     "bytes": (),
     "nested": (),
+    "mixed": (),
     "date": (),
     "timestamp": ("unit", "zone"),
     "duration": ("unit",),
@@ -41,8 +42,8 @@ class ColumnType:
     """Type of a column.
 
     Attributes:
-        kind: `int`, `bool`, `decimal`, `float64`, `text`, `bytes`, `nested` (lists and records), `date`, `timestamp`,
-            `duration`.
+        kind: `int`, `bool`, `decimal`, `float64`, `text`, `bytes`, `nested` (lists and records), `mixed` (values of
+            several kinds), `date`, `timestamp`, `duration`.
         bits: width of an `int` (8, 16, 32, 64) or of the scaled integer of a `decimal` (these and 128).
         signed: of an `int` or `decimal`.
         scale: number of digits after the point of a `decimal`: its cell is `x * 10**scale`.
@@ -134,7 +135,7 @@ class ColumnType:
     def interval(self) -> tuple[int, int] | None:
         """Inclusive bounds of a cell read as a signed integer, from the type alone.
 
-        None for text, bytes and nested values, whose cells are hashes.
+        None for text, bytes, nested and mixed values, whose cells are hashes.
         """
         return self._interval
 
@@ -188,7 +189,7 @@ class ColumnType:
     @property
     def is_hashed(self) -> bool:
         """The column is committed as two parts of a hash, `head` and `tail`."""
-        return self.kind in ("text", "bytes", "nested")
+        return self.kind in ("text", "bytes", "nested", "mixed")
 
     @property
     def wide(self) -> bool:
