@@ -1,9 +1,11 @@
 """Whether a frame is still what it was when it was last hashed, without reading it.
 
 pandas 3 copies what is shared before it writes (Copy-on-Write), and polars always has. So while a shallow copy is
-held, a frame whose columns lie in the same memory as then has not been written to. What writes past that
-(`series.array[0] = 1`, a numpy array that a frame was made of without copying) is looked for by its traces;
-where nothing can be said, the frame is hashed again.
+held, a frame with the same labels, whose columns and index lie in the same memory as then, has not been written to. What
+writes past that (`series.array[0] = 1`, a numpy array that a frame was made of without copying) is looked for by its
+traces; where nothing can be said, the frame is hashed again.
+
+This only saves time between cells. Before a receipt is handed out for a frame, the frame is always hashed.
 """
 
 from __future__ import annotations
@@ -14,9 +16,26 @@ import weakref
 from collections.abc import Collection
 from typing import Any, Final
 
+import numpy as np
+from numpy.lib.array_utils import byte_bounds
+
 from zkp_nb.table.exports import is_of
 
-_PAST_COPY_ON_WRITE: Final = re.compile(r"\.(?:array|setflags|_mgr|_values|_data|data_ptr)\b|\bctypes\b")
+_PAST_COPY_ON_WRITE: Final = re.compile(
+    r"\.(?:array|setflags|writeable|_mgr|_values|_data|data_ptr)\b|\bctypes\b"
+    r"|(?:\.values|\.to_numpy\(.*\))\[.*\]\s*[-+*/%&|^]*=(?!=)"
+)
+
+_STORAGE: Final = ("_ndarray", "_data", "_mask", "_pa_array", "_left", "_right")
+"""Where the extension arrays of pandas keep their values."""
+
+_MUTABLE: Final = (list, dict, tuple, bytearray, memoryview, np.ndarray)
+"""Cells that can change, or hold something that can."""
+
+_MAX_ELEMENTS: Final = 200
+
+Span = tuple[int, int]
+"""The first address of some memory, and the one behind it."""
 
 
 def writes_past(code: str) -> bool:
@@ -32,45 +51,57 @@ class Held:
         self.trouble = trouble
         self._frame = weakref.ref(frame)
         self._memory = _memory(frame)
+        if isinstance(self._memory, _Same):
+            arrays = (each for each in self._memory.objects if isinstance(each, np.ndarray))
+            if any(map(_has_mutable_cells, arrays)):
+                self._memory = None
         # Shares all memory; as long as it lives, whoever writes to the frame writes elsewhere.
         self._copy = None if self._memory is None else _shallow(frame)
 
-    def same(self, frame: object, exposed: Collection[int] = ()) -> bool:
+    def same(self, frame: object, exposed: Collection[Span] = ()) -> bool:
         """Whether this very frame certainly has the content that it had.
 
         Args:
-            exposed: ids of numpy arrays that somebody else could write to.
+            exposed: memory that somebody else could write to.
         """
         if self._memory is None or self._frame() is not frame:
             return False
-        return self._memory == _memory(frame) and not _owners(frame) & set(exposed)
+        if self._memory != _memory(frame):
+            return False
+        spans = _spans(frame, self._memory) if exposed else ()
+        return not any(start < last and first < end for start, end in spans for first, last in exposed)
 
 
-def exposed_arrays(variables: dict[str, Any]) -> set[int]:
-    """Ids of numpy arrays that variables hold, and of those that they are views of."""
-    numpy = sys.modules.get("numpy")
-    if numpy is None:
-        return set()
-    found = set()
-    for value in list(variables.values()):
-        while isinstance(value, numpy.ndarray):
-            found.add(id(value))
-            value = value.base
-    return found
+def exposed_arrays(variables: dict[str, Any]) -> set[Span]:
+    """The memory of the writable arrays that variables hold, themselves or in a small list or dictionary."""
+    values = list(variables.values())
+    for each in values[:]:
+        if type(each) in (list, tuple, dict) and len(each) <= _MAX_ELEMENTS:
+            values += each.values() if isinstance(each, dict) else each
+    arrays = (part for each in values for part in _storage(each))
+    return {byte_bounds(each) for each in arrays if issubclass(type(each), np.ndarray) and each.flags.writeable}
+
+
+def _storage(array: Any) -> list[Any]:
+    """An array, and of an extension array of pandas also those that hold its values."""
+    pandas = sys.modules.get("pandas")
+    if pandas is None or not issubclass(type(array), pandas.api.extensions.ExtensionArray):
+        return [array]
+    return [array, *(getattr(array, name) for name in _STORAGE if hasattr(array, name))]
 
 
 class _Same:
     """Equal only to a holder of the very same objects; keeps them alive, so that no id is used twice."""
 
     def __init__(self, objects: list[Any], labels: list[Any]) -> None:
-        self._objects = objects
+        self.objects = objects
         self._labels = labels
 
     def __eq__(self, other: object) -> bool:
         return (
             isinstance(other, _Same)
-            and len(self._objects) == len(other._objects)
-            and all(mine is theirs for mine, theirs in zip(self._objects, other._objects, strict=True))
+            and len(self.objects) == len(other.objects)
+            and all(mine is theirs for mine, theirs in zip(self.objects, other.objects, strict=True))
             and self._labels == other._labels
         )
 
@@ -87,7 +118,15 @@ def _memory(frame: Any) -> Any:
                 return None  # writes in place
             blocks = frame._mgr.blocks
             places = [block.mgr_locs.as_array.tolist() for block in blocks]
-            return _Same([block.values for block in blocks], [list(frame.columns), *places])
+            index = frame.index
+            arrays = [block.values for block in blocks]
+            if index.nlevels > 1:
+                arrays += [*index.codes, *(level._values for level in index.levels)]
+            elif not is_of(index, "pandas", "RangeIndex"):
+                arrays.append(index._values)
+            # As text: 1, 1.0 and True are equal, and are different column names.
+            labels = [*map(repr, (*frame.columns, *index.names)), len(index), *places]
+            return _Same([index, *(part for each in arrays for part in _storage(each))], labels)
         if _is(frame, "polars"):
             table = frame.to_arrow(compat_level=sys.modules["polars"].CompatLevel.newest())
             return [
@@ -100,8 +139,8 @@ def _memory(frame: Any) -> Any:
 
 
 def _buffers(chunk: Any) -> list[Any]:
-    places = [None if each is None else each.address for each in chunk.buffers()]
-    return [str(chunk.type), len(chunk), chunk.offset, *places]
+    spans = [None if each is None else (each.address, each.address + each.size) for each in chunk.buffers()]
+    return [str(chunk.type), len(chunk), chunk.offset, spans]
 
 
 def _shallow(frame: Any) -> Any:
@@ -110,15 +149,20 @@ def _shallow(frame: Any) -> Any:
     return frame.copy(deep=False) if _is(frame, "pandas") else frame.clone()
 
 
-def _owners(frame: Any) -> set[int]:
-    """Ids of the arrays that a pandas frame's memory belongs to."""
-    found = set()
-    for block in frame._mgr.blocks if _is(frame, "pandas") else ():
-        array = block.values
-        while getattr(array, "base", None) is not None:
-            array = array.base
-            found.add(id(array))
-    return found
+def _has_mutable_cells(array: Any) -> bool:
+    """Whether cells are Python objects that can be edited in place, such as lists."""
+    if array.dtype != object:
+        return False
+    return any(issubclass(each, _MUTABLE) for each in set(map(type, array.ravel())))
+
+
+def _spans(frame: Any, memory: Any) -> list[Span]:
+    """The memory that holds the cells of a frame, of which `_memory` gave that."""
+    if _is(frame, "pandas"):
+        return [byte_bounds(each) for each in memory.objects if isinstance(each, np.ndarray)]
+    if _is(frame, "polars"):
+        return [span for column in memory[1] for chunk in column for span in chunk[-1] if span]
+    return []
 
 
 def _is(frame: object, library: str) -> bool:

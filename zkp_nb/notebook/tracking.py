@@ -29,7 +29,7 @@ from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
-from zkp_nb.notebook.held import Held, exposed_arrays, writes_past
+from zkp_nb.notebook.held import Held, Span, exposed_arrays, writes_past
 from zkp_nb.parentage import Tracked
 from zkp_nb.progress import Progress
 from zkp_nb.receipt import Dataset, Receipt
@@ -112,6 +112,7 @@ class Tracker:
         self._values: dict[str, frozenset[Version]] = {}
         self._versions: dict[bytes, Version] = {}
         self._held: dict[int, Held] = {}
+        self._exposed: set[Span] = set()
         self._bare = False  # some code writes to memory directly, so that nothing is known without a look
         self._troubles: dict[str, str] = {}
         self._jobs: queue.Queue[_Job] = queue.Queue()
@@ -177,12 +178,14 @@ class Tracker:
 
     def version_of(self, frame: object) -> Version | str:
         """The content of a variable's frame, or why it is not followed."""
+        # A receipt depends on the answer, so the frame is read whatever `Held` says.
+        digest, trouble = _digest(frame)
         look = self._held.get(id(frame))
-        if look is None or not look.same(frame):
-            look = Held(frame, *_digest(frame))
-        if look.digest is None:
-            return look.trouble or "not tracked. It has no rows."
-        return self._versions.get(look.digest, "not tracked. Nobody saw how it was made.")
+        if look is not None and look.digest != digest:
+            del self._held[id(frame)]
+        if digest is None:
+            return trouble or "not tracked. It has no rows."
+        return self._versions.get(digest, "not tracked. Nobody saw how it was made.")
 
     def seen(self, dataset_id: str) -> Tracked:
         """What is known of a dataset's content."""
@@ -337,7 +340,9 @@ class Tracker:
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it has no rows or cannot be committed."""
-        exposed = exposed_arrays(self._shell.user_ns)
+        # A cell may have written to an array and then dropped it.
+        before, self._exposed = self._exposed, exposed_arrays(self._shell.user_ns)
+        exposed = before | self._exposed
         held: dict[int, Held] = {}
         found = {}
         for name, frame in self._frames().items():

@@ -98,7 +98,9 @@ def _steps(last: Version, made: Mapping[str, Version]) -> list[Receipt]:
         if receipt is None or receipt.index in found or (found and receipt.status == "committed"):
             continue
         found[receipt.index] = receipt
-        waiting += [made[each] for each in receipt.file.entry.named().get("inputs", ()) if each in made]
+        # A receipt of several steps starts where the first ones do, not at the inputs of its last.
+        inputs = (each for entry in receipt.file.entries for each in entry.named().get("inputs", ()))
+        waiting += [made[each] for each in dict.fromkeys(inputs) if each in made]
     first, *others = found.values()
     return [first, *sorted(others, key=lambda each: each.index)]
 
