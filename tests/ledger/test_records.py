@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import unicodedata
 from collections.abc import Callable
 from typing import Any
 
@@ -21,7 +22,7 @@ from zkp_nb.ledger import (
     canonical_json,
     named_datasets,
 )
-from zkp_nb.ledger.records import MAX_LEAF_BYTES, parse_leaf
+from zkp_nb.ledger.records import MAX_LEAF_BYTES, check_time, is_printable, parse_leaf
 
 MakeRecord = Callable[..., DatasetRecord]
 MakeProof = Callable[..., ProofEntry]
@@ -216,3 +217,31 @@ def test_a_proof_in_another_base64_is_refused(record: MakeRecord, proofs: str) -
 def test_a_leaf_of_another_kind_is_refused(leaf: bytes) -> None:
     with pytest.raises(LedgerError):
         parse_leaf(leaf)
+
+
+@pytest.mark.parametrize(
+    "name", ["Größe 表", "\U0001fae8", "\U0001fae9", "\U0002ebf0", "\U000323b0", "\u2764\ufe0f"]
+)
+def test_names_of_any_unicode_version_are_valid(record: Callable[..., DatasetRecord], name: str) -> None:
+    """Among them characters that Unicode 15, 15.1, 16 and 17 added; Python 3.11 knows Unicode 14."""
+    entry = DatasetEntry(record=record(name))
+    assert parse_leaf(entry.leaf()) == entry
+
+
+def test_no_name_that_this_interpreter_can_print_is_refused() -> None:
+    """Ledgers hold names that were checked with `str.isprintable`."""
+    assert is_printable("".join(filter(str.isprintable, map(chr, range(0x110000)))))
+
+
+def test_control_and_format_characters_are_refused() -> None:
+    invisible = {"Cc", "Cf", "Cs", "Co", "Zs", "Zl", "Zp"}
+    category = unicodedata.ucd_3_2_0.category  # The one version that every interpreter has.
+    refused = [each for each in map(chr, range(0x21, 0x10000)) if category(each) in invisible]
+    assert not any(map(is_printable, [*refused, "\u2066", "\u061c", "\U000e0041"]))
+
+
+def test_times_are_valid_whatever_the_interpreter_parses() -> None:
+    assert check_time("0999-01-01T00:00:00Z")
+    for text in ("2026-11-23T24:00:00Z", "2026-02-30T00:00:00Z", "2026-11-23T20:00:60Z"):
+        with pytest.raises(LedgerError):
+            check_time(text)

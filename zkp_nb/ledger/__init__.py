@@ -20,6 +20,7 @@ from zkp_nb.ledger.records import (
     DatasetRecord,
     Entry,
     ProofEntry,
+    UnreadableEntry,
     canonical_json,
     named_datasets,
 )
@@ -44,6 +45,7 @@ __all__ = [
     "NoteError",
     "ProofEntry",
     "ReceiptFile",
+    "UnreadableEntry",
     "Verifier",
     "VerifierKey",
     "canonical_json",

@@ -10,7 +10,8 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from datetime import UTC, datetime
 from functools import cached_property, lru_cache
 from typing import Annotated, Any, Final, Literal, Self, TypeVar
@@ -37,9 +38,30 @@ SAFE_INTEGER: Final = 2**53 - 1
 """Largest integer that every JSON reader takes back as it was; larger ones are decimal text."""
 
 _TIME: Final = "%Y-%m-%dT%H:%M:%SZ"
+_TIME_FORM: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-9]{2}:[0-9]{2}Z")
 _HEX32 = re.compile(r"[0-9a-f]{64}")
 
+_UNPRINTABLE: Final = re.compile(
+    r"[\x00-\x1f\x7f-\xa0\xad\u0600-\u0605\u061c\u06dd\u070f\u0890\u0891\u08e2\u1680\u180e\u2000-\u200f\u2028-\u202f"
+    r"\u205f-\u206f\u3000\ud800-\uf8ff\ufdd0-\ufdef\ufeff\ufff0-\ufffb\ufffe\uffff\U000110bd\U000110cd"
+    r"\U00013430-\U0001343f\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e00ff\U000e01f0-\U0010ffff]"
+)
+"""Control, format, separator (except the space), surrogate and private-use characters of Unicode 15.1, and the code
+points reserved for invisible ones. This list is part of the record format and must never grow."""
+
 Model = TypeVar("Model", bound=BaseModel)
+
+
+class UnreadableEntry(LedgerError):
+    """An entry of a log is not of a form that this version knows."""
+
+    def __init__(self, what: str = "An entry of the log cannot be read.", *, why: str = "") -> None:
+        super().__init__(what, why=why, todo="A newer version may have written it: upgrade zkp-nb.")
+
+
+def is_printable(text: str) -> bool:
+    """Like `str.isprintable`, but independent of the interpreter's Unicode version: unassigned code points pass."""
+    return _UNPRINTABLE.search(text) is None
 
 
 def canonical_json(document: Any) -> bytes:
@@ -132,8 +154,8 @@ def check_hex32(text: str, what: str) -> str:
 def check_time(text: str) -> str:
     """`text`, if it is an RFC 3339 time in UTC with whole seconds; else a `LedgerError`."""
     try:
-        # `strptime` takes ten times as long; other forms that are read here do not come back as they were.
-        exact = datetime.fromisoformat(text).strftime(_TIME) == text
+        # What `fromisoformat` accepts and how `strftime` pads years depend on the interpreter; the pattern does not.
+        exact = bool(_TIME_FORM.fullmatch(text) and datetime.fromisoformat(text))
     except ValueError:
         exact = False
     if not exact:
@@ -228,7 +250,7 @@ class DatasetRecord(Document):
     @field_validator("name", mode="before")
     @classmethod
     def _printable_name(cls, value: object) -> str:
-        if not isinstance(value, str) or not 1 <= len(value) <= MAX_NAME or not value.isprintable():
+        if not isinstance(value, str) or not 1 <= len(value) <= MAX_NAME or not is_printable(value):
             raise LedgerError(
                 f"The name of a dataset is text of 1 to {MAX_NAME} characters, all printable.",
                 todo="Choose a shorter, plainer name.",
@@ -419,12 +441,17 @@ class AssertedEntry(_Claim):
     Attributes:
         statement: of kind "asserted".
         reason: why there is no proof, in words.
-        code: the code that is said to have made the change; may be empty.
+        code: the shape of the code that is said to have made the change, with its literals masked; may be empty.
+        code_hash: salted SHA-256 of the full source, which stays in the owner's vault; empty where there is none.
     """
 
     kind: Literal["asserted"] = "asserted"
     reason: str
     code: str = ""
+    # Absent from entries that have none, so that they hash as they always did.
+    code_hash: Annotated[str, Field(pattern=r"^([0-9a-f]{64})?$")] = Field(
+        default="", exclude_if=lambda digest: not digest
+    )
 
     @field_validator("statement")
     @classmethod
@@ -452,19 +479,30 @@ def parse_leaf(leaf: bytes, record: bytes | None = None) -> DatasetEntry | Proof
         record: canonical record kept beside the log, where the leaf holds only its hash.
 
     Raises:
-        LedgerError: the leaf is not one this package writes, or the record is missing or another one.
+        UnreadableEntry: the leaf is not one that this version writes.
+        LedgerError: the record is missing or another one.
     """
-    try:
+    with parsing_entry():
         entry = _LEAVES.validate_json(leaf)
-        if isinstance(entry, HashedDatasetLeaf):
-            if record is None or sha256_hex(record) != entry.record_sha256:
-                raise LedgerError("The record kept beside the log is missing, or not the one the log names.")
+    if isinstance(entry, HashedDatasetLeaf):
+        if record is None or sha256_hex(record) != entry.record_sha256:
+            raise LedgerError("The record kept beside the log is missing, or not the one the log names.")
+        with parsing_entry():
             entry = DatasetEntry(record=DatasetRecord.model_validate_json(record))
-    except ValidationError as error:
-        raise LedgerError("An entry of the log cannot be read.", why=first_complaint(error)) from None
     if entry.leaf() != leaf:
-        raise LedgerError("An entry of the log is not in canonical form.")
+        raise UnreadableEntry("An entry of the log is not in canonical form.")
     return entry
+
+
+@contextmanager
+def parsing_entry() -> Iterator[None]:
+    """Turns the errors of validating a logged entry into `UnreadableEntry`."""
+    try:
+        yield
+    except ValidationError as error:
+        raise UnreadableEntry(why=first_complaint(error)) from None
+    except LedgerError as error:
+        raise UnreadableEntry(why=error.what) from None
 
 
 def first_complaint(error: ValidationError) -> str:

@@ -24,6 +24,7 @@ from zkp_nb.errors import (
     TableError,
     ZkpError,
 )
+from zkp_nb.ledger.records import UnreadableEntry
 
 MEDIA_TYPE: Final = "application/problem+json"
 """Media type of every error answer, RFC 9457 section 3."""
@@ -48,6 +49,7 @@ _ALL: Final = (
     Kind("timeout", 408, "The request took too long to arrive", "Send it again, in smaller parts."),
     Kind("conflict", 409, "The state of the resource does not allow this", "Ask for its state, then go on."),
     Kind("gone", 410, "The resource is no longer there"),
+    Kind("unsupported-version", 412, "The protocol version is not supported", "See the Tus-Version header."),
     Kind("precondition-required", 428, "A header is missing that this request needs"),
     Kind("too-large", 413, "The request is too large", "Send less in one request."),
     Kind("unsupported-media-type", 415, "The content is of another type than this address takes"),
@@ -65,6 +67,8 @@ _ALL: Final = (
     Kind("internal", 500, "The server failed", "Try again; the server's log has the cause."),
     Kind("log-inconsistent", 500, "The log contradicts itself; nothing more is signed",
          "Tell its operator, and keep your checkpoints."),
+    Kind("entry-unreadable", 500, "This server's version cannot read the entry",
+         "Ask its operator to upgrade it."),
     Kind("unavailable", 503, "The server cannot do this now", "Wait as long as Retry-After says."),
 )  # fmt: skip
 
@@ -150,6 +154,8 @@ def of_error(error: ZkpError) -> Problem:
         return Problem("statement-rejected", str(error))
     if isinstance(error, LedgerInconsistent):
         return Problem("log-inconsistent")
+    if isinstance(error, UnreadableEntry):
+        return Problem("entry-unreadable")
     if isinstance(error, (LedgerError, ProvingInterrupted)):
         return Problem("unavailable", "Its storage does not answer.", {"Retry-After": "5"})
     return Problem("internal")

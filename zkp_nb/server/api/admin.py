@@ -9,7 +9,7 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, ValidationError, field_validator
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.records import check_time, first_complaint
+from zkp_nb.ledger.records import check_time, first_complaint, is_printable
 from zkp_nb.server.auth import Role, new_api_key
 from zkp_nb.server.http import FRESH, Admin, Auditor, answer_json, created, node_of, read_body
 from zkp_nb.server.problems import Problem, responses
@@ -33,7 +33,7 @@ class KeyRequest(BaseModel):
     @field_validator("label")
     @classmethod
     def _printable(cls, value: str) -> str:
-        if not value.isprintable():
+        if not is_printable(value):
             raise ValueError("the label has characters that cannot be printed")
         return value
 

@@ -1,0 +1,43 @@
+"""A listing continues past entries of a newer version."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+import pytest
+
+from tests.ledger.conftest import accept, make_record
+from zkp_nb.errors import LedgerError, StatementError
+from zkp_nb.ledger import DatasetEntry, Ledger, LoggedEntry, UnreadableEntry
+from zkp_nb.ledger.listing import Unreadable, listing
+
+
+class NewerEntry(DatasetEntry):
+    """An entry with a field that this version does not know."""
+
+    novelty: Literal[True] = True
+
+
+def test_unreadable_entries_keep_their_places(filled: Ledger) -> None:
+    filled.extend(
+        [NewerEntry(record=make_record("new")), DatasetEntry(record=make_record("last"))], verifier=accept
+    )
+    with pytest.raises(UnreadableEntry, match="upgrade zkp-nb"):
+        filled.entries()
+
+    def kind(logged: LoggedEntry) -> str:
+        if logged.entry.kind == "proof":
+            raise StatementError("No such statement is known.")
+        return logged.entry.kind
+
+    found = listing(filled, 1, 100, kind)
+    shown = [each.index if isinstance(each, Unreadable) else each for each in found]
+    assert shown == ["dataset", 2, *["dataset"] * 4, 7, "dataset"]
+    assert "No such statement" in found[1].reason
+    assert "novelty" in found[6].reason
+    assert listing(filled, 6, 2, kind) == found[5:7]
+
+
+def test_other_errors_end_a_listing(filled: Ledger) -> None:
+    with pytest.raises(LedgerError, match="not in this log"):
+        listing(filled, 0, 100, lambda _: filled.dataset("00" * 32))
