@@ -5,15 +5,17 @@ from __future__ import annotations
 import ssl
 import sys
 from collections.abc import Callable, Iterator, Mapping
-from ipaddress import ip_address
 from typing import Any, Final
 
 import httpx
 import httpx_sse
 from pydantic_core import from_json
+from socksio import SOCKSError
 from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_after_delay
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected, SetupError, StatementError, ZkpError
+from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
+from zkp_nb.ledger.records import UnreadableEntry
 
 MAX_ANSWER: Final = 64 * 1024 * 1024
 """Longest answer that is read, in bytes."""
@@ -61,11 +63,13 @@ class Http:
     def __init__(self, url: str, token: str | None, tls: ssl.SSLContext | None, patience: float) -> None:
         self._url = url
         self._patience = patience
-        self._client = httpx.Client(
+        self._proxy = proxy_for(url)
+        self._client = client_for(
+            url,
+            tls,
             base_url=url,
             headers={} if token is None else {"Authorization": f"Bearer {token}"},
             timeout=httpx.Timeout(30.0, connect=5.0),
-            verify=_trusted() if tls is None else tls,
             event_hooks={"request": [_go_on_with_trace]},
         )
 
@@ -97,7 +101,7 @@ class Http:
             with httpx_sse.connect_sse(self._client, "GET", path, headers=headers) as source:
                 if source.response.is_success:
                     yield from source.iter_sse()
-        except (httpx.TransportError, httpx_sse.SSEError):
+        except (httpx.TransportError, httpx_sse.SSEError, SOCKSError):
             return
 
     def answer(
@@ -145,16 +149,8 @@ class Http:
                     data += chunk
                     if len(data) > MAX_ANSWER:
                         raise LedgerError(f"The answer of {self._url} is longer than {MAX_ANSWER:,} bytes.")
-        except httpx.TransportError as error:
-            unsafe = isinstance(error.__cause__, ssl.SSLCertVerificationError) or "CERTIFICATE" in str(error)
-            failure = Unreachable(
-                f"The server {self._url} cannot be reached.",
-                why="Its certificate is not trusted." if unsafe else f"The connection says: {error}.",
-                todo="Check the address and the network, then try again.",
-            )
-            if unsafe:
-                raise failure from None
-            raise _Again(failure, None) from None
+        except (httpx.TransportError, SOCKSError) as error:
+            raise self._failure(error) from None
         if response.is_success:
             return bytes(data), response.headers
         if response.status_code == 404 and missing:
@@ -164,6 +160,23 @@ class Http:
             raise _Again(error_, _seconds(response.headers.get("retry-after", "")))
         raise error_
 
+    def _failure(self, error: Exception) -> Unreachable | _Again:
+        what = f"The server {self._url} cannot be reached."
+        if _is_untrusted(error):
+            todo = "Add its authority to the system's certificate store, or name a PEM file of it in SSL_CERT_FILE."
+            return Unreachable(what, why="Its certificate is not trusted.", todo=todo)
+        todo = "Check the address and the network, then try again."
+        if self._proxy is not None:
+            todo = f"Check the proxy {self._proxy.url.netloc.decode()}, or add the server's host to NO_PROXY."
+        return _Again(Unreachable(what, why=f"The connection says: {error}.", todo=todo), None)
+
+
+def _is_untrusted(error: BaseException | None) -> bool:
+    """Whether a certificate was refused. The message differs between systems, so the causes are searched."""
+    while error is not None and not isinstance(error, ssl.SSLCertVerificationError):
+        error = error.__cause__ or error.__context__
+    return error is not None
+
 
 def _go_on_with_trace(request: httpx.Request) -> None:
     """Name the caller's span (W3C Trace Context), where the program uses OpenTelemetry: the server goes on from it."""
@@ -171,18 +184,6 @@ def _go_on_with_trace(request: httpx.Request) -> None:
         from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
         TraceContextTextMapPropagator().inject(request.headers)
-
-
-def _trusted() -> ssl.SSLContext:
-    """The certificates that this system trusts, or those that `SSL_CERT_FILE` or `SSL_CERT_DIR` names."""
-    try:
-        return httpx.create_ssl_context()
-    except OSError:  # an ssl.SSLError is one
-        raise LedgerError(
-            "The trusted certificates cannot be read.",
-            why="The environment names them in SSL_CERT_FILE or SSL_CERT_DIR.",
-            todo="Correct that variable, or remove it.",
-        ) from None
 
 
 def _wait(state: RetryCallState) -> float:
@@ -207,6 +208,8 @@ def _refusal(status: int, data: bytes) -> ZkpError:
     said = str(fields.get("detail", ""))[:500]
     if slug in _REFUSALS:
         return _REFUSALS[slug](said or "The server refuses the entry.")
+    if slug == "entry-unreadable":
+        return UnreadableEntry(why="The server's version cannot read it.")
     if status == 401:
         return Refused("The server does not accept the token.", slug, why=said, todo="Ask for a new one.")
     title = str(fields.get("title", f"The server answers with status {status}"))[:200]
@@ -223,20 +226,13 @@ def safe_url(url: str) -> str:
         raise LedgerError(
             "The address is not that of a server.", todo='Write it like "https://ledger.example.org".'
         )
-    if parsed.scheme == "http" and not _is_local(parsed.host):
+    if parsed.scheme == "http" and not is_loopback(parsed.host):
         raise LedgerError(
             f"The address of {parsed.host} is not encrypted.",
             why="A token sent there could be read on the way.",
             todo="Use an address that begins with https.",
         )
     return str(parsed).rstrip("/")
-
-
-def _is_local(host: str) -> bool:
-    try:
-        return host == "localhost" or ip_address(host).is_loopback
-    except ValueError:
-        return False
 
 
 def nonsense() -> LedgerError:
