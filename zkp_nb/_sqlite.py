@@ -1,28 +1,38 @@
 """SQLite as vault and ledger use it: private files, durable commits, several processes, plain sentences.
 
 One place opens connections and one place translates `sqlite3` errors. A commit that returned is on
-disk (WAL with `synchronous=FULL`); a process killed at any moment leaves the last commit intact.
+disk; a process killed at any moment leaves the last commit intact.
+
+Files on a local disk use a write-ahead log (WAL). Its index is shared memory, so it corrupts a file that two machines
+open over a network file system, and SQLite does not notice (sqlite.org/wal.html). There the rollback journal is used,
+which needs only file locks. A file keeps the rollback journal once it has it: the machine that exports the folder sees
+a local disk.
 """
 
 from __future__ import annotations
 
 import os
+import random
 import sqlite3
 import sys
 import time
-from collections.abc import Iterator
-from contextlib import AbstractContextManager, contextmanager, suppress
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
+from zkp_nb._filesystems import is_local
 from zkp_nb._sql import Schema
 
 BUSY_TIMEOUT: Final = 30.0
 """Seconds to wait for another process that is writing to the same file."""
 
+JOURNAL_VARIABLE: Final = "ZKP_NB_SQLITE_JOURNAL"
+"""Environment variable that overrides the choice of the journal: `wal` or `rollback`."""
+
 _PRAGMAS: Final = (
-    "PRAGMA synchronous = FULL",
+    "PRAGMA synchronous = EXTRA",  # FULL with a WAL; also flushes the deletion of a rollback journal
     "PRAGMA secure_delete = ON",
     "PRAGMA trusted_schema = OFF",
     "PRAGMA cell_size_check = ON",
@@ -141,23 +151,28 @@ class Database:
 
     def _new_connection(self) -> sqlite3.Connection:
         make_private_file(self.path)
+        journal = self._journal()
+        if journal == "rollback" and self._opened is None:
+            self._retrying(self._leave_wal)
         connection = sqlite3.connect(
             self.path, timeout=self.busy_timeout, isolation_level=None, check_same_thread=False
         )
         try:
-            self._prepare(connection)
+            self._prepare(connection, journal)
         except BaseException:
             connection.close()
             raise
         self._opened = _identity(self.path)
         return connection
 
-    def _prepare(self, connection: sqlite3.Connection) -> None:
+    def _prepare(self, connection: sqlite3.Connection, journal: str) -> None:
         for pragma in _PRAGMAS:
             connection.execute(pragma)
         with _atomic(connection, "BEGIN"):
             version = self._version(connection)
-        self._switch_to_wal(connection)
+        if journal == "wal" or (journal == "keep" and version == 0):
+            # Where SQLite cannot have a WAL, the file keeps its rollback journal.
+            self._retrying(lambda: connection.execute("PRAGMA journal_mode = WAL").fetchone())
         if version == self.schema.version:
             return
         with _atomic(connection, "BEGIN IMMEDIATE"):
@@ -187,23 +202,37 @@ class Database:
             )
         return int(version)
 
-    def _switch_to_wal(self, connection: sqlite3.Connection) -> None:
-        # SQLite does not wait by itself when two processes switch the mode of a new file at once.
+    def _journal(self) -> str:
+        """`wal`, `rollback`, or `keep`: a WAL for a new file, and no change to an existing one."""
+        chosen = os.environ.get(JOURNAL_VARIABLE, "").lower()
+        if chosen not in ("", "wal", "rollback"):
+            raise self.schema.error(
+                f"The environment variable {JOURNAL_VARIABLE} cannot be used.",
+                todo="Set it to wal or rollback, or remove it.",
+            )
+        return chosen or ("keep" if is_local(self.path) else "rollback")
+
+    def _leave_wal(self) -> None:
+        """Move the commits of a WAL, if there is one, into the file, and switch to the rollback journal."""
+        # In exclusive mode SQLite reads a WAL without shared memory. It keeps every lock until the connection closes,
+        # so it must not wait: two such connections would wait for each other.
+        with closing(sqlite3.connect(self.path, timeout=0, isolation_level=None)) as connection:
+            for pragma in ("PRAGMA locking_mode = EXCLUSIVE", *_PRAGMAS):
+                connection.execute(pragma)
+            self._version(connection)  # Another program's file is left as it is.
+            connection.execute("PRAGMA journal_mode = DELETE").fetchone()
+
+    def _retrying(self, switch: Callable[[], object]) -> None:
+        """SQLite does not wait for other processes when it switches the journal."""
         deadline = time.monotonic() + self.busy_timeout
         while True:
             try:
-                (mode,) = connection.execute("PRAGMA journal_mode = WAL").fetchone()
-                break
+                switch()
+                return
             except sqlite3.OperationalError as error:
                 if error.sqlite_errorcode & 0xFF != sqlite3.SQLITE_BUSY or time.monotonic() > deadline:
                     raise
-                time.sleep(0.01)
-        if mode != "wal":
-            raise self.schema.error(
-                f"The {self.schema.label} {self.path} cannot be opened safely for several processes.",
-                why="The file system does not offer what SQLite's write-ahead log needs.",
-                todo="Put the project folder on a local disk.",
-            )
+                time.sleep(random.SystemRandom().uniform(0.005, 0.05))
 
     @contextmanager
     def _translated(self, doing: str) -> Iterator[None]:
@@ -269,9 +298,17 @@ def _sentences(error: sqlite3.Error) -> tuple[str, str]:
     """Why, and what to do, for an SQLite error; primary result codes, sqlite.org/rescode.html."""
     code = getattr(error, "sqlite_errorcode", sqlite3.SQLITE_ERROR) & 0xFF
     if code in (sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED):
-        return "Another process holds it locked.", "Wait for the other notebook or command, then try again."
+        return (
+            "Another process holds it locked.",
+            "Wait for the other notebook or command, or close it, then try again.",
+        )
     if code == sqlite3.SQLITE_FULL:
         return "The disk is full; nothing of this change was written.", "Free some space, then try again."
+    if getattr(error, "sqlite_errorcode", None) in (sqlite3.SQLITE_IOERR_LOCK, sqlite3.SQLITE_IOERR_RDLOCK):
+        return (
+            "The file system does not support file locks.",
+            "Mount it with locking enabled, or use a folder on a local disk.",
+        )
     if code == sqlite3.SQLITE_IOERR:
         return (
             "Reading or writing the disk failed; nothing of this change was written.",

@@ -50,7 +50,7 @@ class SqliteStore:
 
     @contextmanager
     def writing(self) -> Iterator[LogWriter]:
-        """The exclusive writer (`BEGIN IMMEDIATE`); durable when left (`synchronous=FULL`)."""
+        """The exclusive writer (`BEGIN IMMEDIATE`); durable when left."""
         with self._database.writing() as connection:
             yield LogRows(connection, str(self.path))
 

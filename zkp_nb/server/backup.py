@@ -70,6 +70,10 @@ def _copy(data: Path, folder: Path, keys: list[Path]) -> int:
     with Ledger.open(folder / "ledger.sqlite") as ledger:
         ledger.checkpoint()  # raises where it is not what was signed
         size = ledger.size
+    # On a network file system that took the copy's WAL away, and a node restored from it would stay without one.
+    with closing(sqlite3.connect(folder / "ledger.sqlite")) as copy:
+        copy.execute("PRAGMA locking_mode = EXCLUSIVE")  # needs no shared memory
+        copy.execute("PRAGMA journal_mode = WAL")
     _flush(folder)
     return size
 
