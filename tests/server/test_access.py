@@ -187,6 +187,38 @@ async def test_public_keys_come_from_a_file_that_may_change(
         problem(await client.get("/api/v1/log", headers=bearer(forged)), "unauthenticated", 401)
 
 
+@pytest.mark.filterwarnings("ignore:EdDSA is deprecated")
+@pytest.mark.parametrize(
+    ("allowed", "in_key", "curve", "status"),
+    [
+        ("Ed25519", "EdDSA", "Ed25519", 200),
+        ("Ed25519", "Ed25519", "Ed25519", 200),
+        ("EdDSA", None, "Ed25519", 200),
+        ("ES256", "EdDSA", "Ed25519", 401),
+        ("EdDSA", "EdDSA", "Ed448", 401),
+    ],
+)
+async def test_eddsa_is_another_name_of_ed25519(
+    settings: Callable[..., Settings],
+    tmp_path: Path,
+    allowed: str,
+    in_key: str | None,
+    curve: str,
+    status: int,
+) -> None:
+    key = OKPKey.generate_key(curve, {"kid": "issuer"})
+    published = key.as_dict(private=False) | ({"alg": in_key} if in_key else {})
+    file = tmp_path / "jwks.json"
+    file.write_text(json.dumps({"keys": [published]}), encoding="utf-8-sig")  # as Notepad saves it
+    claims = {"iss": "zkp-ledger", "aud": "zkp-ledger", "sub": "service", "exp": int(time.time()) + 60,
+              "roles": {"default": ["reader"]}}  # fmt: skip
+    security = {"jwt_keys_file": file, "jwt_algorithms": (allowed,)}
+    async with client_of(create_app(settings(security=security))) as client:
+        for name in ("EdDSA", curve):
+            signed = jwt.encode({"alg": name, "kid": "issuer"}, claims, key, algorithms=[name])
+            assert (await client.get("/api/v1/log", headers=bearer(signed))).status_code == status
+
+
 async def test_an_api_key_works_until_it_is_revoked(app: FastAPI) -> None:
     async with client_of(app) as client:
         made = await client.post("/api/v1/keys", json={"label": "ci", "roles": ["reader"]})

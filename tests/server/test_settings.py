@@ -201,3 +201,10 @@ def test_a_short_secret_is_refused_and_not_shown(monkeypatch: pytest.MonkeyPatch
 def test_settings_show_no_secret(secrets: dict[str, str]) -> None:
     text = repr(Settings.load()) + Settings.load().model_dump_json()
     assert not any(value in text for value in secrets.values())
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+def test_a_file_may_begin_with_a_byte_order_mark(tmp_path: Path, encoding: str) -> None:
+    file = tmp_path / "settings.toml"
+    file.write_bytes('\ufeff[server]\r\ndata_folder = "Büro"\r\n'.encode(encoding))
+    assert Settings.load(file).server.data_folder.name == "Büro"

@@ -13,13 +13,14 @@ import re
 import secrets
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final, Literal, get_args
+from typing import Any, Final, Literal, get_args
 
 from joserfc import jwt
 from joserfc.errors import JoseError
 from joserfc.jwk import KeySet, OctKey
 from joserfc.jws import JWSRegistry
 
+from zkp_nb._encoding import decode_text
 from zkp_nb.ledger.records import utc_now
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.settings import SecretsSection, SecuritySection, SettingsError
@@ -112,9 +113,9 @@ class Authenticator:
         return Caller(f"key:{key.id}", _roles(roles))
 
     def _by_jwt(self, text: str) -> Caller:
-        algorithms = list(self._settings.jwt_algorithms)
+        algorithms = [_specified(name) for name in self._settings.jwt_algorithms]
         try:
-            token = jwt.decode(text, self._keys(), algorithms, registry=JWSRegistry(algorithms=algorithms))
+            token = jwt.decode(text, self._keys(), algorithms, registry=_Registry(algorithms=algorithms))
             if "kid" not in token.header:
                 raise _refused("The token does not name its key (kid).")
             self._claims.validate(token.claims)
@@ -147,8 +148,22 @@ class Authenticator:
         return KeySet([*self._shared, *self._file[1].keys])
 
 
+def _specified(algorithm: str) -> str:
+    """Most issuers still call Ed25519 by its name in RFC 8037, `EdDSA`; RFC 9864 renamed it."""
+    return "Ed25519" if algorithm == "EdDSA" else algorithm
+
+
+class _Registry(JWSRegistry):
+    def get_alg(self, name: str) -> Any:
+        return super().get_alg(_specified(name))
+
+
 def _read_keys(path: Path) -> KeySet:
-    keys = KeySet.import_key_set(json.loads(path.read_text(encoding="utf-8")))
+    document = json.loads(decode_text(path.read_bytes()))
+    for each in document["keys"]:
+        if "alg" in each and _specified(each["alg"]) == each.get("crv") == "Ed25519":
+            del each["alg"]  # The curve says the same, and a token may use either name.
+    keys = KeySet.import_key_set(document)
     if any(key.kid is None or key.key_type == "oct" for key in keys.keys):
         raise ValueError("a key without a name, or a shared secret in a file")
     return keys

@@ -16,6 +16,7 @@ from typing import Annotated, Any, Final, Literal
 from pydantic import BaseModel, ConfigDict, Field, IPvAnyNetwork, SecretStr, ValidationError, field_validator
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
+from zkp_nb._encoding import decode_text
 from zkp_nb.errors import ZkpError
 
 PREFIX: Final = "ZKP_LEDGER_"
@@ -162,7 +163,11 @@ class SecuritySection(_Section):
     public_reads: bool = False
     jwt_issuer: Annotated[str, Field(min_length=1)] = "zkp-ledger"
     jwt_audience: Annotated[str, Field(min_length=1)] = "zkp-ledger"
-    jwt_algorithms: tuple[Literal["HS256", "Ed25519", "ES256", "RS256"], ...] = ("HS256", "Ed25519", "ES256")
+    jwt_algorithms: tuple[Literal["HS256", "Ed25519", "EdDSA", "ES256", "RS256"], ...] = (
+        "HS256",
+        "Ed25519",
+        "ES256",
+    )
     jwt_keys_file: Path | None = None
     jwt_leeway_seconds: Annotated[int, Field(ge=0, le=300)] = 10
 
@@ -345,7 +350,7 @@ class _NamedVariables(PydanticBaseSettingsSource):
 
 def _read(path: Path) -> dict[str, Any]:
     try:
-        document = tomllib.loads(path.read_text(encoding="utf-8"))
+        document = tomllib.loads(decode_text(path.read_bytes()))
     except OSError as error:
         raise SettingsError(
             f"The settings file {path} cannot be opened.", why=f"{error.strerror}.", todo="Check the path."
