@@ -21,6 +21,7 @@ PIECE: Final = 4 * 1024 * 1024
 SMALLEST_PIECE: Final = 64 * 1024
 """Pieces are halved when one does not arrive, to no less than this."""
 
+_TUS: Final = {"Tus-Resumable": "1.0.0"}
 _FRUITLESS: Final = 20
 _AGAIN: Final = frozenset({"conflict", "checksum-mismatch", "timeout", "rate-limited", "unavailable"})
 
@@ -80,7 +81,7 @@ def send_table(
 
 
 def _offset(http: Http, path: str, waiting: Callable[[], None]) -> int:
-    _, headers = http.answer(path, method="HEAD", waiting=waiting)
+    _, headers = http.answer(path, method="HEAD", headers=_TUS, waiting=waiting)
     text = headers.get("upload-offset", "")
     if not (text.isascii() and text.isdigit()):
         raise nonsense()
@@ -93,7 +94,7 @@ def _send(http: Http, path: str, offset: int, piece: bytes) -> None:
         "Content-Type": "application/offset+octet-stream",
         "Upload-Offset": str(offset),
         "Upload-Checksum": f"sha256 {digest}",
-        "Tus-Resumable": "1.0.0",
+        **_TUS,
     }
     # One try: after a failure it is the server who knows how far it is.
     http.answer(path, method="PATCH", content=piece, headers=headers, patience=0.0)

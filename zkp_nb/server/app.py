@@ -19,6 +19,7 @@ from zkp_nb.server.http import known_query
 from zkp_nb.server.jobs.model import CommitRequest, OpenRequest, ProveRequest
 from zkp_nb.server.node import EntryVerifier, Node, prove_here, verify_with_catalogue
 from zkp_nb.server.settings import Settings
+from zkp_nb.server.tus import TusMiddleware
 
 if TYPE_CHECKING:
     from zkp_nb.proving import Prover
@@ -73,6 +74,7 @@ def create_app(
     for router in routers:
         app.include_router(router, dependencies=[Depends(known_query)])
     app.add_middleware(Envelope, node=node)
+    app.add_middleware(TusMiddleware)
     app.openapi = lambda: _openapi(app)  # type: ignore[method-assign]  # FastAPI's own way to extend it
     return app
 

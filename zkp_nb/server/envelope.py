@@ -1,4 +1,4 @@
-"""The outermost layer of every request: its id, its time limit, its line in the log, its 500.
+"""What surrounds every request: its id, its time limit, its line in the log, its 500.
 
 A line in the log has the route's template, never the address as sent.
 """

@@ -8,20 +8,19 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import hashlib
-import hmac
 import json
 import time
 import uuid
 from collections.abc import AsyncIterator
 from typing import Annotated, Any, Final
 
-from fastapi import APIRouter, Header, Path, Request
+from fastapi import APIRouter, Depends, Header, Path, Request
 from fastapi.responses import Response, StreamingResponse
 from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from zkp_nb.errors import LedgerError, SetupError, StatementError
 from zkp_nb.ledger.records import first_complaint, named_datasets
+from zkp_nb.server import tus
 from zkp_nb.server.auth import Caller
 from zkp_nb.server.http import FRESH, IdempotencyKey, Prover, answer_json, node_of, once, read_body
 from zkp_nb.server.jobs.memory import memory_of
@@ -41,7 +40,7 @@ MAX_UNFINISHED: Final = 16
 """Jobs of one owner that are not over."""
 
 _UPLOAD_TYPE: Final = "application/offset+octet-stream"
-_TUS: Final = {"Tus-Resumable": "1.0.0", "Cache-Control": "no-store"}
+_NO_STORE: Final = {"Cache-Control": "no-store"}
 _POLL_SECONDS: Final = 0.2
 _COMMENT_SECONDS: Final = 15.0
 _QUEUE_SECONDS: Final = 1.0
@@ -203,9 +202,18 @@ async def cancel_job(request: Request, caller: Prover, job_id: JobId) -> Respons
     return answer_json(request, JobDocument.of(job))
 
 
+@router.options(
+    "/jobs/{job_id}/uploads/{number}", status_code=204, responses=responses(404), response_class=Response,
+    operation_id="getUploadCapabilities",
+)  # fmt: skip
+async def get_capabilities(_: Prover, job_id: JobId, number: UploadNumber) -> Response:
+    """The supported tus version, extensions and checksums. They are the same for every upload."""
+    return Response(status_code=204, headers=tus.CAPABILITIES)
+
+
 @router.head(
-    "/jobs/{job_id}/uploads/{number}", responses=responses(404), response_class=Response,
-    operation_id="getUploadOffset",
+    "/jobs/{job_id}/uploads/{number}", responses=responses(404, 412), response_class=Response,
+    operation_id="getUploadOffset", dependencies=[Depends(tus.check_version)],
 )  # fmt: skip
 async def get_offset(request: Request, caller: Prover, job_id: JobId, number: UploadNumber) -> Response:
     """How far an upload is: `Upload-Offset` of `Upload-Length`."""
@@ -214,12 +222,13 @@ async def get_offset(request: Request, caller: Prover, job_id: JobId, number: Up
         raise Problem("not-found", "The job has no such upload.")
     part = job.parts[number]
     headers = {"Upload-Offset": str(part.offset), "Upload-Length": str(part.length)}
-    return Response(headers=_TUS | headers)
+    return Response(headers=_NO_STORE | headers)
 
 
 @router.patch(
     "/jobs/{job_id}/uploads/{number}", status_code=204, openapi_extra=_PIECE, operation_id="continueUpload",
-    responses=responses(400, 404, 408, 409, 413, 415, 460), response_class=Response,
+    responses=responses(400, 404, 408, 409, 412, 413, 415, 460), response_class=Response,
+    dependencies=[Depends(tus.check_version)],
 )  # fmt: skip
 async def continue_upload(
     request: Request,
@@ -229,7 +238,7 @@ async def continue_upload(
     upload_offset: Annotated[int, Header(ge=0, le=2**53 - 1)],
     upload_checksum: Annotated[
         str | None,
-        Header(max_length=200, description="`sha256` and the base64 digest of this piece."),
+        Header(max_length=200, description="`sha256` or `sha1`, and the base64 digest of this piece."),
     ] = None,
 ) -> Response:
     """Add a piece at `Upload-Offset`. The last piece of the last upload queues the job."""
@@ -237,10 +246,10 @@ async def continue_upload(
     await node.work(_own, node, caller, job_id)
     data = await read_body(request, MAX_PIECE, [_UPLOAD_TYPE])
     if upload_checksum is not None:
-        await node.work(_check_piece, upload_checksum, data)
+        await node.work(tus.check_checksum, upload_checksum, data)
     offset = await node.work(node.jobs.write, job_id, number, upload_offset, data)
     node.workers.notify()
-    return Response(status_code=204, headers=_TUS | {"Upload-Offset": str(offset)})
+    return Response(status_code=204, headers=_NO_STORE | {"Upload-Offset": str(offset)})
 
 
 @router.get(
@@ -361,12 +370,3 @@ def _own(node: Node, caller: Caller, job_id: str) -> Job:
     if job is None or job.owner != caller.subject:
         raise Problem("not-found", "You have no such job.")
     return job
-
-
-def _check_piece(header: str, data: bytes) -> None:
-    algorithm, _, encoded = header.partition(" ")
-    if algorithm != "sha256":
-        raise Problem("malformed", "The checksum must be sha256 and a base64 digest.")
-    digest = base64.b64encode(hashlib.sha256(data).digest()).decode()
-    if not hmac.compare_digest(digest.encode(), encoded.strip().encode()):
-        raise Problem("checksum-mismatch")

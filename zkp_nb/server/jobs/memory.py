@@ -1,6 +1,6 @@
 """How much memory a job may take, told before it begins: from what was measured of real jobs, rounded up.
 
-docs/benchmarks.md has the peaks of all statements; `tests/server/test_memory.py` compares with that of real jobs.
+`zkp bench` reports the peak of each statement; `tests/server/test_memory.py` compares with that of real jobs.
 """
 
 from __future__ import annotations
