@@ -23,8 +23,9 @@ import numpy.typing as npt
 from zkp_nb._sqlite import make_private_folder
 from zkp_nb.committed import CommittedTables, VariableAt
 from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, VaultError
-from zkp_nb.ledger import Ledger
+from zkp_nb.ledger import Ledger, LoggedEntry
 from zkp_nb.ledger.known import KnownLogs
+from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.openings import AnyOpening, Opening
@@ -35,6 +36,7 @@ from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.statements import Claim, Statement, Subject, conjunction, path
 from zkp_nb.statements.claims import conforms
+from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.statements.inference.chance import origin
 from zkp_nb.statements.inference.precision import rounded_where_said
 from zkp_nb.statements.sentences import stated
@@ -60,8 +62,9 @@ class LogLine:
 
     index: int
     when: str
-    status: Status
+    status: Status | Literal["unreadable"]
     sentence: str
+    exact: bool = False
 
 
 def project_folder(folder: str | Path | None = None) -> Path:
@@ -521,18 +524,21 @@ class Project:
         return [self._receipt(index) for index in sorted(found)]
 
     def log(self, limit: int = 50) -> list[LogLine]:
-        """The newest entries of the ledger, newest first."""
-        size = self._ledger.size
-        lines = []
-        for logged in reversed(self._ledger.entries(max(0, size - limit), limit)):
-            entry, named = logged.entry, logged.entry.named()
-            ids = (
-                () if isinstance(entry, DatasetEntry) else {each for role in named.values() for each in role}
-            )
-            records = {each: self._ledger.dataset(each) for each in ids}
-            sentence = sentence_of(entry, records)
-            lines.append(LogLine(logged.index, logged.logged_at, status_of(entry), sentence))
-        return lines
+        """The newest entries of the ledger, newest first; one that this version cannot read says so."""
+        lines = listing(self._ledger, max(0, self._ledger.size - limit), limit, self._log_line)
+        return [
+            LogLine(each.index, each.logged_at, "unreadable", each.reason)
+            if isinstance(each, Unreadable)
+            else each
+            for each in reversed(lines)
+        ]
+
+    def _log_line(self, logged: LoggedEntry) -> LogLine:
+        entry, named = logged.entry, logged.entry.named()
+        ids = () if isinstance(entry, DatasetEntry) else {each for role in named.values() for each in role}
+        records = {each: self._ledger.dataset(each) for each in ids}
+        exact = isinstance(entry, ProofEntry) and not weaknesses([entry], records)
+        return LogLine(logged.index, logged.logged_at, status_of(entry), sentence_of(entry, records), exact)
 
     def receipt(self, index: int) -> Receipt:
         """The receipt of an entry of the ledger.

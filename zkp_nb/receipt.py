@@ -6,11 +6,14 @@ import base64
 import os
 from collections.abc import Collection
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 
 from zkp_nb._files import save
+from zkp_nb.disclosure.report import Disclosure, Notes
 from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.trust import Origin, origin_of
 from zkp_nb.verdict import Status, Verdict, Verifier, sentence_of, status_of, verify
 
@@ -33,22 +36,39 @@ class Receipt:
         sentence: what is claimed, in plain English; a line for each step.
         status: "proven", "asserted" (said, not proven) or "committed".
         timings: of the run that made it; empty for a receipt read back.
+        notes: what the owner's vault adds to `disclosed`; empty for anybody else.
     """
 
     file: ReceiptFile = field(repr=False)
     sentence: str
     status: Status
     timings: Timings = field(default=Timings(), repr=False, compare=False)
+    notes: Notes = field(default=Notes(), repr=False, compare=False)
 
     @classmethod
-    def of(cls, file: ReceiptFile, timings: Timings = Timings()) -> Receipt:
+    def of(cls, file: ReceiptFile, timings: Timings = Timings(), notes: Notes = Notes()) -> Receipt:
         """The receipt in a file that was checked already."""
         records = file.records()
         sentence = "\n".join(sentence_of(entry, records) for entry in file.entries)
-        return cls(file, sentence, status_of(file.entry), timings)
+        return cls(file, sentence, status_of(file.entry), timings, notes)
 
     def __str__(self) -> str:
-        return f"{self.sentence} [{self.status}]"
+        return f"{self.sentence} [{self.status}{'; weak' if self.weaknesses else ''}]"
+
+    @cached_property
+    def weaknesses(self) -> tuple[str, ...]:
+        """Why proven steps are weak, one sentence per step; see `zkp_nb.statements.exactness`."""
+        return weaknesses(self.file.entries, self.file.records())
+
+    @property
+    def exact(self) -> bool:
+        """Whether it is proven, and no step leaves the prover a choice of rows or values."""
+        return self.status == "proven" and not self.weaknesses
+
+    @cached_property
+    def disclosed(self) -> Disclosure:
+        """All that the receipt makes public: names, schemas, row counts, constants and results."""
+        return Disclosure.of(self.file.entries, self.file.records(), self.notes)
 
     @property
     def proofs(self) -> tuple[bytes, ...]:

@@ -25,7 +25,9 @@ def table_name(file: Path) -> str:
 
 
 def print_receipt(receipt: Receipt) -> None:
-    tell(SHAPES[receipt.status], str(receipt))
+    tell(SHAPES["weak" if receipt.weaknesses else receipt.status], str(receipt))
+    for weakness in receipt.weaknesses:
+        say(f"  {weakness}")
     for label, value in (
         ("committed", receipt.timings.commit),
         ("proven", receipt.timings.prove),

@@ -142,7 +142,7 @@ def code(cells: Sequence[str]) -> list[str]:
 
 
 def _remember(info: Any) -> None:
-    _cells.append(info.transformed_cell or info.raw_cell)
+    _cells.append(getattr(info, "transformed_cell", None) or _shell().transform_cell(info.raw_cell))
 
 
 def commit(
