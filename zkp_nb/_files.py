@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -12,6 +13,16 @@ import platformdirs
 from zkp_nb.errors import ReceiptError
 
 _NO_NAME: Final = "That is no name of a file."
+
+_OTHER_FORMATS: Final = frozenset(
+    re.findall(
+        r"\S+",
+        """.pdf .ps .rtf .doc .docx .odt .ppt .pptx .odp .tex .md .html .htm .xml .yaml .yml .toml
+        .png .jpg .jpeg .gif .svg .webp .tif .tiff .zip .gz .bz2 .xz .zst .tar .7z .py .ipynb
+        .csv .tsv .xls .xlsx .xlsm .ods .parquet .pq .feather .arrow .ipc .orc .pkl .pickle .db .sqlite""",
+    )
+)
+"""Suffixes that promise another format. Such a file would not open, and may be the user's data."""
 
 
 def data_folder() -> Path:
@@ -28,13 +39,19 @@ def save(path: str | os.PathLike[str], suffix: str, data: bytes, what: str, *, p
         private: nobody but its owner may read it.
 
     Raises:
-        ReceiptError: it cannot be written.
+        ReceiptError: it cannot be written, or the name ends like that of another format.
     """
     partial = None
     try:
         target = Path(path)
         if not target.suffix:
             target = target.with_suffix(suffix)
+        given = target.suffix.lower()
+        if suffix and given in _OTHER_FORMATS and not suffix.startswith(given):  # .htm is as good as .html
+            page = ", or in .html for a page that a browser can show and print" if suffix == ".zkp" else ""
+            raise ReceiptError(
+                f"{what} cannot be saved as a {given} file.", todo=f"Use a name that ends in {suffix}{page}."
+            )
         partial = target.with_name(f".{target.name}.{os.getpid()}")
         if private:
             partial.touch(0o600)

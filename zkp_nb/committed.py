@@ -13,10 +13,11 @@ from dataclasses import dataclass
 from itertools import chain, count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from zkp_nb.errors import TableError
+from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import MADE_FOR_A_PROOF, ColumnRecord, DatasetEntry, DatasetRecord, utc_now
+from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.openings import typed
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
@@ -117,6 +118,7 @@ class CommittedTables:
         while total > HELD_BYTES and len(self._held) > 1:
             total -= sizes[self._held.popitem(last=False)[0]]
 
+    @reporting_memory("read the table")
     def read(
         self,
         frame: object,
@@ -232,6 +234,7 @@ class CommittedTables:
         self._hold(content, made)
         return made.record.id
 
+    @reporting_memory("commit the table")
     def _commit(
         self, content: Content, name: str | None, labels: Mapping[str, str], progress: Progress | None
     ) -> Known:
@@ -256,6 +259,7 @@ class CommittedTables:
             created=utc_now(),
             labels=dict(labels),
         )
+        check_receipt_size(self._prover.verification_key(), [record])
         self._vault.put_opening(record.id, seed, content.digest, record.name)
         return Known(record, seed)
 

@@ -7,6 +7,11 @@ a cell value, a seed or a blinding factor.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from zkp_nb._text import printable
+
 
 class ZkpError(Exception):
     """Base class of all errors of this package.
@@ -18,13 +23,14 @@ class ZkpError(Exception):
     """
 
     def __init__(self, what: str, *, why: str = "", todo: str = "") -> None:
-        super().__init__(what)
-        self.what = what
-        self.why = why
-        self.todo = todo
+        # Messages quote names from other people's files, which must not reach a terminal as control characters.
+        self.what = printable(what)
+        self.why = printable(why)
+        self.todo = printable(todo)
+        super().__init__(self.what)
 
     def __str__(self) -> str:
-        return " ".join(part for part in (self.what, self.why, self.todo) if part)
+        return printable(" ".join(part for part in (self.what, self.why, self.todo) if part))
 
     def _render_traceback_(self) -> list[str]:
         """IPython's hook: a notebook shows the sentences, not our stack."""
@@ -85,3 +91,32 @@ class ReceiptError(ZkpError):
 
 class ProvingInterrupted(ZkpError):
     """Proving was stopped by the user before it finished; nothing was written."""
+
+
+class OutOfMemory(ZkpError, MemoryError):
+    """An allocation failed."""
+
+
+@contextmanager
+def reporting_memory(task: str) -> Iterator[None]:
+    """Reports a failed allocation as `OutOfMemory`; also a decorator.
+
+    Arrow's `MemoryError` is an `ArrowException` too, so code that catches those may have blamed the data for it.
+
+    Args:
+        task: completes "There is not enough memory to ...".
+    """
+    try:
+        yield
+    except OutOfMemory:
+        raise
+    except (MemoryError, TableError) as error:
+        cause: BaseException | None = error
+        while isinstance(cause, TableError):
+            cause = cause.__context__
+        if not isinstance(cause, MemoryError):
+            raise
+        raise OutOfMemory(
+            f"There is not enough memory to {task}.",
+            todo="Close other programs and kernels, or use fewer rows or columns.",
+        ) from None

@@ -14,7 +14,7 @@ import click
 
 from zkp_nb.cli.commands import commands
 from zkp_nb.cli.output import allow_any_encoding, say
-from zkp_nb.errors import ProvingInterrupted, ZkpError
+from zkp_nb.errors import ProvingInterrupted, ZkpError, reporting_memory
 from zkp_nb.server.command import commands as server_commands
 
 STOPPED = 130
@@ -36,7 +36,8 @@ def main(arguments: Sequence[str] | None = None) -> None:
 def run(arguments: Sequence[str] | None = None) -> int:
     """Runs a command and returns its exit code; whatever goes wrong has become a sentence on stderr."""
     try:
-        result = cli.main(args=arguments, prog_name="zkp", standalone_mode=False)
+        with reporting_memory("run this command"):
+            result = cli.main(args=arguments, prog_name="zkp", standalone_mode=False)
     except click.ClickException as error:
         error.show()
         return error.exit_code
@@ -49,9 +50,6 @@ def run(arguments: Sequence[str] | None = None) -> int:
     except BrokenPipeError:
         # The reader of a pipe has gone (`zkp log | head`); Python would complain again when it flushes.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        return 1
-    except MemoryError:
-        say("Error: There is not enough memory. Commit the table in parts.", err=True)
         return 1
     except ImportError as error:
         say(f"Error: {error.name or 'A module'} is not installed here, and this needs it.", err=True)

@@ -106,7 +106,12 @@ def _spread(name: str, parameter: inspect.Parameter, args: Sequence[Any], given:
     if not all(isinstance(each, str | Real) for each in values):
         return ""
     written = f"{name}({', '.join(map(repr, values))})"
-    return f"Write {written}." if several else f"Write {written}, and a claim of its own for each other."
+    advice = f"{written}." if several else f"{written}, and a claim of its own for each other."
+    if isinstance(given, tuple) and all(isinstance(each, str) for each in given):
+        # pandas names columns by tuples after agg() and pivot_table(); they are committed under the tuple's text.
+        as_one = ", ".join(repr(str(each) if each is given else each) for each in args)
+        return f"For one column with this name, write {name}({as_one}). For several columns, write {advice}"
+    return f"Write {advice}"
 
 
 def _fits(value: object, kind: Any) -> bool:

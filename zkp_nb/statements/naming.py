@@ -6,6 +6,8 @@ import re
 import unicodedata
 from typing import Final
 
+from zkp_nb._text import printable as printable
+
 _WORDS: Final = """
 an the this that these those such same other others another each every either neither all any some both no
 none not never nor and or but yet so if unless else then than as like everything everyone everybody anything
@@ -58,11 +60,6 @@ _ID: Final = re.compile("(?:^| )([0-9a-f]{8,})$", re.IGNORECASE)
 def is_plain(text: str) -> bool:
     """Whether a sentence can hold the text without marks: ASCII, and no word that means something there."""
     return text.isascii() and text.lower() not in _TELLING
-
-
-def printable(text: str) -> str:
-    """The text with escapes for what is no printable sign, such as the end of a line."""
-    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
 
 
 def spelled(value: object) -> str:

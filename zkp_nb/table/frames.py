@@ -12,7 +12,7 @@ from typing import Any, TypeAlias
 import numpy as np
 import pyarrow as pa
 
-from zkp_nb.errors import TableError
+from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.table.columns import Column
 from zkp_nb.table.exports import exported, exports_table, is_of
 from zkp_nb.table.extensions import converted
@@ -57,6 +57,7 @@ def may_be_mixed(frame: object) -> set[str]:
     return untyped_columns(frame) if is_pandas(frame) else set()
 
 
+@reporting_memory("read the table")
 def at_hand(frame: object) -> Any:
     """A frame that can be read again and again: of a query, a stream or what lies on disk the rows that it has now."""
     frame = as_frame(frame)
@@ -77,6 +78,7 @@ def column_of(frame: Any, name: str) -> Any:
     return pandas_column(frame, name) if is_pandas(frame) else frame[name]
 
 
+@reporting_memory("read the table")
 def from_frame(
     frame: object,
     *,
@@ -199,7 +201,8 @@ def _check_declared(declared: Collection[str], names: list[str]) -> None:
     for name in declared:
         if name not in names:
             raise TableError(
-                f"There is no column {name!r} to declare.", todo=f"The columns are {', '.join(names)}."
+                f"There is no column {name!r} to declare.",
+                todo=f"The columns are {', '.join(map(repr, names))}.",
             )
 
 

@@ -6,6 +6,7 @@ The type of a column says that it is rounded (docs/tables.md).
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 from typing import Final
 
@@ -41,11 +42,11 @@ def fitting(column: Column, most: int = MAX_SCALE) -> ColumnType:
     return ColumnType.rounded_to(last, 32 if _largest(values) * 10**last < 2**31 - 1 else 64)
 
 
-def _digits(values: npt.NDArray[np.float64], of_all: int = DIGITS) -> int:
+def _digits(values: npt.NDArray[np.float64], of_all: int = DIGITS, most: int = FLOAT_MAX_SCALE) -> int:
     """Digits after the point, of so many that the largest number keeps."""
     largest = _largest(values)
     before = int(np.floor(np.log10(largest))) + 1 if largest else 0
-    return min(max(of_all - before, 0), FLOAT_MAX_SCALE)
+    return min(max(of_all - before, 0), most)
 
 
 def _largest(values: npt.NDArray[np.float64]) -> float:
@@ -65,7 +66,12 @@ def rounded(column: Column, target: ColumnType) -> Column:
     values = float_values(codes)
     values = values if null is None else np.where(null, 0.0, values)
     found = _nearest(values, scale)
-    if found is None or (values.any() and not found.any()):
+    if found is not None and values.any() and not found.any():
+        raise TableError(
+            f"Every number of column {column.name!r} is 0 when rounded to {scale} digits after the point.",
+            todo=how_exact(column.name, codes),
+        )
+    if found is None:
         raise TableError(
             f"Column {column.name!r} holds numbers that have no {scale} digits after the point.",
             why="A float has 15 digits in all.",
@@ -121,4 +127,7 @@ def how_exact(name: str, codes: Cells | None, digits: int | None = None) -> str:
         return f"Replace its {infinite:,} infinite value{'s' if infinite > 1 else ''} by null first."
     if (np.abs(values) >= float_limit(0)).any():
         return "Commit it in a larger unit: so large numbers have too many digits."
-    return f'Commit it rounded: df.zkp.commit(scales={{"{name}": {_digits(values) if digits is None else digits}}}).'
+    if values.any() and _largest(values) < 10.0**-MAX_SCALE:
+        return f"Commit it in a smaller unit: a scale is at most {MAX_SCALE}."
+    scale = _digits(values, most=MAX_SCALE) if digits is None else digits
+    return f"Commit it rounded: df.zkp.commit(scales={json.dumps({name: scale}, ensure_ascii=False)})."

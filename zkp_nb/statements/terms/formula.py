@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime, timedelta
 from fractions import Fraction
+from functools import cached_property
 from typing import Annotated, Any, Final, NoReturn
 from typing import Literal as OneOf
 
@@ -32,7 +33,38 @@ LENGTHS: Final = {"days": 86_400, "hours": 3_600, "minutes": 60, "seconds": 1}
 """Of durations as formulas write them, in seconds."""
 
 
-class _Predicate(Part):
+MAX_DEPTH: Final = 180
+"""Levels of a predicate or formula. Each is a level of JSON, and a receipt is read up to 200 levels."""
+
+
+def too_deep() -> StatementError:
+    """The error for an expression of more than `MAX_DEPTH` levels."""
+    return StatementError(
+        f"The expression is nested too deeply: the limit is {MAX_DEPTH} levels.",
+        why="Each term of a sum or product adds a level.",
+        todo="Compute parts of it as columns first, or group the terms with parentheses.",
+    )
+
+
+class _Node(Part):
+    """Base of predicates and formulas. Their depth is limited as they are built, so that no traversal overflows."""
+
+    def __init__(self, /, **fields: Any) -> None:
+        super().__init__(**fields)
+        if self._depth > MAX_DEPTH:
+            raise too_deep()
+
+    # As in `Part`: documents are not read through this function. The JSON parser limits their depth.
+    __init__.__pydantic_base_init__ = True  # type: ignore[attr-defined]
+
+    @cached_property
+    def _depth(self) -> int:
+        depths = [each._depth for each in vars(self).values() if isinstance(each, _Node)]
+        depths += [1 + each._depth for each in vars(self).get("terms", ())]  # a list is a level too
+        return 1 + max(depths, default=0)
+
+
+class _Predicate(_Node):
     """Base of predicates: `&`, `|` and `~` combine them."""
 
     def __and__(self, other: Predicate) -> And:
@@ -111,21 +143,21 @@ class Not(_Predicate):
 Predicate = Annotated[Compare | Relation | IsIn | IsNull | And | Or | Not, Field(discriminator="op")]
 
 
-class Reference(Part):
+class Reference(_Node):
     """A column in a formula."""
 
     op: OneOf["column"]
     name: str
 
 
-class Constant(Part):
+class Constant(_Node):
     """A number in a formula: a JSON number or decimal text."""
 
     op: OneOf["constant"]
     value: Any
 
 
-class Arithmetic(Part):
+class Arithmetic(_Node):
     """Sum, difference or product of two formulas."""
 
     op: OneOf["+", "-", "*"]
@@ -133,21 +165,21 @@ class Arithmetic(Part):
     right: Formula
 
 
-class Seconds(Part):
+class Seconds(_Node):
     """The length of a duration as a number of seconds."""
 
     op: OneOf["seconds"]
     of: Formula
 
 
-class Duration(Part):
+class Duration(_Node):
     """A number of seconds as a duration, which can be added to a time."""
 
     op: OneOf["duration"]
     of: Formula
 
 
-class Moment(Part):
+class Moment(_Node):
     """A timestamp in a formula, ISO 8601, in UTC where its text says so."""
 
     op: OneOf["timestamp"]

@@ -35,6 +35,7 @@ from zkp_nb.statements.terms.formula import (
     Relation,
     Seconds,
     not_understood,
+    too_deep,
 )
 
 MAX_TEXT: Final = 10_000
@@ -81,12 +82,19 @@ class _Reader:
     def __init__(self, text: str) -> None:
         self._odd: dict[str, str] = {}
         self._text = text
+        if len(text) > MAX_TEXT:
+            raise StatementError(
+                f"The expression has {len(text):,} characters, and the limit is {MAX_TEXT:,}.",
+                todo="Put a long list of values into a frame, and use zkp.semi_join or zkp.in_key with it.",
+            )
         try:
-            if len(text) > MAX_TEXT:
-                raise ValueError
             plain = replace_unquoted(_NAME, self._stand_in, text)
             self._root = ast.parse(f"({plain})", mode="eval").body
-        except (SyntaxError, ValueError, MemoryError, RecursionError):
+        except (MemoryError, RecursionError):  # Python's parser raises either when its stack is full
+            raise too_deep() from None
+        except (SyntaxError, ValueError) as error:
+            if "too many nested" in str(error):
+                raise too_deep() from None
             raise StatementError(
                 f"The expression {text[:80]!r} cannot be read.",
                 todo="Write it as in \"age >= 18 and state == 'CA'\", names with blanks in backticks.",
@@ -105,13 +113,13 @@ class _Reader:
         try:
             return self._logic(self._root)
         except RecursionError:
-            raise StatementError("The predicate is nested too deeply.") from None
+            raise too_deep() from None
 
     def formula(self) -> Formula:
         try:
             return self._formula(self._root)
         except RecursionError:
-            raise StatementError("The formula is nested too deeply.") from None
+            raise too_deep() from None
 
     def _logic(self, node: ast.expr) -> Predicate:
         match node:
