@@ -8,7 +8,7 @@ from __future__ import annotations
 import secrets
 import time
 from collections import OrderedDict
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import chain, count
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -16,7 +16,15 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.log import AnyEntry
-from zkp_nb.ledger.records import MADE_FOR_A_PROOF, ColumnRecord, DatasetEntry, DatasetRecord, utc_now
+from zkp_nb.ledger.records import (
+    MADE_FOR_A_PROOF,
+    AssertedEntry,
+    ColumnRecord,
+    DatasetEntry,
+    DatasetRecord,
+    ProofEntry,
+    utc_now,
+)
 from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.openings import typed
 from zkp_nb.progress import Progress
@@ -233,6 +241,28 @@ class CommittedTables:
         made = self._commit(content, name, MADE_FOR_A_PROOF, None)
         self._hold(content, made)
         return made.record.id
+
+    def check_receipt_size(self, dataset_ids: Iterable[str], *entries: ProofEntry | AssertedEntry) -> None:
+        """Refuses a receipt about these tables that would be too large for a verifier.
+
+        The steps that made the intermediate tables among them are part of it, with the tables that those name.
+
+        Raises:
+            ReceiptError: it would be.
+        """
+        records: dict[str, DatasetRecord] = {}
+        waiting, steps = [*dataset_ids], {}
+        while waiting:
+            name = waiting.pop()
+            if name in records:
+                continue
+            records[name] = self._held[name].record if name in self._held else self._ledger.dataset(name)
+            made = self._ledger.find(name, ("outputs",)) if records[name].made_for_a_proof else []
+            for logged in made[:1]:
+                if isinstance(logged.entry, ProofEntry):
+                    steps[logged.index] = logged.entry
+                    waiting += chain(*logged.entry.named().values())
+        check_receipt_size(self._prover.verification_key(), records.values(), [*steps.values(), *entries])
 
     @reporting_memory("commit the table")
     def _commit(

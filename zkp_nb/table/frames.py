@@ -18,7 +18,7 @@ from zkp_nb.table.exports import exported, exports_table, is_of
 from zkp_nb.table.extensions import converted
 from zkp_nb.table.from_pandas import pandas_column, pandas_columns, untyped_columns
 from zkp_nb.table.from_polars import polars_columns
-from zkp_nb.table.index import row_label_fields
+from zkp_nb.table.index import has_row_labels, row_label_fields
 from zkp_nb.table.natural import cast, check_scale
 from zkp_nb.table.objects import canonical
 from zkp_nb.table.table import Table
@@ -42,6 +42,11 @@ def is_pandas(obj: object) -> bool:
 def is_series(obj: object) -> bool:
     """Whether it is a Series of pandas or polars."""
     return is_of(obj, "pandas", "Series") or is_of(obj, "polars", "Series")
+
+
+def is_labelled_series(obj: Any) -> bool:
+    """Whether it is a pandas Series that is a table in itself, like counts by value: no mask, and indexed by labels."""
+    return is_of(obj, "pandas", "Series") and not has_row_labels(obj) and obj.dtype.kind != "b"
 
 
 def as_frame(obj: Any) -> Any:
