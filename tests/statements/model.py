@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Mapping, Sequence
+from itertools import accumulate
 from typing import Any
 
 import numpy as np
@@ -22,6 +23,8 @@ TABLE_ROWS = 1 << 11
 """Of the smallest range table."""
 
 Place = tuple[int, int]
+Vector = np.ndarray[Any, Any]
+"""Python integers, one for each place of a model."""
 
 
 def check(program: Program, tables: Mapping[str, Table], aux: Sequence[Any], seed: int = 0) -> list[str]:
@@ -43,7 +46,6 @@ class _Model:
     ) -> None:
         self.program = program
         self.depth = program["depth"]
-        self.everywhere: dict[int, int] = {}
         self.challenges = [rng.randrange(R) for _ in program["challenges"]]
         assert len(aux) == len(program["aux"])
         self.committed = [
@@ -51,20 +53,21 @@ class _Model:
             for c in program["commitments"]
         ]
         self.aux = [
-            self._placed(extent, cells if isinstance(cells, list) else _ints(cells), _large(extent))
+            self._placed(extent, cells, _large(extent))
             for extent, cells in zip(program["aux"], aux, strict=True)
         ]
         self.places = sorted(self._places())
         outside = {self._some_place(rng) for _ in range(20)}
-        free = [each for number, each in enumerate(program["aux"]) if number not in self._confined()]
-        others = [cells for number, cells in enumerate(self.aux) if number not in self._confined()]
+        confined = self._confined()
+        free = [each for number, each in enumerate(program["aux"]) if number not in confined]
+        others = [cells for number, cells in enumerate(self.aux) if number not in confined]
         for extent, cells in [
             *zip(program["commitments"], self.committed, strict=True),
             *zip(free, others, strict=True),
         ]:
+            with_row_below = {**extent, "rows": extent["rows"] + 1}
             for place in outside - set(cells):
-                below = _row({**extent, "rows": extent["rows"] + 1}, place) is not None
-                if not below:
+                if _row(with_row_below, place) is None:
                     cells[place] = rng.randrange(R)
         self.places += sorted(outside - set(self.places))
 
@@ -79,11 +82,18 @@ class _Model:
                     found.add(nodes[args[1]][1])
         return found
 
-    def _placed(self, extent: Mapping[str, int], cells: list[int], sparse: bool = False) -> dict[Place, int]:
+    def _placed(self, extent: Mapping[str, int], cells: Any, sparse: bool = False) -> dict[Place, int]:
         """Cells by their places; where `sparse`, those that are not 0."""
         assert len(cells) == extent["rows"]
         data = extent["depth"] - 3
-        return {(row % data, row // data): cell % R for row, cell in enumerate(cells) if cell or not sparse}
+        if isinstance(cells, list):
+            rows = [row for row, cell in enumerate(cells) if cell or not sparse]
+            values = [cells[row] for row in rows]
+        else:
+            used = np.nonzero(cells.any(axis=1) if cells.ndim == 2 else cells)[0] if sparse else None
+            rows = range(len(cells)) if used is None else used.tolist()
+            values = _ints(cells if used is None else cells[used])
+        return {(row % data, row // data): cell % R for row, cell in zip(rows, values, strict=True)}
 
     def _places(self) -> set[Place]:
         places: set[Place] = set()
@@ -96,57 +106,37 @@ class _Model:
         return rng.randrange(self.depth - 3), rng.choice((0, 1, LANES - 1, rng.randrange(LANES)))
 
     def violations(self) -> list[str]:
-        found = []
-        totals = [0] * len(self.program["sums"])
-        scalars = self._cell(None)
-        assert not isinstance(scalars, str)
-        self.everywhere = {number: scalars[number] for number in self._alike()}
-        for place in self.places:
-            values = self._cell(place)
-            if isinstance(values, str):
-                found.append(values)
-                continue
-            found += [
-                f"constraint {number} at {place}"
-                for number, node in enumerate(self.program["constraints"])
-                if values[node]
-            ]
-            for number, each in enumerate(self.program["sums"]):
-                totals[number] += self._public(each["mask"], place) * values[each["expr"]]
-        found += [
-            f"sum {number}"
-            for number, (each, total) in enumerate(zip(self.program["sums"], totals, strict=True))
-            if (total - scalars[each["value"]]) % R
-        ]
-        return found
+        """What is refused, place by place, and then the sums that differ."""
+        undefined: dict[int, str] = {}
+        values = self._evaluate(undefined)
+        found = {at: [fault] for at, fault in undefined.items()}
+        for number, node in enumerate(self.program["constraints"]):
+            for at in np.flatnonzero(self._vector(values[node])).tolist():
+                if at not in undefined:
+                    found.setdefault(at, []).append(f"constraint {number} at {self.places[at]}")
+        faults = [fault for at in sorted(found) for fault in found[at]]
+        for number, each in enumerate(self.program["sums"]):
+            terms = self._public(each["mask"]) * values[each["expr"]]
+            terms[list(undefined)] = 0
+            if (terms.sum() - values[each["value"]]) % R:
+                faults.append(f"sum {number}")
+        return faults
 
-    def _alike(self) -> set[int]:
-        """Nodes that have the same value at every place: those made of constants and challenges."""
-        found: set[int] = set()
-        for number, (kind, *args) in enumerate(self.program["nodes"]):
-            scalars = {"c": [], "ch": [], "inv": args, "fractions": args[:3], **dict.fromkeys("+-*", args)}
-            if kind in scalars and found.issuperset(scalars[kind]):
-                found.add(number)
-        return found
+    def _evaluate(self, undefined: dict[int, str]) -> list[Any]:
+        """The value of every node: an integer for a scalar, else a vector with one integer per place.
 
-    def _public(self, number: int, place: Place) -> int:
-        public = self.program["public"][number]
-        row = _row(public, place)
-        if row is None:
-            return 0
-        return 1 if public["kind"] == "mask" else row
-
-    def _cell(self, place: Place | None) -> list[int] | str:
-        """The value of every node at a place; without a place, of the scalar ones (the rest is 0)."""
-        values: list[int] = []
-        helpers: dict[int, int] = {}
-        operands: dict[int, int] = {}
-        for number, node in enumerate(self.program["nodes"]):
-            if number in self.everywhere:
-                values.append(self.everywhere[number])
-                continue
-            kind, *args = node
-            if kind == "c":
+        Args:
+            undefined: receives the indices of the places at which a helper would divide by zero.
+        """
+        values: list[Any] = []
+        for kind, *args in self.program["nodes"]:
+            if kind == "*":
+                value = values[args[0]] * values[args[1]]
+            elif kind == "+":
+                value = values[args[0]] + values[args[1]]
+            elif kind == "-":
+                value = values[args[0]] - values[args[1]]
+            elif kind == "c":
                 value = int(args[0])
             elif kind == "ch":
                 value = self.challenges[args[0]]
@@ -154,45 +144,62 @@ class _Model:
                 value = pow(values[args[0]], -1, R)
             elif kind == "fractions":
                 gamma, alpha, delta = (values[arg] for arg in args[:3])
-                value = sum(
-                    _at(top, delta) * pow(gamma + _at(bottom, alpha), -1, R) for top, bottom in args[3]
-                )
-            elif kind in "+-*":
-                a, b = (values[arg] for arg in args)
-                value = a + b if kind == "+" else a - b if kind == "-" else a * b
-            elif place is None:
-                value = 0
+                inverses = _inverses([gamma + _at(bottom, alpha) for _, bottom in args[3]])
+                value = sum(_at(top, delta) * each for (top, _), each in zip(args[3], inverses, strict=True))
             elif kind == "op":
-                if args[0] not in operands:
-                    operands[args[0]] = sum(
-                        values[scalar] * self.committed[at].get(place, 0)
-                        for scalar, at in self.program["operands"][args[0]]["terms"]
-                    )
-                value = operands[args[0]]
+                terms = self.program["operands"][args[0]]["terms"]
+                value = sum(self._cells(self.committed[at]) * values[scalar] for scalar, at in terms)
             elif kind == "aux":
-                value = self.aux[args[0]].get(place, 0)
+                value = self._cells(self.aux[args[0]])
             elif kind == "pub":
-                value = self._public(args[0], place)
+                value = self._public(args[0])
             else:
-                if args[0] not in helpers:
-                    total, below = 0, 1
-                    for top, bottom in self.program["helpers"][args[0]]["fractions"]:
-                        assert top < number
-                        assert bottom < number
-                        if values[bottom] == 0:
-                            if values[top]:
-                                return f"no helper {args[0]} at {place}"
-                        elif values[top]:
-                            total = (total * values[bottom] + values[top] * below) % R
-                            below = below * values[bottom] % R
-                    helpers[args[0]] = total * pow(below, -1, R)
-                value = helpers[args[0]]
+                value = self._helper(args[0], values, undefined)
             values.append(value % R)
         return values
 
+    def _helper(self, number: int, values: Sequence[Any], undefined: dict[int, str]) -> Vector:
+        """The sum of a helper's fractions, which may only name earlier nodes; 0 / 0 adds nothing."""
+        total, below = self._vector(0), self._vector(1)
+        for nodes in self.program["helpers"][number]["fractions"]:
+            top, bottom = (self._vector(values[node]) for node in nodes)
+            for at in np.flatnonzero(top).tolist():
+                if bottom[at]:
+                    total[at] = (total[at] * bottom[at] + top[at] * below[at]) % R
+                    below[at] = below[at] * bottom[at] % R
+                else:
+                    undefined.setdefault(at, f"no helper {number} at {self.places[at]}")
+        return total * np.array(_inverses(below.tolist()), object)
+
+    def _public(self, number: int) -> Vector:
+        public = self.program["public"][number]
+        rows = [_row(public, place) for place in self.places]
+        if public["kind"] == "mask":
+            return np.array([int(row is not None) for row in rows], object)
+        return np.array([row or 0 for row in rows], object)
+
+    def _cells(self, column: Mapping[Place, int]) -> Vector:
+        return np.array([column.get(place, 0) for place in self.places], object)
+
+    def _vector(self, value: int | Vector) -> Vector:
+        return value if isinstance(value, np.ndarray) else np.full(len(self.places), value, object)
+
+
+def _inverses(values: Sequence[int]) -> list[int]:
+    """The inverse of each value modulo R, with one inversion for all (Montgomery's trick)."""
+    products = list(accumulate(values, lambda product, value: product * value % R, initial=1))
+    inverse, inverses = pow(products.pop(), -1, R), []
+    for product, value in zip(reversed(products), reversed(values), strict=True):
+        inverses.append(inverse * product % R)
+        inverse = inverse * value % R
+    return inverses[::-1]
+
 
 def _at(coefficients: Sequence[str], base: int) -> int:
-    return sum(int(each) * pow(base, k, R) for k, each in enumerate(coefficients))
+    value = 0
+    for each in reversed(coefficients):
+        value = (value * base + int(each)) % R
+    return value
 
 
 def _large(extent: Mapping[str, int]) -> bool:
@@ -208,9 +215,9 @@ def _row(extent: Mapping[str, int], place: Place) -> int | None:
     return row if position < data and row < extent["rows"] else None
 
 
-def _column(table: Table, number: int, part: str) -> list[int]:
-    return _ints(next(each.cells for each in table.columns[number].parts if each.label == part))
+def _column(table: Table, number: int, part: str) -> np.ndarray[Any, Any]:
+    return next(each.cells for each in table.columns[number].parts if each.label == part)
 
 
 def _ints(cells: np.ndarray[Any, Any]) -> list[int]:
-    return to_ints(cells)
+    return cells.tolist() if cells.ndim == 1 and cells.dtype.kind in "iu" else to_ints(cells)
