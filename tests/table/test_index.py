@@ -26,7 +26,7 @@ INDEXED = {
     "column called index": (pd.DataFrame({"index": [1]}, index=["a"]), ("index", "level_0")),
     "two unnamed levels": (pd.concat({"p": UNITS, "q": UNITS}), ("units", "level_0", "level_1")),
     "one unnamed level": (SALES.set_index("shop", append=True), ("id", "units", "level_0", "shop")),
-    "repeats its column": (SALES.set_index("id", drop=False), ("id", "shop", "units")),
+    "repeats its column": (SALES.set_index("id", drop=False), ("id", "shop", "units", "id_index")),
     "differs from its column": (SALES.groupby("shop")[["shop"]].count(), ("shop", "shop_index")),
     "named range": (UNITS.set_axis(pd.RangeIndex(2020, 2026, 2, name="year")), ("units", "year")),
     "row labels": (SALES.iloc[[2, 0, 1]], ("id", "shop", "units")),

@@ -9,7 +9,7 @@ import pyarrow as pa
 from zkp_nb.errors import TableError
 from zkp_nb.table.arrow import unsupported
 from zkp_nb.table.columns import Column
-from zkp_nb.table.index import has_row_labels, index_columns, name_text
+from zkp_nb.table.index import has_row_labels, level_names, name_text
 from zkp_nb.table.objects import committed_values, object_column
 
 _WRITTEN: Final = ("PeriodDtype", "IntervalDtype")
@@ -48,9 +48,8 @@ def _series(frame: Any) -> list[tuple[Any, Any]]:
     columns = [(name_text(name), frame.iloc[:, at]) for at, name in enumerate(frame.columns)]
     if has_row_labels(frame):
         return columns
-    index = frame.index
-    levels = [(name, _level(index, at)) for at, name in enumerate(index.names)]
-    return columns + index_columns(levels, columns, lambda column, level: bool(column.equals(level)))
+    names = level_names(frame.index.names, {name for name, _ in columns})
+    return columns + [(name, _level(frame.index, at)) for at, name in enumerate(names)]
 
 
 def _level(index: Any, at: int) -> Any:

@@ -6,8 +6,8 @@ A frame and the file that pandas writes of it follow the same rule, so that they
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import Any, Final, TypeVar
+from collections.abc import Collection, Sequence
+from typing import Any, Final
 
 import numpy as np
 import pyarrow as pa
@@ -15,8 +15,6 @@ import pyarrow as pa
 from zkp_nb.errors import TableError
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.scalars import is_null
-
-Values = TypeVar("Values")
 
 _UNNAMED: Final = "__index_level_"
 """Prefix of the fields in which pandas stores a level that has no name, or the name of a column."""
@@ -47,21 +45,6 @@ def level_names(levels: Sequence[Any], columns: Collection[Any]) -> list[Any]:
             name = f"{name}_index"
         names.append(name)
     return names
-
-
-def index_columns(
-    levels: Sequence[tuple[Any, Values]],
-    columns: Iterable[tuple[Any, Values]],
-    same: Callable[[Values, Values], bool],
-) -> list[tuple[Any, Values]]:
-    """The columns that the levels of an index add. A level that repeats the column of its name adds none."""
-    own = dict(columns)
-    names = level_names([name for name, _ in levels], own)
-    return [
-        (name, values)
-        for name, (level, values) in zip(names, levels, strict=True)
-        if not (name_text(level) in own and same(own[name_text(level)], values))
-    ]
 
 
 def has_row_labels(frame: Any) -> bool:
@@ -134,10 +117,10 @@ def with_pandas_index(table: pa.Table) -> pa.Table:
     if not levels or (len(stored) == 1 and levels[0][0] is None and row_label_fields(table)):
         return table
     pairs = zip(table.schema, table.columns, strict=True)
-    columns = [(field.name, (field, data)) for field, data in pairs if field.name not in stored]
-    columns += index_columns(levels, columns, lambda a, b: bool(a[1].equals(b[1])))
-    schema = pa.schema([field.with_name(name) for name, (field, _) in columns])
-    return pa.table([data for _, (_, data) in columns], schema=schema)
+    columns = [(field, data) for field, data in pairs if field.name not in stored]
+    names = level_names([name for name, _ in levels], {field.name for field, _ in columns})
+    columns += [(field.with_name(name), data) for name, (_, (field, data)) in zip(names, levels, strict=True)]
+    return pa.table([data for _, data in columns], schema=pa.schema([field for field, _ in columns]))
 
 
 def _metadata(table: pa.Table) -> dict[str, Any]:
