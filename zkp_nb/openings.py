@@ -7,7 +7,9 @@ randomness, and a short proof, so that nobody needs the set-up's bases to commit
 
 from __future__ import annotations
 
+import codecs
 import os
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final, Literal, TypeAlias
@@ -30,12 +32,19 @@ from zkp_nb.verifying import OpenedTable, Verifier, check_table
 if TYPE_CHECKING:
     from zkp_nb.table import Column, Table
     from zkp_nb.table.cells import Cells
+    from zkp_nb.table.readers.options import Reading
 
 SUFFIX: Final = ".opening"
 """File name suffix of an opening."""
 
 AnyOpening: TypeAlias = "str | os.PathLike[str] | bytes | Opening"
 """An opening, or where its file is, or what is in it."""
+
+READ_AS_BEFORE: Final = (
+    "The commitment is to this file as the first release read it, which is not how it is read now. That release took "
+    "1,200 for 1.2 and 007 for 7, and left out a named range index, so it may not cover all that the file says."
+)
+"""Said of a file that matches its commitment only through the frozen reader."""
 
 _MAX_BYTES: Final = 4096
 _HEX: Final = r"^[0-9a-f]+$"
@@ -48,13 +57,13 @@ class Opening(Document):
     the table, and to nobody else.
 
     Attributes:
-        version: 1.
+        version: 2; or 1, where the table may be a file as the first release read it.
         dataset: id of the dataset's record.
         seed: of the commitments' randomness, 32 bytes in hexadecimal.
         proof: 96 bytes in hexadecimal.
     """
 
-    version: Literal[1] = 1
+    version: Literal[1, 2] = 2
     dataset: Annotated[str, Field(pattern=_HEX, min_length=64, max_length=64)]
     seed: Annotated[str, Field(pattern=_HEX, min_length=64, max_length=64, repr=False)]
     proof: Annotated[str, Field(pattern=_HEX, min_length=192, max_length=192, repr=False)]
@@ -69,7 +78,7 @@ class Opening(Document):
         if isinstance(source, Opening):
             return source
         data = source if isinstance(source, bytes) else beginning(source, _MAX_BYTES, "The opening")
-        body, _, digest = data.rstrip().replace(b"\r\n", b"\n").rpartition(b"\n")
+        body, _, digest = _as_utf8(data).rstrip().replace(b"\r\n", b"\n").rpartition(b"\n")
         if len(data) > _MAX_BYTES or digest.decode("latin-1") != sha256_hex(body):
             raise ReceiptError(
                 "The opening is damaged, or it is none.", todo="Ask for it again from whoever gave it to you."
@@ -96,12 +105,15 @@ class Opening(Document):
 
     def check(
         self, table: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier = "auto"
-    ) -> None:
+    ) -> str:
         """Whether a table is that of a record.
 
         Args:
             table: a frame, a canonical table, or where the file of one is.
             verification_key: of the set-up under which the record's columns are committed.
+
+        Returns:
+            Sentences about what a file holds that the commitment does not cover; empty if there is nothing to say.
 
         Raises:
             ProofRejected: it is another one; says what differs, where that can be seen.
@@ -113,7 +125,47 @@ class Opening(Document):
             raise ProofRejected(f"The opening is not of {_called(record)}, but of another table.")
         # Where no proof speaks of the table, nobody has looked at its record: its depth may be any number.
         Source(record.id, record)
-        held = opened_table(typed(table, record), record, bytes.fromhex(self.seed))
+        if isinstance(table, (str, os.PathLike)):
+            return self._check_file(table, record, verification_key, verifier)
+        self._check_frame(table, record, verification_key, verifier)
+        return ""
+
+    def _check_file(
+        self, path: str | os.PathLike[str], record: DatasetRecord, verification_key: bytes, verifier: Verifier
+    ) -> str:
+        """Tries each faithful reading of a file. If none fits, the first one's failure is reported."""
+        from zkp_nb.table.files import has_types, read
+        from zkp_nb.table.readers.legacy import read_as_first_release
+
+        readings = _readings(path, record)
+        failures: list[ProofRejected | TableError] = []
+        for reading in readings:
+            try:
+                self._check_frame(read(reading), record, verification_key, verifier)
+            except (ProofRejected, TableError) as error:
+                failures.append(error)
+            else:
+                return " ".join(reading.omitted)
+        texts = [each.name for each in record.columns if each.type.get("kind") == "text"]
+        if self.version == 1 and (earlier := read_as_first_release(Path(path), texts)) is not None:
+            with suppress(ProofRejected):
+                self._check_frame(earlier, record, verification_key, verifier)
+                return READ_AS_BEFORE
+        first, failure = readings[0], failures[0]
+        if isinstance(failure, TableError):
+            raise failure
+        hints = [*first.omitted, *first.notes]
+        if not has_types(first.file) and _may_be_lost(record):
+            hints.append(
+                "CSV and spreadsheets cannot hold bytes, lists or mixed columns, nor tell an empty string from null. "
+                "If the table has these, ask for it as Parquet."
+            )
+        raise ProofRejected(failure.what, why=failure.why, todo=" ".join(hints))
+
+    def _check_frame(
+        self, frame: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier
+    ) -> None:
+        held = opened_table(typed(frame, record), record, bytes.fromhex(self.seed))
         try:
             check_table(verification_key, held, bytes.fromhex(self.proof), verifier=verifier)
         except ProofRejected:
@@ -131,13 +183,12 @@ def typed(frame: object, record: DatasetRecord) -> Table:
         TableError: the file cannot be read.
     """
     from zkp_nb.statements.statement import listed, quoted
-    from zkp_nb.table import from_frame, read_file
+    from zkp_nb.table import from_frame
+    from zkp_nb.table.files import read
     from zkp_nb.table.table import Table
 
     if isinstance(frame, (str, os.PathLike)):
-        frame = read_file(
-            frame, texts=[each.name for each in record.columns if each.type.get("kind") == "text"]
-        )
+        frame = read(_readings(frame, record)[0])
     names = [column.name for column in record.columns]
     different = f"Your table is not {_called(record)}."
     try:
@@ -150,6 +201,38 @@ def typed(frame: object, record: DatasetRecord) -> Table:
         return Table(found.n_rows, tuple(columns))
     except TableError as error:
         raise ProofRejected(different, why=error.what) from None
+
+
+def _readings(path: str | os.PathLike[str], record: DatasetRecord) -> list[Reading]:
+    """The ways to read a file as the table of a record.
+
+    In a text column with nulls, NA is null if the file was committed, and text if a frame was and then wrote the file.
+    """
+    from zkp_nb.table import ColumnType
+    from zkp_nb.table.files import data_file, has_types
+    from zkp_nb.table.readers.options import Expected, Reading
+
+    file = data_file(path)
+    types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
+    texts = frozenset(name for name, type_ in types.items() if type_.kind == "text")
+    dense = texts - {each.name for each in record.columns if each.nullable}
+    literal = [dense] if dense == texts or has_types(file) else [dense, texts]
+    return [Reading(file, Expected(types, record.n_rows, each, dense)) for each in literal]
+
+
+def _may_be_lost(record: DatasetRecord) -> bool:
+    """Whether the table may have values that do not survive a file without types."""
+    kinds = [(each.type.get("kind"), each.nullable) for each in record.columns]
+    return any(
+        kind in ("bytes", "nested", "mixed") or (kind == "text" and nullable) for kind, nullable in kinds
+    )
+
+
+def _as_utf8(data: bytes) -> bytes:
+    """Editors add a byte-order mark, and PowerShell's `>` writes UTF-16."""
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return data.decode("utf-16", errors="replace").encode()
+    return data.removeprefix(codecs.BOM_UTF8)
 
 
 def _as_recorded(column: Column, said: ColumnRecord) -> Column:

@@ -85,15 +85,14 @@ def test_row_numbers_in_parquet_are_ignored(frame: pd.DataFrame, tmp_path: Path)
     ("name", "content", "says"),
     [
         ("missing.csv", None, "no file"),
-        ("a.xlsx", b"PK", "not known"),
+        ("a.xlsx", b"PK", "cannot be read"),
+        ("a.pdf", b"%PDF", "not known"),
         ("a.parquet", b"nothing of the kind", "cannot be read"),
         ("a.arrow", b"nothing of the kind", "cannot be read"),
-        ("a.csv", b"", "cannot be read"),
-        ("b.csv", b"a,b\n1\n", "different numbers of fields: the first one 2, another 1"),
+        ("a.csv", b"", "is empty"),
+        ("b.csv", b"a,b\n1\n", "The header has 2, and line 2 has 1"),
         ("c.csv.gz", b"not zipped", "cannot be read"),
-        ("several.csv", b"id;name|age\n1;2|50\n", "first line has semicolons and bars"),
-        ("windows.csv", "id,name\n1,Zo\xeb\n".encode("cp1252"), "not UTF-8"),
-        ("excel.csv", "id,name\n1,Zo\xeb\n".encode("utf-16"), "not UTF-8"),
+        ("several.csv", b"id;name|age\n1;2|50\n", "at semicolons and at bars"),
     ],
 )
 def test_files_that_cannot_be_read(name: str, content: bytes | None, says: str, tmp_path: Path) -> None:
@@ -127,9 +126,9 @@ def test_what_separates_fields_and_decimals(
     )
 
 
-def test_a_folder_is_no_file(tmp_path: Path) -> None:
+def test_an_empty_folder(tmp_path: Path) -> None:
     (tmp_path / "a.csv").mkdir()
-    with pytest.raises(TableError, match="no file"):
+    with pytest.raises(TableError, match="folder without Parquet files"):
         read_file(tmp_path / "a.csv")
 
 

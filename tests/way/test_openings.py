@@ -117,7 +117,7 @@ def test_openings_of_other_tables_and_damaged_ones(given: Any, tmp_path: Path) -
     for wrong, words in (
         (elsewhere, "does not speak of the table"),
         (data[:-9], "damaged"),
-        (data.replace(b'"version":1', b'"version":2'), "damaged"),
+        (data.replace(b'"version":2', b'"version":1'), "damaged"),
         (b"", "damaged"),
         (b"\xff" * 5000, "damaged"),
         (tmp_path / "none.opening", "cannot be read"),

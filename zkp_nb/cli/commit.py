@@ -4,11 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say
+from zkp_nb.cli.reading import FileOptions, file_options
+from zkp_nb.errors import StatementError, TableError
+
+if TYPE_CHECKING:
+    from zkp_nb.project import Project
 
 
 @click.command()
@@ -24,23 +30,35 @@ from zkp_nb.cli.output import data_file, project_option, quiet_option, say
 @click.option(
     "--width", "widths", multiple=True, metavar="COLUMN=BITS", help="A column of numbers of so many bits."
 )
+@file_options
 @project_option
 @quiet_option
 def commit(
-    file: Path, name: str | None, scales: Sequence[str], widths: Sequence[str], folder: Path, quiet: bool
+    file: Path,
+    name: str | None,
+    scales: Sequence[str],
+    widths: Sequence[str],
+    reading: FileOptions,
+    folder: Path,
+    quiet: bool,
 ) -> None:
-    """Commit the table in FILE (CSV, Parquet, Arrow) and log its record."""
+    """Commit the table in FILE (CSV, Excel, JSON lines, Parquet, Arrow), log its record, and list its columns."""
     from zkp_nb.notebook.code.claimtext import read_scales, read_widths
     from zkp_nb.progress import progress_bar
-    from zkp_nb.table import read_file
+    from zkp_nb.table import ColumnType
 
     digits, bits = read_scales(scales), read_widths(widths)
-    table = read_file(file)
+    table = reading.read(file)
     with progress_bar(quiet) as progress:
         dataset = open_project(folder).commit(
             table, name or table_name(file), scales=digits, widths=bits, progress=progress
         )
     print_receipt(dataset.receipt)
+    columns = dataset.record.columns
+    width = min(max(len(column.name) for column in columns), 40)
+    for at, column in enumerate(columns):
+        kind = ColumnType.from_json(column.type).describe() + (", with nulls" if column.nullable else "")
+        say(f"  {'' if at else 'columns':<12}{column.name:<{width}}  {kind}")
 
 
 @click.command("open")
@@ -48,18 +66,41 @@ def commit(
 @click.option(
     "--out", type=data_file, help="Where the opening goes; by default FILE's name with .opening, here."
 )
+@file_options
 @project_option
 @quiet_option
-def open_(file: Path, out: Path | None, folder: Path, quiet: bool) -> None:
+def open_(file: Path, out: Path | None, reading: FileOptions, folder: Path, quiet: bool) -> None:
     """Write what lets whoever is given FILE, a committed table, see that it is the committed one.
 
     They check with zkp verify RECEIPT --table FILE --opening OPENING. Give it to nobody who may not see the table.
     """
-    from zkp_nb.openings import SUFFIX
+    from zkp_nb.openings import READ_AS_BEFORE, SUFFIX
     from zkp_nb.progress import progress_bar
-    from zkp_nb.table import read_file
+    from zkp_nb.table.readers.legacy import read_as_first_release
 
+    project = open_project(folder)
     with progress_bar(quiet) as progress:
-        opening = open_project(folder).opening(read_file(file), progress)
+        try:
+            table = reading.read(file)
+            if project.dataset(table) is None:
+                raise StatementError(
+                    f"The table in {file.name!r} is not committed in this project.",
+                    todo="Commit it with zkp commit, or add the reading options that it was committed with.",
+                )
+        except (StatementError, TableError):
+            earlier = None if reading else read_as_first_release(file)
+            if earlier is None or not _is_committed(project, earlier):
+                raise
+            say(f"Note on {file.name}: {READ_AS_BEFORE}", err=True)
+            opening = project.opening(earlier, progress).model_copy(update={"version": 1})
+        else:
+            opening = project.opening(table, progress)
     path = opening.save(out or Path(table_name(file) + SUFFIX))
     say(f"{path} opens {table_name(file)}, dataset {opening.dataset[:12]}, to whoever has the table.")
+
+
+def _is_committed(project: Project, table: object) -> bool:
+    try:
+        return project.dataset(table) is not None
+    except TableError:
+        return False

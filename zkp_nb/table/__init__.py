@@ -4,12 +4,14 @@ from zkp_nb.table.cells import to_ints
 from zkp_nb.table.columns import Column, Part
 from zkp_nb.table.files import read_file
 from zkp_nb.table.frames import column_of, from_frame, is_frame
+from zkp_nb.table.readers.options import DataFile
 from zkp_nb.table.table import Table
 from zkp_nb.table.types import ColumnType
 
 __all__ = [
     "Column",
     "ColumnType",
+    "DataFile",
     "Part",
     "Table",
     "column_of",

@@ -1,0 +1,110 @@
+"""The options that say how data files are read, shared by all commands that read one."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+import click
+
+from zkp_nb.cli.output import say
+from zkp_nb.errors import TableError
+
+if TYPE_CHECKING:
+    import pyarrow as pa
+
+    from zkp_nb.table import DataFile
+
+T = TypeVar("T")
+
+_OPTIONS: Final = {
+    "types": (
+        "COLUMN=TYPE",
+        "Read a column as text, int, decimal, float, bool, date, timestamp or duration; "
+        "a date may have a format, day=date:%d/%m/%Y. May be repeated.",
+    ),
+    "delimiter": ("CHAR", "Between fields: comma, semicolon, tab, bar, space, or a character."),
+    "decimal": ("point|comma", "The decimal separator."),
+    "thousands": ("CHAR", "The thousands separator: comma, point, space, apostrophe or none."),
+    "encoding": ("NAME", "Of a text file, such as cp1250 or shift_jis."),
+    "quote": ("CHAR", "What encloses fields: double, apostrophe or none."),
+    "sheet": ("NAME", "Of a workbook: its name, or its number from 1."),
+    "skip_rows": ("N", "Rows above the header."),
+    "header_rows": ("N", "0 if there is no header, 2 if a row of units follows the names."),
+    "skip_footer": ("N", "Rows below the data, such as totals."),
+    "blank_rows": ("skip|keep", "Rows without any value are skipped, or kept as nulls."),
+}
+_COUNTS: Final = ("skip_rows", "header_rows", "skip_footer")
+
+
+@dataclass(frozen=True)
+class FileOptions:
+    """The reading options of a command line. With several files, a value may begin with `FILE:` to apply to one."""
+
+    values: Mapping[str, Sequence[str]]
+
+    def __bool__(self) -> bool:
+        return any(self.values.values())
+
+    def file(self, path: Path, among: Sequence[Path] = ()) -> DataFile:
+        """A path with the options that apply to it.
+
+        Args:
+            among: all files of the command.
+        """
+        from zkp_nb.table import DataFile
+
+        files = {path, *among}
+        options: dict[str, Any] = {"types": {}}
+        for name, values in self.values.items():
+            scoped = [_scope(value, files) for value in values]
+            # Those for one file come last, and so override those for all.
+            for value in [value for scope in (None, path) for each, value in scoped if each == scope]:
+                if name == "types":
+                    column, equals, kind = value.rpartition("=")
+                    if not equals:
+                        raise click.BadParameter("Write COLUMN=TYPE, such as zip=text.", param_hint="--type")
+                    options[name][column] = kind
+                else:
+                    options[name] = int(value) if name in _COUNTS and value.isdecimal() else value
+        try:
+            return DataFile(path, flag_prefix=f"{path}:" if len(files) > 1 else "", **options)
+        except TableError as error:
+            raise click.UsageError(str(error)) from None
+
+    def read(self, path: Path, among: Sequence[Path] = ()) -> pa.Table:
+        """The table in a file. What was left out or assumed is printed on stderr."""
+        from zkp_nb.table.files import read
+        from zkp_nb.table.readers.options import Reading
+
+        reading = Reading(self.file(path, among))
+        table = read(reading)
+        for note in (*reading.omitted, *reading.notes):
+            say(f"Note on {reading.file.name}: {note}", err=True)
+        return table
+
+
+def file_options(command: Callable[..., T]) -> Callable[..., T]:
+    """Adds the reading options to a command, which gets them as one argument, `reading: FileOptions`."""
+
+    @functools.wraps(command)
+    def bundled(**arguments: Any) -> T:
+        values = {name: arguments.pop(f"read_{name}") for name in _OPTIONS}
+        return command(reading=FileOptions(values), **arguments)
+
+    decorated: Callable[..., T] = bundled
+    for name, (metavar, text) in reversed(_OPTIONS.items()):
+        flag = "--type" if name == "types" else f"--{name.replace('_', '-')}"
+        decorated = click.option(flag, f"read_{name}", multiple=True, metavar=metavar, help=text)(decorated)
+    return decorated
+
+
+def _scope(value: str, files: set[Path]) -> tuple[Path | None, str]:
+    """The file that a value is for, None if it is for all, and the value itself."""
+    for at, character in enumerate(value):
+        if character == ":" and at and Path(value[:at]) in files:
+            return Path(value[:at]), value[at + 1 :]
+    return None, value

@@ -1,0 +1,185 @@
+"""Parquet files and folders, and Arrow files."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, Final
+from urllib.parse import unquote
+
+import numpy as np
+import pyarrow as pa
+import pyarrow.compute as pc
+import pyarrow.feather as pf
+import pyarrow.parquet as pq
+
+from zkp_nb.errors import TableError
+from zkp_nb.srs import MAX_ROWS
+from zkp_nb.table.index import omitted_index, with_pandas_index
+from zkp_nb.table.readers.fields import Fields, typed_columns
+from zkp_nb.table.readers.options import Reading
+
+_HIVE_NULL: Final = "__HIVE_DEFAULT_PARTITION__"
+_TABLE_FORMATS: Final = {"_delta_log": "Delta Lake", ".hoodie": "Hudi", "metadata/*.metadata.json": "Iceberg"}
+
+
+def check_row_count(name: str, rows: int) -> None:
+    """Refuses a file that has more rows than can be committed.
+
+    Raises:
+        TableError: it has.
+    """
+    if rows > MAX_ROWS:
+        raise TableError(
+            f"{name!r} has {rows:,} rows.",
+            why=f"A table can have at most {MAX_ROWS:,}.",
+            todo="Split it, and commit the parts one by one.",
+        )
+
+
+def read_parquet(reading: Reading) -> pa.Table:
+    """The table in a Parquet file. Its size is checked in the footer, before any row is read."""
+    path = Path(reading.file)
+    check_row_count(reading.file.name, pq.read_metadata(path).num_rows)
+    return _declared(reading, _indexed(reading, _parquet_rows(reading, path)))
+
+
+def read_arrow(reading: Reading) -> pa.Table:
+    """The table in an Arrow IPC or Feather file."""
+    return _declared(reading, _indexed(reading, ipc_rows(Path(reading.file))))
+
+
+def ipc_rows(path: Path) -> pa.Table:
+    """An Arrow file or stream as it is stored."""
+    try:
+        table = pf.read_table(path)
+    except pa.ArrowInvalid:  # not the file format: the stream format
+        with pa.OSFile(str(path), "rb") as file, pa.ipc.open_stream(file) as stream:
+            table = stream.read_all()
+    # Arrow trusts the offsets and dictionary indices in a file.
+    table.validate(full=True)
+    return table
+
+
+def read_folder(reading: Reading) -> pa.Table:
+    """The rows of all Parquet files in a folder, in the order of their paths. Folders named key=value give columns.
+
+    Raises:
+        TableError: the folder holds something else, or its files do not fit together.
+    """
+    root, name = Path(reading.file), reading.file.name
+    paths = _parts(root, name)
+    check_row_count(name, sum(pq.read_metadata(path).num_rows for path in paths))
+    parts = [_parquet_rows(reading, path) for path in paths]
+    keys = [
+        {unquote(key): unquote(value) for key, value in re.findall("([^/=]+)=([^/]*)/", relative)}
+        for relative in (path.relative_to(root).as_posix() for path in paths)
+    ]
+    if len({frozenset(part.column_names) for part in parts}) > 1:
+        reading.notes.append("Some files of the folder lack columns that others have; these are null there.")
+    try:
+        table = pa.concat_tables([_indexed(reading, part) for part in parts], promote_options="permissive")
+    except (pa.ArrowInvalid, pa.ArrowTypeError):
+        raise TableError(
+            f"The files in the folder {name!r} are not parts of one table.",
+            why="A column has different types in them.",
+            todo="Commit them one by one.",
+        ) from None
+    part_of_row = np.repeat(np.arange(len(parts)), [part.num_rows for part in parts])
+    for key in dict.fromkeys(key for each in keys for key in each if key not in table.column_names):
+        values = [each.get(key, _HIVE_NULL) for each in keys]
+        text = pa.array([None if each == _HIVE_NULL else each for each in values], pa.large_string())
+        is_number = all(re.fullmatch(rf"-?\d+(?:\.\d+)?|true|false|{_HIVE_NULL}", each) for each in values)
+        fields = Fields(key, text, range(1, len(values) + 1), "number" if is_number else "string")
+        table = table.append_column(key, typed_columns(reading, [fields], "")[0].take(part_of_row))
+    return _declared(reading, table, parts[0].column_names)
+
+
+def _parts(root: Path, name: str) -> list[Path]:
+    for marker, called in _TABLE_FORMATS.items():
+        if any(root.glob(marker)):
+            raise TableError(
+                f"The folder {name!r} is a {called} table.",
+                why="Its Parquet files may hold rows that were deleted.",
+                todo="Export the table to Parquet, or commit it as a frame.",
+            )
+    paths = []
+    for path in sorted(root.rglob("*"), key=Path.as_posix):
+        relative = path.relative_to(root)
+        # Writers keep markers and checksums in names like _SUCCESS and .part.crc.
+        if any(part[0] in "._" and "=" not in part for part in relative.parts):
+            continue
+        if path.is_dir() and not path.is_symlink():
+            continue
+        if path.is_file():
+            with path.open("rb") as file:
+                if file.read(4) == b"PAR1":
+                    paths.append(path)
+                    continue
+        raise TableError(
+            f"{name!r} is a folder, and {relative.as_posix()!r} in it is not a Parquet file.",
+            why="A folder is read as one table of Parquet files.",
+            todo="Name a single file, or move the others out of the folder.",
+        )
+    if not paths:
+        raise TableError(f"{name!r} is a folder without Parquet files.", todo="Name a data file.")
+    return paths
+
+
+def _parquet_rows(reading: Reading, path: Path) -> pa.Table:
+    def read(unit: str, columns: list[str] | None = None) -> pa.Table:
+        with pq.ParquetFile(path, coerce_int96_timestamp_unit=unit, page_checksum_verification=True) as file:
+            return file.read(columns)
+
+    try:
+        # Spark and Hive write INT96 timestamps, which overflow nanoseconds after the year 2262.
+        table = read("us")
+    except OSError as error:
+        if "checksum" not in str(error):
+            raise
+        raise TableError(
+            f"The file {path.name!r} is damaged.",
+            why="A page does not match its checksum.",
+            todo="Get a new copy of it.",
+        ) from None
+    schema = pq.read_metadata(path).schema
+    int96 = {each.path for each in map(schema.column, range(len(schema))) if each.physical_type == "INT96"}
+    for at, field in enumerate(table.schema):
+        if field.name not in int96:
+            continue
+        fine: Any = read("ns", [field.name]).column(0)
+        rest = pc.subtract(fine.cast(pa.int64()), pc.multiply(table.column(at).cast(pa.int64()), 1000))
+        if pc.any(pc.not_equal(rest, 0)).as_py():  # both sides wrap around alike
+            if (pc.max(pc.abs(table.column(at).cast(pa.int64()))).as_py() + 1) * 1000 < 2**63:
+                table = table.set_column(at, field.with_type(fine.type), fine)
+            else:
+                reading.omitted.append(
+                    f"Left out: the nanoseconds of column {field.name!r}, whose dates are too far apart for them."
+                )
+    return table
+
+
+def _indexed(reading: Reading, table: pa.Table) -> pa.Table:
+    """With the index that pandas stored, as a frame has it."""
+    table = with_pandas_index(table)
+    if (sentence := omitted_index(table)) and sentence not in reading.omitted:
+        reading.omitted.append(sentence)
+    return table
+
+
+def _declared(reading: Reading, table: pa.Table, names: Sequence[str] | None = None) -> pa.Table:
+    """With declared types, to which columns are converted by way of their text."""
+    for at, field in enumerate(table.schema):
+        if field.name in reading.file.types and (names is None or field.name in names):
+            try:
+                text = table.column(at).cast(pa.large_string()).combine_chunks()
+            except pa.ArrowException:
+                raise TableError(
+                    f"Column {field.name!r} of type {field.type} cannot be converted.",
+                    todo="Do not declare a type for it.",
+                ) from None
+            is_number = pa.types.is_floating(field.type) or pa.types.is_decimal(field.type)
+            fields = Fields(field.name, text, range(1, len(text) + 1), "number" if is_number else "string")
+            table = table.set_column(at, field.name, typed_columns(reading, [fields], "")[0])
+    return table

@@ -1,0 +1,313 @@
+"""Finds the table in a grid of strings, be it a CSV file or a worksheet: titles, header, units, blank rows, totals."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import pairwise
+from typing import Any, Final, TypeAlias
+
+import numpy as np
+import numpy.typing as npt
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from zkp_nb.errors import TableError
+from zkp_nb.table.index import level_names
+from zkp_nb.table.readers.fields import NULL_WORDS, Fields, typed_columns
+from zkp_nb.table.readers.options import Reading, rows_words
+
+Row: TypeAlias = list[str]
+
+HEAD_ROWS: Final = 200
+"""Rows in which the header is looked for."""
+
+_VALUE: Final = re.compile(r"\s*[-+−(]?\.?\d[-+\d.,:/'’\sTZeE)]*")
+"""A number, date or time in any spelling."""
+
+_TOTAL: Final = (
+    r"(?i)^\W*(?:(?:grand |sub[ -]?)?totals?|sum|summe|gesamt(?:summe)?|insgesamt|zwischensumme|totale|totaal|suma"
+    r"|somme|total g[ée]n[ée]ral|итого|всего|合计|总计|合計|합계)[\s:*]*(?:\(.*\))?$"
+)
+
+
+@dataclass(frozen=True)
+class Grid:
+    """The cells of a file from its header on; an empty cell is the empty string.
+
+    Attributes:
+        above: rows of the file above these.
+        delimiter: empty for a worksheet.
+        kinds: by position, for columns in which a worksheet stores numbers (`number`) or durations (`duration`).
+    """
+
+    columns: list[Any]
+    above: int
+    delimiter: str = ""
+    kinds: Mapping[int, str] = field(default_factory=dict)
+
+
+def extent(row: Row) -> int:
+    """The length of a row without the blank cells at its end."""
+    return next((at for at in range(len(row), 0, -1) if row[at - 1].strip()), 0)
+
+
+def find_header(rows: Sequence[Row]) -> int:
+    """The position of the header: the first row that is not blank, unless that is clearly a title."""
+    filled = [{at for at, cell in enumerate(row) if cell.strip()} for row in rows]
+    starts = [at for at, cells in enumerate(filled) if cells]
+    for at in starts[: HEAD_ROWS // 2]:
+        used = set().union(*filled[at + 1 :])
+        if _is_comment(rows[at]) and at + 1 < len(rows) and len(rows[at]) != len(rows[-1]):
+            continue
+        # The first column may be an index, which has no name.
+        if len(used - filled[at] - {min(used, default=0)}) > len(used) // 8:
+            continue
+        if at == starts[0]:
+            break
+        apart = not filled[at - 1] or all(_is_comment(rows[each]) for each in starts if each < at)
+        sparse = all(len(cells) <= max(1, len(filled[at]) // 2) for cells in filled[:at])
+        if (apart and not all(map(_is_value, filter(None, rows[at])))) or (
+            sparse and _heads_values(rows, at)
+        ):
+            return at
+        break
+    return starts[0] if starts else 0
+
+
+def skip_to_header(reading: Reading, rows: Sequence[Row], before: Sequence[int]) -> int:
+    """The position of the header among the first rows; what stands above it is noted.
+
+    Args:
+        before: for each row, how many rows of the file precede it.
+
+    Raises:
+        TableError: there is no row, or two could be the header.
+    """
+    file = reading.file
+    first = next((at for at, row in enumerate(rows) if extent(row)), None)
+    if first is None:
+        after = f" after the first {rows_words(file.skip_rows)}" if file.skip_rows else ""
+        raise TableError(f"The file {file.name!r} is empty{after}.", todo="Check that it is the right file.")
+    if file.skip_rows:
+        reading.omitted.append(f"Left out: the first {rows_words(file.skip_rows)}.")
+    if file.skip_rows is not None or file.header_rows == 0 or _is_expected(reading, rows[first]):
+        return first
+    header = find_header(rows)
+    for at in range(header + 2, min(header + 20, len(rows))):
+        if not extent(rows[at - 1]) and extent(rows[at]) >= extent(rows[header]) and _heads_values(rows, at):
+            raise TableError(
+                f"The header of {file.name!r} is ambiguous.",
+                why=f"Rows {before[header] + 1} and {before[at] + 1} both look like one.",
+                todo=f"Add {file.option('skip_rows', before[header])} for the first or "
+                f"{file.option('skip_rows', before[at])} for the second.",
+            )
+    if header != first:
+        reading.omitted.append(f"Left out: {rows_words(before[header])} above the header.")
+    return header
+
+
+def to_table(reading: Reading, grid: Grid) -> pa.Table:
+    """The typed table in a grid.
+
+    Raises:
+        TableError: it is ambiguous which rows are data, or a column cannot be read.
+    """
+    file = reading.file
+    blank = [
+        pc.equal(pc.utf8_trim_whitespace(column), "").to_numpy(zero_copy_only=False)
+        for column in grid.columns
+    ]
+    start = 1 if file.header_rows is None else file.header_rows
+    rows = _data_rows(reading, np.logical_and.reduce(blank), start)
+    kept = [at for at, each in enumerate(blank) if not each[rows].all() or (start and not each[0])]
+    header = [grid.columns[at][0].as_py() if start else "" for at in kept]
+    whole = len(rows) == len(blank[0]) - start
+    cells = [grid.columns[at][start:] if whole else grid.columns[at].take(rows) for at in kept]
+    numbers = rows + grid.above + 1
+    is_settled = len(rows) == reading.expected.n_rows
+    if file.header_rows is None and not (is_settled and _is_expected(reading, header)):
+        _check_header(reading, header, cells, grid.above)
+    names, levels = _names(reading, header, grid.above)
+    fields = [
+        Fields(name, column, numbers, grid.kinds.get(at))
+        for name, column, at in zip(names, cells, kept, strict=True)
+    ]
+    if file.skip_footer is None and not is_settled and len(rows) > 1:
+        _check_footer(reading, fields, [blank[at][rows] for at in kept], grid.delimiter)
+    columns = typed_columns(reading, fields, grid.delimiter)
+    order = [*range(levels, len(names)), *range(levels)]  # as in a frame, whose index follows its columns
+    wanted = {*file.types, *reading.expected.types}
+    if levels == 1 and len(names) > 1 and pa.types.is_integer(columns[0].type) and names[0] not in wanted:
+        order.pop()
+        reading.omitted.append(
+            "Left out: the first column, which has no name and holds integers, like the index of a pandas frame."
+        )
+        reading.notes.append(f"To keep the first column, add {file.type_option(names[0], 'int')}.")
+    return pa.table([columns[at] for at in order], names=[names[at] for at in order])
+
+
+def _is_value(cell: str) -> bool:
+    return _VALUE.fullmatch(cell) is not None
+
+
+def _is_label(cell: str) -> bool:
+    return cell.strip() not in NULL_WORDS and not _is_value(cell)
+
+
+def _is_comment(row: Row) -> bool:
+    return bool(row) and row[0].startswith("#")
+
+
+def _is_expected(reading: Reading, row: Row) -> bool:
+    return bool(reading.expected.types) and all(name in reading.expected.types for name in row if name)
+
+
+def _are_values(cells: Sequence[str]) -> bool:
+    present = [cell for cell in cells if cell.strip() not in NULL_WORDS]
+    return bool(present) and all(map(_is_value, present))
+
+
+def _heads_values(rows: Sequence[Row], at: int) -> bool:
+    """Whether a row holds only labels, one of them above a column of numbers or dates."""
+    below = rows[at + 1 : at + 21]
+    return not any(map(_is_value, rows[at])) and any(
+        _is_label(cell) and _are_values([row[place] for row in below if place < len(row) and extent(row) > 1])
+        for place, cell in enumerate(rows[at])
+    )
+
+
+def _data_rows(reading: Reading, blank: npt.NDArray[np.bool_], start: int) -> npt.NDArray[np.intp]:
+    """The positions of the rows between header and footer."""
+    file = reading.file
+    rows = np.arange(min(start, len(blank)), len(blank))
+    if start > 1:
+        reading.omitted.append(f"Left out: {rows_words(start - 1)} below the column names.")
+    if file.skip_footer:
+        filled = rows[~blank[rows]][: -file.skip_footer]
+        rows = rows[rows <= filled.max(initial=-1)]
+        reading.omitted.append(f"Left out: the last {rows_words(file.skip_footer)}.")
+    count = int(blank[rows].sum())
+    if file.blank_rows == "keep" or (file.blank_rows is None and len(rows) == reading.expected.n_rows):
+        return rows
+    if count and file.blank_rows is None:
+        reading.notes.append(
+            f"Skipped {rows_words(count)} without any value. "
+            f"To keep such rows as nulls, add {file.option('blank_rows', 'keep')}."
+        )
+    return rows[~blank[rows]]
+
+
+def _check_header(reading: Reading, header: Row, cells: list[Any], above: int) -> None:
+    """Refuses a first row that looks like data, and a second one that does not."""
+    file = reading.file
+    heads = [column[:HEAD_ROWS].to_pylist() for column in cells]
+    over_values = [name for name, head in zip(header, heads, strict=True) if name and _are_values(head)]
+    if over_values and all(map(_is_value, over_values)) and not _is_series(over_values):
+        raise TableError(
+            f"The file {file.name!r} seems to have no header.",
+            why=f"Row {above + 1} has numbers or dates wherever the rows below it have them.",
+            todo=f"Add {file.option('header_rows', 0)} if it is data, or "
+            f"{file.option('header_rows', 1)} if it holds the column names.",
+        )
+    if not heads or len(heads[0]) < 3 or any(_is_value(head[0]) for head in heads):
+        return
+    if any(_is_label(head[0]) and _are_values(head[1:]) for head in heads):
+        raise TableError(
+            f"The first row below the header of {file.name!r} does not look like data.",
+            why="It has text where the other rows have numbers or dates, like units or a second header.",
+            todo=f"Add {file.option('header_rows', 2)} to leave it out, {file.option('skip_rows', above + 1)} "
+            f"if it holds the column names, or {file.option('header_rows', 1)} if it is data.",
+        )
+
+
+def _is_series(names: Row) -> bool:
+    """Whether numbers or dates are plausible column names: 0, 1, 2 as pandas numbers them, or years, or ISO dates."""
+    if names in ([str(at) for at in range(len(names))], [str(at + 1) for at in range(max(len(names), 3))]):
+        return True
+    periods = all(re.fullmatch(r"(?:19|20)\d\d(?:-\d\d){0,2}", name) for name in names)
+    return periods and len(names) > 1 and all(len(a) == len(b) and a < b for a, b in pairwise(names))
+
+
+def _names(reading: Reading, header: Row, above: int) -> tuple[Row, int]:
+    """The column names, and how many of the first columns are unnamed levels of an index."""
+    file = reading.file
+    if file.header_rows == 0:
+        return [f"column_{at + 1}" for at in range(len(header))], 0
+    names = [name if name in reading.expected.types else name.strip() for name in header]
+    if any(name and name != written for name, written in zip(names, header, strict=True)):
+        reading.notes.append("Spaces around column names were removed.")
+    levels = next((at for at, name in enumerate(names) if name), len(names))
+    names[:levels] = level_names([None] * levels, names[levels:]) if levels else []
+    seen: set[str] = set()
+    for at, name in enumerate(names):
+        if not name or name in seen:
+            if file.header_rows is None:
+                raise TableError(
+                    f"Column {at + 1} of {file.name!r} has {'the name of an earlier one' if name else 'no name'}.",
+                    why="Claims refer to columns by name.",
+                    todo=f"Add {file.option('header_rows', 1)} to have such columns numbered, or "
+                    f"{file.option('skip_rows', above + 1)} if the names are in the next row.",
+                )
+            names[at] = f"{name or 'column'}_{at + 1}"
+        seen.add(name)
+    return names, levels
+
+
+def _check_footer(reading: Reading, fields: list[Fields], blank: list[Any], delimiter: str) -> None:
+    """Refuses last rows that look like totals or footnotes: summed with the data, they would be counted twice."""
+    file, rows = reading.file, fields[0].rows
+    filled = np.sum([~each for each in blank], axis=0)
+    end = len(rows)
+    while end > 1 and filled[end - 1] == 1 and not blank[0][end - 1] and len(fields) > 1:
+        end -= 1
+    why = ""
+    if end < len(rows) and filled[:end].min() > 1 and _is_label(last := fields[0].text[end].as_py()):
+        is_apart = rows[end] > rows[end - 1] + 1 or last.count(" ") > 2 or ": " in last
+        if is_apart or _are_values(fields[0].text[: min(end - 1, HEAD_ROWS)].to_pylist()):
+            why = "It has text in its first cell only, like a footnote."
+    end = end if why else len(rows)
+    labelled = np.zeros(len(rows), np.bool_)
+    earlier_blank = np.ones(len(rows), np.bool_)
+    for each, empty in zip(fields[:3], blank, strict=False):
+        labelled |= earlier_blank & pc.match_substring_regex(each.text, _TOTAL).to_numpy(zero_copy_only=False)
+        earlier_blank &= empty
+    last_values = [each.text[end - 1].as_py() for each in fields]
+    if labelled[end - 1] and not labelled[: end - 1].all() and any(map(_is_value, last_values)):
+        end, why = end - 1, "It is labelled as a total."
+    elif _is_sum(reading, fields, end - 1, delimiter):
+        end, why = end - 1, "Its numbers are the sums of the rows above it."
+    if why:
+        raise TableError(
+            f"Row {rows[end]:,} of {file.name!r} does not look like data.",
+            why=why,
+            todo=f"Add {file.option('skip_footer', int((filled[end:] > 0).sum()))} to leave out the rows from "
+            f"there on, or {file.option('skip_footer', 0)} to keep them.",
+        )
+    if labelled.any():
+        reading.notes.append(
+            f"Row {rows[labelled.argmax()]:,} is labelled as a total. It was read as data, so sums include it."
+        )
+
+
+def _is_sum(reading: Reading, fields: list[Fields], last: int, delimiter: str) -> bool:
+    """Whether every number in a row is the sum of those above it, and the row has a gap or a label besides."""
+    sums, others = 0, False
+    for each in fields if last > 1 else ():
+        cell = each.text[last].as_py()
+        if not _is_value(cell):
+            above = each.text[: min(last, HEAD_ROWS)].to_pylist()
+            others |= (not cell.strip() and all(above)) or (_is_label(cell) and _are_values(above))
+            continue
+        part = Fields(each.name, each.text[: last + 1], each.rows, each.kind)
+        try:
+            (column,) = typed_columns(Reading(reading.file), [part], delimiter)
+            values = np.nan_to_num(column.cast(pa.float64(), safe=False).to_numpy(zero_copy_only=False))
+        except (TableError, pa.ArrowException):
+            return False
+        with np.errstate(all="ignore"):
+            if not np.isclose(values[:-1].sum(), values[-1], rtol=1e-9, atol=0):
+                return False
+        sums += np.count_nonzero(values[:-1]) > 1
+    return bool(sums > 1 and last > 2) or bool(sums and others)

@@ -1,0 +1,126 @@
+"""Numbers in text: which separators a column uses, and the Arrow type that keeps every digit."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from zkp_nb.table.readers.options import DataFile
+
+MAX_DIGITS: Final = 38
+_FLOAT_DIGITS: Final = 15
+"""Every decimal of so many digits survives the way through a float."""
+
+_MONEY_SCALE: Final = 8
+_PROBE: Final = 64
+_LOOKALIKES: Final = {"\u2212": "-", "[\xa0\u202f\u2009]": " ", "\u2019": "'"}
+
+
+def all_match(text: Any, pattern: str) -> bool:
+    """Whether every value that is not null matches. The first few are tried first: most columns fail at once."""
+    return all(
+        pc.all(pc.match_substring_regex(part, pattern), min_count=0).as_py() for part in (text[:_PROBE], text)
+    )
+
+
+def any_match(text: Any, pattern: str) -> bool:
+    """Whether some value matches."""
+    return bool(pc.any(pc.match_substring_regex(text, pattern)).as_py())
+
+
+def with_ascii_signs(text: Any) -> Any:
+    """Typographic minus signs, spaces and apostrophes replaced by those of ASCII."""
+    if not pc.all(pc.string_is_ascii(text), min_count=0).as_py():
+        for pattern, plain in _LOOKALIKES.items():
+            text = pc.replace_substring_regex(text, pattern, plain)
+    return text
+
+
+def decimal_separators(text: Any, file: DataFile) -> str:
+    """The decimal separators under which every value is a number: none, `.`, `,`, or both."""
+    found = ""
+    for mark in file.known_decimal or ".,":
+        groups = ".,' ".replace(mark, "") if file.thousands is None else file.thousands
+        whole = [r"\d+", *(rf"[1-9]\d{{0,2}}(?:[{each}]\d{{3}})+" for each in groups)]
+        if "," in groups:
+            whole.append(r"[1-9]\d?(?:,\d\d)+,\d{3}")  # lakhs and crores
+        digits = rf"(?:(?:{'|'.join(whole)})(?:[{mark}]\d*)?|[{mark}]\d+)"
+        if all_match(text, rf"^[+-]?(?:{digits}(?:[eE][+-]?\d+)?|(?i:inf|infinity))$"):
+            found += mark
+    return found
+
+
+def without_separators(text: Any, mark: str) -> Any:
+    """Numbers as programs write them: no plus sign, no grouping, a decimal point."""
+    noise = r"^\+|[.,' ]".replace(mark, "")
+    if any_match(text, noise):
+        text = pc.replace_substring_regex(text, noise, "")
+    return text if mark == "." else pc.replace_substring(text, mark, ".")
+
+
+def to_numbers(plain: Any, kind: str | None) -> tuple[Any, bool]:
+    """Plain numbers in the type that keeps them, and whether it keeps every digit. None if no type does.
+
+    Args:
+        kind: `decimal` or `float64` if the column is expected to be that.
+    """
+    if all_match(plain, r"^-?\d+$"):
+        found = _cast(plain, pa.int64())
+        found = _cast(plain, pa.decimal128(MAX_DIGITS, 0)) if found is None else found
+        return found, True
+    floats = plain.cast(pa.float64())
+    beyond = pc.or_(pc.is_inf(floats), pc.equal(floats, 0))
+    if any_match(plain.filter(beyond), r"^[^eE]*[1-9]"):  # such as the code 12E345
+        return None, True
+    long = pc.greater(pc.binary_length(plain), _FLOAT_DIGITS)
+    if not pc.any(long).as_py() and kind != "decimal":
+        return floats, True
+    # A value that is the shortest spelling of a float was a float. Others have digits that a float would drop.
+    # Scientific notation is how programs print floats, often with more digits than these have.
+    written, shortest = plain.filter(long), floats.filter(long).cast(pa.string())
+    digits = _significant(written)
+    same = pc.or_(
+        pc.equal(digits, _significant(shortest)), pc.match_substring(written, "e", ignore_case=True)
+    )
+    is_kept = pc.all(same, min_count=0).as_py()
+    scales = pc.min_max(_scales(plain)).as_py()
+    is_money = scales["min"] == scales["max"] <= _MONEY_SCALE and kind != "float64"
+    if (not is_kept or is_money or kind == "decimal") and (exact := to_decimals(plain)) is not None:
+        return exact, True
+    return floats, is_kept
+
+
+def to_decimals(plain: Any) -> Any:
+    """Plain numbers as exact decimals; None if they need more than 38 digits."""
+    if any_match(plain, r"(?i)inf|e[+-]?\d{4}"):
+        return None
+    scale = max(pc.max(_scales(plain)).as_py() or 0, 0)
+    return _cast(plain, pa.decimal128(MAX_DIGITS, scale)) if scale <= MAX_DIGITS else None
+
+
+def _cast(plain: Any, type_: pa.DataType) -> Any:
+    if pa.types.is_decimal(type_):
+        # Arrow does not report every overflow of a decimal.
+        largest = pc.max(pc.abs(plain.cast(pa.float64()))).as_py() or 0
+        if largest > 10.0 ** (MAX_DIGITS - type_.scale):
+            return None
+    try:
+        return plain.cast(type_)
+    except pa.ArrowInvalid:
+        return None
+
+
+def _significant(plain: Any) -> Any:
+    digits = pc.replace_substring_regex(plain, r"[eE].*|\D", "")
+    return pc.utf8_trim(digits, "0").cast(pa.large_string())
+
+
+def _scales(plain: Any) -> Any:
+    """Digits after the point, once the exponent is applied."""
+    parts = pc.extract_regex(
+        plain, r"^[^.eE]*\.?(?P<fraction>\d*)(?:[eE]\+?(?P<exponent>-?\d{1,9}))?"
+    ).drop_null()
+    exponent = pc.replace_substring_regex(parts.field("exponent"), "^$", "0").cast(pa.int64())
+    return pc.subtract(pc.binary_length(parts.field("fraction")), exponent)

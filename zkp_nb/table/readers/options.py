@@ -1,0 +1,198 @@
+"""A data file with the options that say how to read it, and the state of one reading."""
+
+from __future__ import annotations
+
+import codecs
+import os
+import re
+import shlex
+from collections.abc import Mapping
+from dataclasses import KW_ONLY, dataclass, field
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.errors import TableError
+from zkp_nb.table.types import ColumnType
+
+CHARACTERS: Final = {
+    "comma": ",",
+    "point": ".",
+    "semicolon": ";",
+    "tab": "\t",
+    "bar": "|",
+    "space": " ",
+    "apostrophe": "'",
+    "double": '"',
+    "none": "",
+}
+"""Words for the characters that a shell makes hard to type."""
+
+WORDS: Final = {character: word for word, character in CHARACTERS.items()}
+TYPES: Final = ("text", "int", "decimal", "float", "bool", "date", "timestamp", "duration")
+
+
+@dataclass(frozen=True)
+class DataFile:
+    """A path with options for reading it; accepted wherever the path of a table is.
+
+    An option that is None is detected. Characters may be given as words: comma, point, semicolon, tab, bar, space,
+    apostrophe, double, none.
+
+    >>> DataFile("sales.csv", decimal="comma", types={"zip": "text"}).decimal
+    ','
+
+    Attributes:
+        types: by column: text, int, decimal, float, bool, date, timestamp or duration. A date or timestamp may have a
+            `strptime` format: `date:%d/%m/%Y`.
+        delimiter: the character between fields.
+        decimal: the decimal separator.
+        thousands: the thousands separator.
+        encoding: a Python codec name.
+        quote: the character that encloses fields.
+        sheet: name of a worksheet, or its number from 1.
+        skip_rows: rows above the header.
+        header_rows: 0 if there is no header; more than 1 if rows such as units follow the names.
+        skip_footer: rows below the data.
+        blank_rows: `skip`, or `keep` them as rows of nulls.
+        flag_prefix: None if advice in messages is for Python. Else it is for the command line, and this precedes the
+            value of each flag.
+
+    Raises:
+        TableError: an option has a value that makes no sense.
+    """
+
+    path: str | os.PathLike[str]
+    _: KW_ONLY
+    types: Mapping[str, str] = field(default_factory=dict)
+    delimiter: str | None = None
+    decimal: str | None = None
+    thousands: str | None = None
+    encoding: str | None = None
+    quote: str | None = None
+    sheet: str | int | None = None
+    skip_rows: int | None = None
+    header_rows: int | None = None
+    skip_footer: int | None = None
+    blank_rows: str | None = None
+    flag_prefix: str | None = field(default=None, repr=False)
+
+    def __post_init__(self) -> None:
+        for name, pattern, allowed in (
+            (
+                "delimiter",
+                r"[\x01-\t\x0e-!#-~]",
+                "one ASCII character, or comma, semicolon, tab, bar or space",
+            ),
+            ("decimal", "[.,]", "point or comma"),
+            ("thousands", "[., ']?", "comma, point, space, apostrophe or none"),
+            ("quote", "[\"']?", "double, apostrophe or none"),
+            ("blank_rows", "skip|keep", "skip or keep"),
+        ):
+            if (given := getattr(self, name)) is not None:
+                value = "\t" if given == r"\t" else CHARACTERS.get(given, given)
+                self._require(isinstance(value, str) and re.fullmatch(pattern, value), name, allowed)
+                object.__setattr__(self, name, value)
+        for name in ("skip_rows", "header_rows", "skip_footer"):
+            count = getattr(self, name)
+            self._require(count is None or (type(count) is int and count >= 0), name, "a number from 0 up")
+        for declared in self.types.values():
+            kind, colon, _ = str(declared).partition(":")
+            known = kind in (("date", "timestamp") if colon else TYPES)
+            self._require(known, "types", f"one of {', '.join(TYPES)}, or date:FORMAT or timestamp:FORMAT")
+        self._require(
+            self.decimal is None or self.decimal != self.thousands, "thousands", "not the decimal separator"
+        )
+        self._require(self.quote is None or self.quote != self.delimiter, "quote", "not the delimiter")
+        if self.encoding is not None:
+            self._require(
+                _is_encoding(self.encoding), "encoding", "a name such as utf-8, cp1252 or shift_jis"
+            )
+
+    def __fspath__(self) -> str:
+        return os.fspath(self.path)
+
+    @property
+    def name(self) -> str:
+        """The last part of the path."""
+        return Path(os.path.abspath(self.path)).name
+
+    @property
+    def known_decimal(self) -> str | None:
+        """The decimal separator that is given, or that the thousands separator implies."""
+        return self.decimal or {".": ",", ",": "."}.get(self.thousands or "")
+
+    def option(self, name: str, value: str | int) -> str:
+        """An option as the user has to write it: `--decimal comma`, or `DataFile(path, decimal='comma')`."""
+        if self.flag_prefix is None:
+            return f"DataFile(path, {name}={value!r})"
+        return f"{_flag(name)} {_shell_word(f'{self.flag_prefix}{value}')}"
+
+    def type_option(self, column: str, kind: str) -> str:
+        """The option that declares the type of a column."""
+        if self.flag_prefix is None:
+            return f"DataFile(path, types={{{column!r}: {kind!r}}})"
+        return self.option("types", f"{column}={kind}")
+
+    def _require(self, holds: object, name: str, allowed: str) -> None:
+        if not holds:
+            called = name if self.flag_prefix is None else _flag(name)
+            raise TableError(f"The value of {called} is not valid.", why=f"It must be {allowed}.")
+
+
+@dataclass(frozen=True)
+class Expected:
+    """The table that a file is compared with. It settles what a file without types leaves open.
+
+    Attributes:
+        types: by column.
+        n_rows: None if unknown.
+        literal: text columns in which words such as NA are text, not null.
+        dense: text columns without nulls, in which an empty field is the empty string.
+    """
+
+    types: Mapping[str, ColumnType] = field(default_factory=dict)
+    n_rows: int | None = None
+    literal: frozenset[str] = frozenset()
+    dense: frozenset[str] = frozenset()
+
+    def kind(self, column: str) -> str | None:
+        """The kind of a column's type, if it is known."""
+        return self.types[column].kind if column in self.types else None
+
+
+@dataclass
+class Reading:
+    """One reading of a file, and what the user has to be told about it.
+
+    Attributes:
+        omitted: sentences about content of the file that is not in the table.
+        notes: sentences about what was assumed.
+    """
+
+    file: DataFile
+    expected: Expected = field(default_factory=Expected)
+    omitted: list[str] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+
+
+def rows_words(count: int) -> str:
+    """`1 row`, `1,200 rows`."""
+    return f"{count:,} row{'' if count == 1 else 's'}"
+
+
+def _flag(name: str) -> str:
+    return "--type" if name == "types" else f"--{name.replace('_', '-')}"
+
+
+def _shell_word(text: str) -> str:
+    """Double quotes where they are safe, since every shell knows them."""
+    quoted = shlex.quote(text)
+    return quoted if quoted == text or re.search(r'["$`\\!]', text) else f'"{text}"'
+
+
+def _is_encoding(name: str) -> bool:
+    try:
+        "a".encode(codecs.lookup(name).name)  # refuses codecs that are not for text, such as zlib
+    except (LookupError, TypeError, ValueError):
+        return False
+    return True

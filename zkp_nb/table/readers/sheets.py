@@ -1,0 +1,153 @@
+"""Workbooks of Excel and LibreOffice, read by calamine."""
+
+from __future__ import annotations
+
+import datetime as dt
+import posixpath
+import re
+import zipfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, Final
+from xml.etree import ElementTree
+
+import pyarrow as pa
+from python_calamine import CalamineError, CalamineSheet, CalamineWorkbook, SheetTypeEnum, SheetVisibleEnum
+
+from zkp_nb.errors import TableError
+from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, skip_to_header, to_table
+from zkp_nb.table.readers.options import Reading
+
+_MAX_CELLS: Final = 200_000_000
+_ERROR_OR_FORMULA: Final = re.compile(rb"""t=["']e["']|<(?:\w+:)?f[ >/]""")
+
+
+def read_workbook(reading: Reading) -> pa.Table:
+    """The table in one sheet of a workbook.
+
+    Raises:
+        TableError: the workbook is damaged, or its sheet or layout is ambiguous.
+    """
+    file = reading.file
+    try:
+        with Path(file).open("rb") as stream:  # by content: suffixes are often wrong or in upper case
+            sheet = _sheet(reading, CalamineWorkbook.from_filelike(stream))
+        if sheet.end and (sheet.end[0] + 1) * (sheet.end[1] + 1) > _MAX_CELLS:
+            raise TableError(
+                f"The sheet {sheet.name!r} spans more than {_MAX_CELLS:,} cells.",
+                todo="Delete stray cells far from the table, or export it as CSV.",
+            )
+        values: list[list[Any]] = sheet.to_python(skip_empty_area=False)
+        shows_errors = _restore_errors(reading, sheet.name, values)
+    except (CalamineError, ElementTree.ParseError, LookupError, StopIteration):
+        raise TableError(
+            f"The file {file.name!r} cannot be read as a workbook.",
+            why="It is damaged, protected by a password, or of another format than its suffix says.",
+            todo="Open it in a spreadsheet program and save it as .xlsx without a password.",
+        ) from None
+    skipped = file.skip_rows or 0
+    skipped += next((at for at, row in enumerate(values[skipped:]) if any(each != "" for each in row)), 0)
+    rows = [[_spelled(value) for value in row] for row in values[skipped:]]
+    above = skip_to_header(reading, rows[:HEAD_ROWS], range(skipped, skipped + HEAD_ROWS))
+    top = skipped + above
+    kinds = {}
+    for at, column in enumerate(zip(*values[top + 1 :], strict=True)):
+        stored = {type(value) for value in column if value != ""}
+        if stored & {int, float}:
+            kinds[at] = "number"
+        elif stored and stored <= {dt.time, dt.timedelta}:
+            kinds[at] = "duration"
+    if any(start[0] > top for start, _ in sheet.merged_cell_ranges or ()):
+        reading.notes.append("The sheet has merged cells. The first has the value, and the others are null.")
+    columns = [pa.array(column, pa.large_string()) for column in zip(*rows[above:], strict=True)]
+    table = to_table(reading, Grid(columns, top, kinds=kinds))
+    if not shows_errors and any(column.null_count for column in table.columns):
+        reading.notes.append("In this format an error such as #DIV/0! is read as null; in .xlsx it is not.")
+    return table
+
+
+def _sheet(reading: Reading, book: CalamineWorkbook) -> CalamineSheet:
+    """The sheet that is asked for, or else the only visible one that holds a table."""
+    file = reading.file
+    sheets = [each for each in book.sheets_metadata if each.typ == SheetTypeEnum.WorkSheet]
+    names = [each.name for each in sheets]
+    if file.sheet is not None:
+        numbered = {str(at + 1): name for at, name in enumerate(names)} | {name: name for name in names}
+        if str(file.sheet) not in numbered:
+            raise TableError(
+                f"The workbook {file.name!r} has no sheet {file.sheet!r}.",
+                todo=f"Its sheets are {', '.join(map(repr, names))}.",
+            )
+        chosen = book.get_sheet_by_name(numbered[str(file.sheet)])
+        others = [name for name in names if name != chosen.name]
+    else:
+        filled = [sheet for sheet in map(book.get_sheet_by_name, names) if sheet.height]
+        hidden = {each.name for each in sheets if each.visible != SheetVisibleEnum.Visible}
+        visible = [sheet for sheet in filled if sheet.name not in hidden] or filled
+        tables = [sheet for sheet in visible if sheet.height > 1 and sheet.width > 1] or visible
+        if not tables:
+            raise TableError(f"The workbook {file.name!r} is empty.", todo="Check that it is the right file.")
+        if len(tables) > 1:
+            raise TableError(
+                f"The workbook {file.name!r} has tables in {len(tables)} sheets.",
+                todo=f"Add {' or '.join(file.option('sheet', sheet.name) for sheet in tables[:10])}.",
+            )
+        chosen = tables[0]
+        others = [sheet.name for sheet in filled if sheet is not chosen]
+    if others:
+        reading.omitted.append(f"Read sheet {chosen.name!r}. Left out: {', '.join(map(repr, others))}.")
+    return chosen
+
+
+def _spelled(value: object) -> str:
+    """A cell as it would stand in a CSV file, with all its digits."""
+    if isinstance(value, float):
+        return repr(value).removesuffix(".0")
+    return str(value)
+
+
+def _restore_errors(reading: Reading, sheet: str, values: list[list[Any]]) -> bool:
+    """Puts errors such as #DIV/0! in their cells, which calamine leaves empty. False if the format is not .xlsx.
+
+    Raises:
+        TableError: a formula was never calculated.
+    """
+    if not zipfile.is_zipfile(reading.file):
+        return False
+    with zipfile.ZipFile(reading.file) as archive:
+        if "xl/workbook.xml" not in archive.namelist():
+            return False
+        content = archive.read(_part(archive, sheet))
+    for row, column, cell in _cells(content) if _ERROR_OR_FORMULA.search(content) else ():
+        value = cell.findtext("{*}v")
+        if cell.get("t") == "e":
+            values[row][column] = value or "#VALUE!"
+        elif not value and cell.find("{*}f") is not None and cell.get("t") not in ("str", "inlineStr"):
+            raise TableError(
+                f"A formula in row {row + 1:,} of {reading.file.name!r} has no stored result.",
+                why="The program that wrote the workbook did not calculate it.",
+                todo="Open the workbook in a spreadsheet program and save it again.",
+            )
+    return True
+
+
+def _part(archive: zipfile.ZipFile, sheet: str) -> str:
+    """The name of a sheet's XML file."""
+    listed = ElementTree.fromstring(archive.read("xl/workbook.xml")).iterfind("{*}sheets/{*}sheet")
+    entry = next(each for each in listed if each.get("name") == sheet)
+    key = next(value for name, value in entry.items() if name.endswith("}id"))
+    links = ElementTree.fromstring(archive.read("xl/_rels/workbook.xml.rels"))
+    target = next(link.attrib["Target"] for link in links if link.get("Id") == key)
+    return posixpath.normpath(posixpath.join("/xl", target)).lstrip("/")
+
+
+def _cells(content: bytes) -> Iterator[tuple[int, int, ElementTree.Element]]:
+    """Each cell with its row and column from 0. A row or cell without a reference follows the one before."""
+    row = -1
+    for line in ElementTree.fromstring(content).iterfind("{*}sheetData/{*}row"):
+        row, column = int(line.get("r", row + 2)) - 1, -1
+        for cell in line.iterfind("{*}c"):
+            letters = cell.get("r", "").rstrip("0123456789")[::-1]
+            number = sum((ord(letter) - 64) * 26**at for at, letter in enumerate(letters))
+            column = number - 1 if letters else column + 1
+            yield row, column, cell
