@@ -53,6 +53,10 @@ def _polars() -> pl.DataFrame:
         "d.isetitem(0, [4, 5, 6])",
         "d.pop('s')",
         "d.loc[3] = d.loc[0]",
+        "d.index = ['p', 'q', 'r']",
+        "d.index.name = 'n'",
+        "d.index.names = ['n']",
+        "d['s'].values[0] = 'q'",
     ],
 )
 @pytest.mark.filterwarnings("ignore::FutureWarning")
@@ -101,6 +105,58 @@ def test_what_a_numpy_array_writes_is_looked_for() -> None:
     assert held.same(frame, exposed_arrays({"other": np.arange(3)}))
 
 
+@pytest.mark.parametrize(
+    ("make", "edit"),
+    [
+        ("d = base.groupby('k').sum()", "d.index = pd.Index(['z', 'y', 'x'], name='k')"),
+        ("d = base.groupby('k').sum()", "d.index = d.index[::-1]"),
+        ("d = base.groupby('k').sum()", "d.index.name = 'other'"),
+        ("d = base.groupby('k').sum()", "d.index = d.index.str.upper()"),
+        ("d = base.groupby(['k', 'i']).sum()", "d.index.names = ['i', 'k']"),
+        ("d = base.groupby(['k', 'i']).sum()", "d.index = d.index.swaplevel()"),
+        ("d = base.rename_axis('n')", "d.index += 1"),
+        ("d = pd.DataFrame({1: [5, 6]})", "d.columns = [1.0]"),
+        ("d = base", "d['i'].values[0] = 9"),
+        ("d = base; v = d['i'].values", "v[0] = 9"),
+        ("d = pd.DataFrame({'tags': [[1], [2]]})", "d.at[0, 'tags'].append(3)"),
+        ("v = np.arange(3); d = pl.DataFrame({'a': v})", "v[0] = 9"),
+        ("v = np.arange(3); d = pl.DataFrame({'a': v})", "v[0] = 9; del v"),
+        ("v = {'a': np.arange(3)}; d = pd.DataFrame(v, copy=False)", "v['a'][0] = 9"),
+        ("v = np.arange(3); d = base.set_axis(pd.Index(v, name='n', copy=False))", "v[0] = 9"),
+    ],
+)
+def test_tracking_sees_an_edit_in_place(
+    notebook: Notebook, monkeypatch: pytest.MonkeyPatch, make: str, edit: str
+) -> None:
+    monkeypatch.setattr(tracking.Tracker, "_put", lambda self, job: None)  # nothing needs to be proven
+    notebook.set(np=np, pd=pd, pl=pl)
+    notebook.set(base=pd.DataFrame({"k": ["x", "y", "z"], "i": pd.array([1, 2, 3]), "pay": [4, 5, 6]}))
+    notebook.run("%zkp_track on")
+    notebook.run(make)
+    before = current().versions()
+    notebook.run(edit)
+    *old, new = current().versions()
+    assert old == before
+    assert new.digest == tracking.from_frame(notebook.shell.user_ns["d"]).digest
+    notebook.run("%zkp_track off")
+
+
+@pytest.mark.parametrize("edit", ["out.index = out.index[::-1]", "unseen(out)"])
+def test_an_edited_frame_never_gets_its_old_receipt(notebook: Notebook, edit: str) -> None:
+    def unseen(frame: pd.DataFrame) -> None:
+        frame["pay"].array[0] = 77  # as a library may: no cell shows it
+
+    notebook.set(unseen=unseen, src=pd.DataFrame({"k": ["x", "y", "z"] * 10, "pay": range(30)}))
+    notebook.run("%zkp_track on")
+    notebook.run("out = src.groupby('k').sum()")
+    notebook.run("%zkp_track wait")
+    old = notebook.run("out.zkp.prove()")
+    assert old.status == "proven"
+    notebook.run(edit)
+    assert notebook.run("out.zkp.prove()").status == "asserted"
+    notebook.run("%zkp_track off")
+
+
 def test_code_that_writes_to_memory_is_looked_for(notebook: Notebook) -> None:
     assert writes_past("d['a'].array[0] = 9")
     assert not writes_past("arrays = d.to_numpy()")
@@ -121,7 +177,7 @@ def test_frames_that_nobody_wrote_to_are_not_read_again(
     notebook.run("import pandas as pd, polars as pl")
     for number in range(20):
         notebook.run(f"d{number} = pd.DataFrame({{'a': range({number}, 50), 's': 'x'}})")
-    notebook.run("p = pl.DataFrame({'a': range(9)})\nq = d0.assign(odd=[0, 'x'] * 25)")
+    notebook.run("p = pl.DataFrame({'a': range(9)})\nq = d0.assign(odd=[object()] * 50)")
     notebook.run("%zkp_track wait")
     read: list[int] = []
     honest = tracking.from_frame

@@ -1,9 +1,9 @@
 """Whether a frame is still what it was when it was last hashed, without reading it.
 
 pandas 3 copies what is shared before it writes (Copy-on-Write), and polars always has. So while a shallow copy is
-held, a frame with the same labels, whose columns and index lie in the same memory as then, has not been written to. What
-writes past that (`series.array[0] = 1`, a numpy array that a frame was made of without copying) is looked for by its
-traces; where nothing can be said, the frame is hashed again.
+held, a frame with the same labels, whose columns and index lie in the same memory as then, has not been written to.
+What writes past that (`series.array[0] = 1`, a numpy array that a frame was made of without copying) is looked for by
+its traces; where nothing can be said, the frame is hashed again.
 
 This only saves time between cells. Before a receipt is handed out for a frame, the frame is always hashed.
 """
@@ -79,7 +79,9 @@ def exposed_arrays(variables: dict[str, Any]) -> set[Span]:
         if type(each) in (list, tuple, dict) and len(each) <= _MAX_ELEMENTS:
             values += each.values() if isinstance(each, dict) else each
     arrays = (part for each in values for part in _storage(each))
-    return {byte_bounds(each) for each in arrays if issubclass(type(each), np.ndarray) and each.flags.writeable}
+    return {
+        byte_bounds(each) for each in arrays if issubclass(type(each), np.ndarray) and each.flags.writeable
+    }
 
 
 def _storage(array: Any) -> list[Any]:

@@ -34,6 +34,7 @@ from zkp_nb.parentage import Tracked
 from zkp_nb.progress import Progress
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
+from zkp_nb.statements.naming import printable
 from zkp_nb.table import from_frame
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import is_pandas
@@ -81,11 +82,17 @@ class TrackingStatus:
     on: bool
     counts: Mapping[State, int]
     troubles: tuple[str, ...]
+    weak: int = 0
+    """How many of the proven steps are not exact."""
 
     def __repr__(self) -> str:
-        done = ", ".join(f"{number} {state}" for state, number in self.counts.items() if number)
+        done = ", ".join(
+            f"{number} {state}" + (f" ({self.weak} weak)" if state == "proven" and self.weak else "")
+            for state, number in self.counts.items()
+            if number
+        )
         lines = [f"Tracking is {'on' if self.on else 'off'}: {done or 'no frame seen yet'}."]
-        return "\n".join([*lines, *self.troubles])
+        return "\n".join([*lines, *map(printable, self.troubles)])
 
 
 @dataclass(frozen=True)
@@ -201,7 +208,9 @@ class Tracker:
         skipped = [f"{name}: {why}" for name, why in self._troubles.items()]
         unread = (self._unread,) if self._unread else ()
         again = ("%zkp_track wait tries again what could not be written.",) if self._unwritten else ()
-        return TrackingStatus(self.on, counts, (*failed, *again, *skipped, *unread))
+        proven = (each.receipt for each in self.versions() if each.state == "proven" and each.receipt)
+        weak = sum(not each.exact for each in proven)
+        return TrackingStatus(self.on, counts, (*failed, *again, *skipped, *unread), weak)
 
     def _hooks(self) -> tuple[tuple[str, Callable[..., None]], ...]:
         return (
@@ -400,7 +409,7 @@ class Tracker:
             receipt, parts = None, self._parts_beside(version, job.frame)
             if known is not None:
                 told = (each for each in project.history(known) if _tells(each, known.id, version.code))
-                receipt = min(told, key=lambda each: each.status != "proven", default=None)
+                receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
             if receipt is None and parents:
                 receipt = project.prove(
                     job.frame,
