@@ -333,3 +333,23 @@ def test_a_script_without_tables(here: Path) -> None:
     assert (
         done.stderr == "Note: No table was seen that the script wrote to a file, so there are no receipts.\n"
     )
+
+
+def test_an_asserted_step_before_one_of_several_parts(here: Path) -> None:
+    (here / "cut.py").write_text(
+        "import pandas as pd\n"
+        "df = pd.read_parquet('people.parquet', columns=['state', 'income'])\n"
+        "some = df.iloc[[n * n for n in range(11)]]\n"
+        "some.to_parquet('some.parquet', index=False)\n"
+        "df['income'] = [v * v * 7919 % 1013 for v in df['income']]\n"
+        "df['code'] = df['state'].map({'CA': 0, 'NY': 1, 'TX': 2})\n"
+        "df.to_parquet('out.parquet', index=False)\n"
+    )
+    told = _told("cut.py")
+    outputs = told["outputs"]
+    assert {"people", "some"} <= {each["name"] for each in told["disclosed"]["tables"]}
+    assert {"CA", "NY", "TX"} <= {each["value"] for each in told["disclosed"]["constants"]}
+    assert (outputs["some.parquet"]["status"], outputs["some.parquet"]["exact"]) == ("proven", False)
+    out = outputs["out.parquet"]
+    assert (out["status"], out["exact"], len(out["receipts"])) == ("asserted", False, 2)
+    assert [each.name for each in trace(out["receipts"]).sources] == ["people"]

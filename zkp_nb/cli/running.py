@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from zkp_nb.cli.output import data_file, project_option, say
-from zkp_nb.notebook.views.words import SHAPES
+from zkp_nb.notebook.views.words import SHAPES, grade_words, privacy_notes
 
 if TYPE_CHECKING:
+    from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.notebook.scripts import Followed
     from zkp_nb.notebook.scripts.outputs import Input, Output
 
@@ -67,7 +68,8 @@ def _print_run(done: Followed) -> None:
     for source in done.inputs:
         say(table(SHAPES["committed"], source), err=True)
     for each in done.outputs[:_MOST_TABLES]:
-        say(f"{table(SHAPES[each.status], each)}, {each.status}", err=True)
+        grade = _grade(each)
+        say(f"{table(SHAPES[grade], each)}, {grade_words(grade)}", err=True)
         for sentence in each.sentences:
             say(f"    {sentence}", err=True)
         for reason in each.reasons:
@@ -78,13 +80,41 @@ def _print_run(done: Followed) -> None:
             first, *before = each.receipts
             files = f"receipts {_near(first).with_suffix('')}*.zkp" if before else f"receipt {_near(first)}"
             say(f"    {files}", err=True)
-    if rest := Counter(each.status for each in done.outputs[_MOST_TABLES:]):
+    if rest := Counter(_grade(each) for each in done.outputs[_MOST_TABLES:]):
         states = ", ".join(f"{number} {state}" for state, number in rest.items())
         say(f"and {rest.total()} tables more: {states}. --json tells all of them.", err=True)
+    _print_disclosed(done.disclosed)
     if done.trouble:
         say(f"Note: {done.trouble}", err=True)
     elif not done.outputs and not done.code:
         say("Note: No table was seen that the script wrote to a file, so there are no receipts.", err=True)
+
+
+def _print_disclosed(disclosed: Disclosure) -> None:
+    """Says what the run made public: of each kind of item the first ones."""
+    grouped: dict[str, list[str]] = {}
+    for label, text in disclosed.rows():
+        if label != "withheld":  # among the notes
+            grouped.setdefault(label, []).append(text)
+    if grouped:
+        say("Public in the log and the receipts:", err=True)
+    for label, texts in grouped.items():
+        for text in _first(texts):
+            first, *others = text.split("\n")
+            say(f"    {label}: {first}", err=True)
+            for each in others:
+                say(f"        {each}", err=True)
+    for note in _first(privacy_notes(disclosed)):
+        say(note, err=True)
+
+
+def _first(lines: Sequence[str]) -> list[str]:
+    more = len(lines) - _MOST_TABLES
+    return [*lines[:_MOST_TABLES], *([f"and {more:,} more; --json lists all."] if more > 0 else [])]
+
+
+def _grade(output: Output) -> str:
+    return "weak" if output.status == "proven" and not output.exact else output.status
 
 
 def _near(path: Path) -> Path:
@@ -94,7 +124,9 @@ def _near(path: Path) -> Path:
 
 def _run_document(done: Followed) -> dict[str, Any]:
     def written(value: object) -> Any:
-        return [*map(written, value)] if isinstance(value, tuple) else value and str(value)
+        if isinstance(value, tuple):
+            return [*map(written, value)]
+        return str(value) if isinstance(value, Path) else value
 
     def files(several: Sequence[object]) -> list[dict[str, Any]]:
         return [{name: written(value) for name, value in vars(each).items()} for each in several]
@@ -106,4 +138,5 @@ def _run_document(done: Followed) -> dict[str, Any]:
         "outputs": files(done.outputs),
         "steps": steps,
         "trouble": done.trouble,
+        "disclosed": done.disclosed.to_json(),
     }

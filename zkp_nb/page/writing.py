@@ -118,12 +118,15 @@ def _data(kind: str, name: str, data: bytes) -> str:
 def _fetched(part: Part) -> bytes:
     import httpx
 
+    from zkp_nb.ledger.connections import client_for
+
     folder = cache_folder() / "page"
     kept = folder / part.file
     if kept.is_file() and hashlib.sha256(data := kept.read_bytes()).hexdigest() == part.sha256:
         return data
     try:
-        answer = httpx.get(part.url, follow_redirects=True, timeout=60).raise_for_status()
+        with client_for(part.url, follow_redirects=True, timeout=60) as client:
+            answer = client.get(part.url).raise_for_status()
     except httpx.HTTPError as error:
         raise PageError(
             f"{part.name}, a part of the page, cannot be fetched.",

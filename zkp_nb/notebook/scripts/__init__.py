@@ -5,10 +5,11 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
+from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.files import FileCall
 from zkp_nb.notebook.scripts.following import Follower
@@ -29,6 +30,7 @@ class Followed:
         outputs: the tables that it wrote.
         tracking: how many steps are proven.
         trouble: why not all of it was followed.
+        disclosed: what the receipts of all its steps make public, also of steps that led to no file.
     """
 
     code: int
@@ -36,6 +38,7 @@ class Followed:
     outputs: tuple[Output, ...] = ()
     tracking: TrackingStatus | None = None
     trouble: str = ""
+    disclosed: Disclosure = field(default=Disclosure(()), repr=False)
 
 
 def run(
@@ -93,9 +96,19 @@ def run(
         for file in written
     }
     outputs = (saved(file, found, made, places[file]) for file, found in written.items())
-    done = Followed(code, tuple(inputs), tuple(outputs), tracking.status(), follower.trouble)
+    disclosed = _merged([each.receipt.disclosed for each in tracking.versions() if each.receipt])
+    done = Followed(code, tuple(inputs), tuple(outputs), tracking.status(), follower.trouble, disclosed)
     tracking.stop()
     return done
+
+
+def _merged(several: Sequence[Disclosure]) -> Disclosure:
+    """All that they disclose, each item once."""
+
+    def items(name: str) -> tuple[Any, ...]:
+        return tuple({repr(item): item for each in several for item in getattr(each, name)}.values())
+
+    return Disclosure(**{each.name: items(each.name) for each in fields(Disclosure)})
 
 
 def _place(path: Any) -> Path:

@@ -40,6 +40,7 @@ class Output:
         opening: the file by which whoever has the table sees that it is the one spoken of; None where the file that
             was written does not hold that table.
         remark: why not.
+        exact: whether every step to it is proven and exact.
     """
 
     file: Path
@@ -51,6 +52,7 @@ class Output:
     receipts: tuple[Path, ...] = ()
     opening: Path | None = None
     remark: str = ""
+    exact: bool = False
 
 
 def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: Path) -> Output:
@@ -68,7 +70,7 @@ def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: 
     if place == file and not file.exists():
         why = "It is no longer there, or on another machine. --out names a folder for receipts."
         return Output(file, "failed", reasons=(why,))
-    steps = _steps(found, made)
+    steps = _steps(found.dataset.id, found.receipt, made)
     try:
         paths = _save(steps, place)
         answer = trace(paths).came_from(found.dataset.id)
@@ -86,33 +88,43 @@ def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: 
         paths,
         opening,
         remark,
+        answer.exact,
     )
 
 
-def _steps(last: Version, made: Mapping[str, Version]) -> list[Receipt]:
-    """The receipts by which a content came from what was read, the last step first, then the others in their order."""
-    found: dict[int, Receipt] = {}
-    waiting = [last]
+def _steps(table: str, last: Receipt, made: Mapping[str, Version]) -> list[Receipt]:
+    """The receipts by which a table came from what was read, the last step first, then the others in their order."""
+    first = _origin(table, last) or last
+    found, waiting = {first.index: first}, [first]
     while waiting:
-        receipt = _best(waiting.pop(0))
-        if receipt is None or receipt.index in found or (found and receipt.status == "committed"):
-            continue
-        found[receipt.index] = receipt
-        # A receipt of several steps starts where the first ones do, not at the inputs of its last.
-        inputs = (each for entry in receipt.file.entries for each in entry.named().get("inputs", ()))
-        waiting += [made[each] for each in dict.fromkeys(inputs) if each in made]
-    first, *others = found.values()
-    return [first, *sorted(others, key=lambda each: each.index)]
+        for each in _starts(waiting.pop()):
+            receipt = _origin(each, made[each].receipt if each in made else None)
+            if receipt is not None and receipt.index not in found:
+                found[receipt.index] = receipt
+                waiting.append(receipt)
+    return [first, *(found[index] for index in sorted(found) if index != first.index)]
 
 
-def _best(version: Version) -> Receipt | None:
-    """How a content was made; of what is only asserted, a proof that the script asked for itself."""
-    receipt, dataset = version.receipt, version.dataset
-    if receipt is None or dataset is None or receipt.status != "asserted":
-        return receipt
-    proven = [each for each in session.project().history(dataset) if each.status == "proven"]
-    made = (each for each in proven if dataset.id in made_by(each.file.entry))
-    return next(made, receipt)
+def _starts(receipt: Receipt) -> list[str]:
+    """Ids of the tables that a receipt starts from: the inputs of all its steps that none of them makes."""
+    entries = receipt.file.entries
+    inner = {each for entry in entries for each in made_by(entry)}
+    return [each for entry in entries for each in entry.named().get("inputs", ()) if each not in inner]
+
+
+def _origin(table: str, tracked: Receipt | None) -> Receipt | None:
+    """The receipt that says most about how a table was made; None for a source.
+
+    The ledger is asked too: the script may have proven a step itself, also of a table that no variable held.
+    """
+    if tracked is not None and tracked.status == "committed":
+        return None
+    if tracked is not None and tracked.exact and table in made_by(tracked.file.entry):
+        return tracked
+    project = session.project()
+    logged = (project.receipt(each.index) for each in project.ledger.find(table, ("outputs",)))
+    known = (each for each in (tracked, *logged) if each and table in made_by(each.file.entry))
+    return min(known, key=lambda each: (not each.exact, each.status != "proven"), default=None)
 
 
 def _save(steps: list[Receipt], place: Path) -> tuple[Path, ...]:

@@ -9,16 +9,23 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, Literal
 
+from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
-from zkp_nb.notebook.views.words import SHAPES, type_words
+from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
+from zkp_nb.statements.exactness import Chain, parts_of
+from zkp_nb.statements.naming import printable
+from zkp_nb.statements.statement import names_of
 from zkp_nb.trust import FORGEABLE
 from zkp_nb.verdict import made_by, sentence_of
 
 if TYPE_CHECKING:
+    from zkp_nb.ledger.log import LoggedEntry
     from zkp_nb.notebook.tracking import Version
     from zkp_nb.project import Project
 
-State = Literal["proven", "asserted", "committed", "pending", "failed"]
+State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]
+
+_BEST_FIRST: Final = ("proven", "weak", "asserted")
 
 MAX_ENTRIES: Final = 500
 """The newest entries of the ledger that a graph shows."""
@@ -30,7 +37,8 @@ class Node:
 
     Attributes:
         id: dataset id, or a name of its own where it is not committed yet.
-        state: of the step that made it; "committed" where nothing is said about that.
+        state: of the step that made it; "weak" where that is proven and not exact, "committed" where nothing is
+            said about it.
         kind: of the statement, such as "filter"; empty where there is none.
         sentence: what is said.
         parents: ids of the nodes that it came from.
@@ -59,14 +67,28 @@ class Node:
     @property
     def standing_words(self) -> str:
         """The state in words, with what a development set-up is worth."""
-        return f"{self.state}, dev" if self.dev and self.state == "proven" else self.state
+        return grade_words(self.state) + (", dev" if self.forgeable else "")
+
+    @property
+    def forgeable(self) -> bool:
+        """Whether it has a proof, which the makers of the set-up could have forged."""
+        return self.dev and self.state in ("proven", "weak")
 
 
 @dataclass(frozen=True)
 class Graph:
-    """Nodes in the order of the log."""
+    """Nodes in the order of the log, and how many entries are left out because this version cannot read them."""
 
     nodes: tuple[Node, ...]
+    unreadable: int = 0
+
+    @property
+    def note(self) -> str:
+        """What is missing from the graph; empty if nothing is."""
+        if not self.unreadable:
+            return ""
+        entries = "1 entry" if self.unreadable == 1 else f"{self.unreadable:,} entries"
+        return f"Not shown: {entries} that this version cannot read; see zkp log."
 
     @property
     def edges(self) -> tuple[tuple[int, int], ...]:
@@ -88,20 +110,35 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         about: a dataset id, to show only what it came from and what came from it.
     """
     ledger = project.ledger
-    entries = ledger.entries(max(0, ledger.size - MAX_ENTRIES), MAX_ENTRIES)
     records: dict[str, DatasetRecord] = {}
-    steps: dict[str, tuple[int, State, str, tuple[str, ...], str]] = {}
-    facts: dict[str, list[str]] = {}
-    for logged in entries:
+    names: dict[str, str] = {}
+
+    def read(logged: LoggedEntry) -> tuple[int, ProofEntry | AssertedEntry, str] | None:
         entry = logged.entry
         if isinstance(entry, DatasetEntry):
             records.setdefault(entry.record.id, entry.record)
-            continue
+            return None
+        mentioned = (each for ids in entry.named().values() for each in ids)
+        spoken_of = {each: records.get(each) or ledger.dataset(each) for each in mentioned}
+        sentence = sentence_of(entry, spoken_of)
+        records.update(spoken_of)
+        names.update(names_of(spoken_of))
+        return logged.index, entry, sentence
+
+    found = listing(ledger, max(0, ledger.size - MAX_ENTRIES), MAX_ENTRIES, read)
+    entries = [each for each in found if isinstance(each, tuple)]
+    steps: dict[str, tuple[int | None, State, str, tuple[str, ...], str]] = {}
+    facts: dict[str, list[str]] = {}
+    proven = (entry.statement for _, entry, _ in entries if isinstance(entry, ProofEntry))
+    chain = Chain((part for each in proven for part in parts_of(each)), records, names)
+    for number, entry, said in entries:
         named = entry.named()
-        mentioned = {each for ids in named.values() for each in ids}
-        for each in mentioned - set(records):
-            records[each] = ledger.dataset(each)
-        sentence = sentence_of(entry, {each: records[each] for each in mentioned})
+        state: State = "asserted"
+        weak: list[str] = []
+        if isinstance(entry, ProofEntry):
+            weak = [*filter(None, map(chain.add, parts_of(entry.statement)))]
+            state = "weak" if weak else "proven"
+        sentence = " ".join([said, *weak])
         made = made_by(entry)
         parents = tuple(each for each in named["inputs"] if each not in made)
         if not made:
@@ -109,10 +146,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 facts.setdefault(each, []).append(sentence)
         for each in made:
             before = steps.get(each)
-            # A proof says more than an assertion, and the first proof is as good as the next.
-            if before is None or (before[1] == "asserted" and isinstance(entry, ProofEntry)):
-                state: State = "proven" if isinstance(entry, ProofEntry) else "asserted"
-                steps[each] = (logged.index, state, sentence, parents, _kind(entry))
+            if before is None or _BEST_FIRST.index(state) < _BEST_FIRST.index(before[1]):
+                steps[each] = (number, state, sentence, parents, _kind(entry))
             else:
                 facts.setdefault(each, []).append(sentence)
     nodes = []
@@ -134,11 +169,9 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         nodes.append(
             Node(
                 id=each,
-                name=record.name,
+                name=printable(record.name),
                 rows=record.n_rows,
-                columns=tuple(
-                    (column.name, type_words(column.type, column.nullable)) for column in record.columns
-                ),
+                columns=columns_of(record),
                 state=state,
                 sentence=sentence,
                 parents=tuple(dict.fromkeys(parents)),
@@ -149,7 +182,15 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
             )
         )
     nodes += _on_the_way(versions, {node.id for node in nodes})
-    return Graph(tuple(nodes if about is None else _around(nodes, about)))
+    unreadable = sum(isinstance(each, Unreadable) for each in found)
+    return Graph(tuple(nodes if about is None else _around(nodes, about)), unreadable)
+
+
+def columns_of(record: DatasetRecord) -> tuple[tuple[str, str], ...]:
+    """The name and the type of each column, for people."""
+    return tuple(
+        (printable(each.name), printable(type_words(each.type, each.nullable))) for each in record.columns
+    )
 
 
 def _kind(entry: ProofEntry | AssertedEntry) -> str:
@@ -163,11 +204,11 @@ def _on_the_way(versions: Sequence[Version], known: Collection[str]) -> list[Nod
     return [
         Node(
             id=_name(each),
-            name=each.name,
+            name=printable(each.name),
             rows=None,
             columns=(),
             state=each.state,
-            sentence=" ".join(filter(None, (words.get(each.state, ""), each.trouble))),
+            sentence=printable(" ".join(filter(None, (words.get(each.state, ""), each.trouble)))),
             parents=tuple(names[id(parent)] for parent in each.parents if id(parent) in names),
         )
         for each in versions

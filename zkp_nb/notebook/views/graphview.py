@@ -15,6 +15,7 @@ from typing import Any, Final
 from zkp_nb.notebook.views.cards import Bundle, card, grid
 from zkp_nb.notebook.views.graph import Graph, Node
 from zkp_nb.notebook.views.picture import graph_svg
+from zkp_nb.notebook.views.words import SHAPES
 
 GRAPH_TYPE: Final = "application/vnd.zkp.graph+json"
 """MIME type by which the Jupyter extension knows a graph, to show the saved picture once the widget is gone."""
@@ -69,11 +70,11 @@ def graph_bundle(view: GraphView) -> Bundle:
 def graph_text(graph: Graph) -> str:
     """A line for each node: its shape, its state, what is said."""
     if not graph.nodes:
-        return "Nothing is committed yet."
-    return "\n".join(
-        f"{node.standing.split()[0]} {node.name} [{node.standing_words}] {node.sentence}"
-        for node in graph.nodes
-    )
+        return graph.note or "Nothing is committed yet."
+    lines = [
+        f"{SHAPES[node.state]} {node.name} [{node.standing_words}] {node.sentence}" for node in graph.nodes
+    ]
+    return "\n".join(filter(None, (*lines, graph.note)))
 
 
 def graph_html(graph: Graph, picture: str = "") -> str:
@@ -96,18 +97,23 @@ def graph_parts(graph: Graph, picture: str = "") -> tuple[str, ...]:
         for node in graph.nodes
     ]
     table = grid("Where the frames came from", ("Frame", "State", "Made from", "What is said"), rows)
+    note = f"<p>{graph.note}</p>" if graph.note else ""
     if not picture:
-        return (table,)
+        return (table + note,)
     # Inside an image nothing of the picture can act; data: is the one address that untrusted notebooks let pass.
     data = base64.b64encode(picture.encode()).decode()
     alt = "Where the frames came from; the table says the same"
     image = f'<div class="zkp-wide"><img alt="{alt}" src="data:image/svg+xml;base64,{data}"></div>'
-    return image, f"<details><summary>The same as a table</summary>{table}</details>"
+    return image + note, f"<details><summary>The same as a table</summary>{table}</details>"
 
 
 def graph_json(graph: Graph, down: bool = False) -> dict[str, Any]:
     """What static/graph.js draws: the picture, and what a click on each of its nodes tells."""
-    return {"svg": graph_svg(graph, down), "nodes": [details(node) for node in graph.nodes]}
+    return {
+        "svg": graph_svg(graph, down),
+        "nodes": [details(node) for node in graph.nodes],
+        "note": graph.note,
+    }
 
 
 def details(node: Node) -> dict[str, Any]:

@@ -15,6 +15,7 @@ from unicodedata import east_asian_width
 
 from zkp_nb.notebook.views.graph import Graph, Node
 from zkp_nb.notebook.views.layout import Point, laid_out
+from zkp_nb.notebook.views.words import SHAPES, grade_words
 
 WIDTH: Final = 172
 HEIGHT: Final = 62
@@ -29,7 +30,7 @@ MAX_EDGES: Final = 1500
 
 TITLE: Final = "Where the frames came from"
 
-_CORNERS: Final = {"proven": 8, "asserted": 8, "committed": 0, "pending": 20, "failed": 0}
+_CORNERS: Final = {"proven": 8, "weak": 8, "asserted": 8, "committed": 0, "pending": 20, "failed": 0}
 
 
 def graph_svg(graph: Graph, down: bool = False) -> str:
@@ -119,13 +120,13 @@ def _node(node: Node, corner: str) -> str:
     label = escape(f"{node.name}, {rows}{node.standing_words}. {node.sentence}{more}", quote=True)
     # A nested svg element cuts off what is wider than it.
     name = _fitting(node.name)
-    tag = node.dev and node.state == "proven"
     foot = " · ".join(filter(None, (node.kind, "" if node.rows is None else f"{_short(node.rows)} rows")))
     return (
         f'<g class="zkp-node zkp-{node.state}" role="img" data-id="{escape(node.id)}" aria-label="{label}" '
         f'transform="translate({corner})"><title>{label}</title>{_outline(node)}'
         f'<svg x="12" width="{WIDTH - 20}" height="24"><text class="zkp-name" y="18">{escape(name)}</text></svg>'
-        f'<text class="zkp-state" x="12" y="36">{node.standing.partition(",")[0]}</text>{_DEV if tag else ""}'
+        f'<text class="zkp-state" x="12" y="36">{SHAPES[node.state]} {grade_words(node.state)}</text>'
+        f"{_DEV if node.forgeable else ''}"
         f'<text class="zkp-foot" x="12" y="52">{escape(foot)}</text></g>'
     )
 

@@ -2,7 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, Final
+
+if TYPE_CHECKING:
+    from zkp_nb.disclosure.report import Disclosure
+    from zkp_nb.project import LogLine
+    from zkp_nb.receipt import Receipt
+    from zkp_nb.verdict import Verdict
+
+_MAX_ASSUMPTIONS: Final = 12
 
 SHAPES: Final = {
     "proven": "✓",
@@ -12,8 +21,43 @@ SHAPES: Final = {
     "refused": "✗",
     "pending": "…",
     "failed": "✗",
+    "unreadable": "?",
 }
 """The shape that goes with each status, so that it is not told by colour alone. "weak" is proven, but not exact."""
+
+
+def grade_of(said: Receipt | Verdict) -> str:
+    """The key of `SHAPES` for a receipt, or for a verdict that accepts one."""
+    return "weak" if said.weaknesses else said.status
+
+
+def grade_of_line(line: LogLine) -> str:
+    """The key of `SHAPES` for an entry of the log."""
+    return "weak" if line.status == "proven" and not line.exact else line.status
+
+
+def grade_words(grade: str) -> str:
+    """What people read beside a shape."""
+    return "proven, weak" if grade == "weak" else grade
+
+
+def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[str]:
+    """What a proof leaves open, and what it takes for granted, as sentences."""
+    lines = [f"Weak: {each}" for each in weaknesses]
+    if assumptions:
+        more = len(assumptions) - _MAX_ASSUMPTIONS
+        shown = [each.rstrip(".") for each in assumptions[:_MAX_ASSUMPTIONS]]
+        shown += [f"and {more:,} more"] if more > 0 else []
+        lines.append(f"Assumed, not proven: {'; '.join(shown)}.")
+    return lines
+
+
+def privacy_notes(disclosed: Disclosure) -> list[str]:
+    """What the owner of a receipt should see without asking: tables of very few rows, and what was withheld."""
+    return [
+        *(f"Privacy: {each}" for each in disclosed.warnings),
+        *(f"Withheld: {each}" for each in disclosed.withheld),
+    ]
 
 
 def origin_words(origin: str) -> str:

@@ -41,13 +41,14 @@ export function showGraph(element, graph, { saveReceipt } = {}) {
   function tell() {
     const node = graph.nodes.find((each) => each.id === chosen);
     // What has not changed stays as it is, and with it the focus and a click that is half done.
-    const now = JSON.stringify(node ?? graph.nodes.length);
+    const now = JSON.stringify(node ?? [graph.nodes.length, graph.note]);
     if (now === told) return;
     told = now;
     const focused = panel.querySelector(":focus") !== null;
     panel.replaceChildren();
     if (!node) {
       add(panel, "p", "", graph.nodes.length ? "Choose a frame to see what is said about it." : "Nothing is committed yet.");
+      if (graph.note) add(panel, "p", "", graph.note);
       return;
     }
     const head = add(panel, "p");
