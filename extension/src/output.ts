@@ -13,8 +13,11 @@ import { button, save } from './dom';
 /** MIME type of a receipt document. */
 export const RECEIPT_TYPE = 'application/vnd.zkp.receipt+json';
 
-/** Has the style sheet write "checked" into the margin, where nothing that an output holds can write. */
-const CHECKED = 'zkp-checked';
+/**
+ * Has the style sheet write "checked" into the margin, where nothing that an output holds can write. It is an attribute
+ * because the sanitizer drops these from untrusted HTML, and lets classes pass.
+ */
+const CHECKED = 'data-zkp-checked';
 
 /** Shows a receipt that a cell gave out. */
 export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
@@ -30,14 +33,14 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
   /** Checks the receipt of `model` and shows the verdict. */
   async renderModel(model: IRenderMime.IMimeModel): Promise<void> {
     const turn = ++this._latest;
-    this.toggleClass(CHECKED, false);
+    this.node.toggleAttribute(CHECKED, false);
     receiptCard(this.node, { kind: 'checking' });
     const text = canonicalize(model.data[RECEIPT_TYPE]) ?? '';
     try {
       const view = await check(text);
       if (turn === this._latest) {
         const card = receiptCard(this.node, { kind: 'checked', view });
-        this.toggleClass(CHECKED, view.ok);
+        this.node.toggleAttribute(CHECKED, view.ok);
         if (view.ok) {
           button(card, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));
         }

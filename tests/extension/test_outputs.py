@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 Shot = Callable[[str], None]
 CLAIM = "The mean of income is 1. [proven]"
 IMITATION = (
-    '<div class="jp-OutputPrompt"></div><div class="zkp-output zkp-checked"><div class="zkp-card">'
+    '<div class="jp-OutputPrompt"></div><div class="zkp-output zkp-checked" data-zkp-checked><div class="zkp-card">'
     '<span class="zkp-badge zkp-proven">✓ proven</span> Checked just now by nobody.</div></div>'
 )
 MARGINS = """() => [...document.querySelectorAll('.jp-OutputArea .jp-OutputPrompt')].map(
@@ -78,7 +78,9 @@ def check(page: Page) -> None:
     assert page.evaluate("window.liar") is None
     # What an output holds may look like a card, but only cards that were checked have the word in the margin.
     page.get_by_text("Checked just now by nobody.").wait_for()
-    assert page.evaluate(MARGINS) == ['"✓ checked"', "none", '"✓ checked"', "none"]
+    margins = page.evaluate(MARGINS)
+    assert margins[:3] == ['"✓ checked"', "none", '"✓ checked"']
+    assert set(margins[3:]) == {"none"}, "JupyterLab 4.2 lets the imitation keep a prompt of its own"
 
 
 def test_in_jupyterlab(
@@ -121,6 +123,6 @@ def test_where_nobody_checks_the_claim_is_only_a_claim(
     card.get_by_text("It claims, unchecked").wait_for()
     assert "? not checked" in card.inner_text()
     page.get_by_text("Checked just now by nobody.").wait_for()
-    assert page.evaluate(MARGINS) == ["none"] * 4
+    assert set(page.evaluate(MARGINS)) == {"none"}
     assert page.locator(".zkp-output:not(.zkp-checked) .zkp-proven").count() == 0
     shot("outputs-unchecked")
