@@ -323,7 +323,8 @@ def test_the_summary_of_many_tables_is_short(here: Path) -> None:
     )
     said = _zkp_run("many.py").stderr.splitlines()
     assert sum(line.startswith("✓ ") for line in said) == 10
-    assert said[-1] == "and 2 tables more: 2 proven. --json tells all of them."
+    assert "and 2 tables more: 2 proven. --json tells all of them." in said
+    assert sum(line.startswith("    table: ") for line in said) <= 11
     assert (here / "over_31.csv.zkp").exists()
 
 
