@@ -14,6 +14,7 @@ import click
 
 from zkp_nb._deferred import defer_data_libraries
 from zkp_nb.cli.output import data_file, say, tell
+from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import ReceiptError
 from zkp_nb.notebook.views.words import SHAPES
 
@@ -72,6 +73,7 @@ _allow_asserted = click.option(
     metavar="FILE",
     help="The .opening file that came with it; by default FILE.opening.",
 )
+@file_options
 @_allow_asserted
 @click.option("--json", "as_json", is_flag=True, help="One JSON array on stdout.")
 def verify(
@@ -80,6 +82,7 @@ def verify(
     keys: Sequence[str],
     table: Path | None,
     opening: Path | None,
+    reading: FileOptions,
     allow_asserted: bool,
     as_json: bool,
 ) -> int:
@@ -98,8 +101,11 @@ def verify(
         opening = beside
     if (table is None) != (opening is None):
         raise click.UsageError("--table and --opening go together.")
+    if reading and table is None:
+        raise click.UsageError("Options for reading a file go with --table.")
+    held = None if table is None else reading.file(table)
     files = [file for path in paths for file in receipt_files(path)]
-    found = verify_together(files, verifier=verifier, ledger_keys=keys, table=table, opening=opening)
+    found = verify_together(files, verifier=verifier, ledger_keys=keys, table=held, opening=opening)
     verdicts = list(zip(files, found, strict=True))
     if as_json:
         click.echo(json.dumps([_verdict_document(file, verdict) for file, verdict in verdicts], indent=2))
