@@ -221,7 +221,7 @@ def test_a_cell_that_raises_counts_as_far_as_it_ran(tracked: tuple[Notebook, Tra
 def test_an_odd_frame_is_a_line_in_the_status(tracked: tuple[Notebook, Tracker]) -> None:
     notebook, tracker = tracked
     notebook.run(SMALL)
-    notebook.run("odd = base.assign(z=[1, 'secret'] * 15)")
+    notebook.run("odd = base.assign(z=[object(), 'secret'] * 15)")
     notebook.run("empty = base[base.x > 1000]")
     tracker.wait()
     status = repr(tracker.status())

@@ -37,7 +37,7 @@ from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.naming import printable
 from zkp_nb.table import from_frame
 from zkp_nb.table.exports import is_of
-from zkp_nb.table.frames import is_pandas
+from zkp_nb.table.frames import as_frame, is_labelled_series, is_pandas
 from zkp_nb.verdict import made_by
 
 _MOST_PARTS: Final = 5
@@ -191,7 +191,7 @@ class Tracker:
         if look is not None and look.digest != digest:
             del self._held[id(frame)]
         if digest is None:
-            return trouble or "not tracked. It has no rows."
+            return trouble
         return self._versions.get(digest, "not tracked. Nobody saw how it was made.")
 
     def seen(self, dataset_id: str) -> Tracked:
@@ -311,7 +311,7 @@ class Tracker:
     def _take(
         self,
         name: str,
-        frame: object,
+        frame: Any,
         digest: bytes | None,
         sources: frozenset[Version],
         made: Made | None,
@@ -325,7 +325,9 @@ class Tracker:
             version = self._versions.setdefault(digest, Version(name, digest))
             self._ask(version, name, frame, sources, made)
         self._seen[name] = _Seen(weakref.ref(frame))
-        content = frozenset({version})
+        # Code that reads a Series or an empty frame is proven from the frames behind it.
+        passes_on = (is_labelled_series(frame) and bool(sources)) or not len(frame)
+        content = sources if passes_on else frozenset({version})
         if made is not None or self._values.get(name) != content:
             version.variables += (session.at_this_moment(name),)
         return content
@@ -344,11 +346,11 @@ class Tracker:
             return _values_of(next(found, None), column)
 
         hints = tuple(session.hints_for(name, held, before)) if sources else ()
-        version.frame = _copy(frame)
+        version.frame = _copy(as_frame(frame))
         self._put(_Job(version, session.at_this_moment(name), version.frame, hints))
 
     def _digests(self) -> dict[str, bytes | None]:
-        """Digest of each frame's content; None where it has no rows or cannot be committed."""
+        """Digest of each frame's content; None where it cannot be committed."""
         # A cell may have written to an array and then dropped it.
         before, self._exposed = self._exposed, exposed_arrays(self._shell.user_ns)
         exposed = before | self._exposed
@@ -368,7 +370,8 @@ class Tracker:
 
     def _frames(self) -> dict[str, object]:
         found = list(self._shell.user_ns.items())
-        return {name: each for name, each in found if is_followed(each) and not name.startswith("_")}
+        followed = (pair for pair in found if is_followed(pair[1]) or is_labelled_series(pair[1]))
+        return {name: each for name, each in followed if not name.startswith("_")}
 
     # -- proving ------------------------------------------------------------------------------
 
@@ -466,7 +469,7 @@ def _digest(frame: object) -> tuple[bytes | None, str]:
     """The digest of a frame's content, and what stands in the way of one."""
     try:
         table = from_frame(frame)
-        return (table.digest if table.n_rows else None), ""
+        return table.digest, ""
     except ZkpError as error:
         return None, f"not tracked. {error.what} {error.todo}".strip()
     except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
