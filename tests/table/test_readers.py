@@ -346,6 +346,7 @@ def test_cells_of_a_workbook() -> None:
         pd.DataFrame({"x": [1, 2]}, index=pd.RangeIndex(2020, 2022, name="year")),
         pd.DataFrame({"x": [1, 2]}, index=pd.date_range("2024-01-01", periods=2)),
         pd.DataFrame({"month": pd.period_range("2024-01", periods=2, freq="M")}),
+        pd.DataFrame({"bin": pd.interval_range(0, 2)}),
     ],
 )
 def test_parquet_of_pandas_is_its_frame(frame: pd.DataFrame) -> None:

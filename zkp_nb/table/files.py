@@ -12,14 +12,14 @@ from typing import Final
 
 import pyarrow as pa
 
-from zkp_nb.errors import TableError
+from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.table.readers.options import DataFile, Expected, Reading
 from zkp_nb.table.types import ColumnType
 
 _DELIMITED: Final = {"csv": ",", "txt": ",", "tsv": "\t", "tab": "\t", "psv": "|"}
 _RECORDS: Final = ("jsonl", "ndjson", "json")
 _WORKBOOKS: Final = ("xlsx", "xlsm", "xlsb", "xls", "ods")
-_DAMAGED: Final = (pa.ArrowException, OSError, EOFError, ValueError, NotImplementedError)
+_DAMAGED: Final = (OSError, EOFError, ValueError, NotImplementedError)
 _BADLY_PACKED: Final = (lzma.LZMAError, zipfile.BadZipFile, zlib.error)
 
 
@@ -46,6 +46,7 @@ def has_types(file: DataFile) -> bool:
     return os.path.isdir(file) or _suffix(file) not in (*_DELIMITED, *_RECORDS, *_WORKBOOKS)
 
 
+@reporting_memory("read the file")
 def read(reading: Reading) -> pa.Table:
     """As `read_file`; adds to the reading what was left out or assumed."""
     from zkp_nb.table.readers.columnar import check_row_count
@@ -55,11 +56,9 @@ def read(reading: Reading) -> pa.Table:
         raise TableError(f"There is no file {file.name!r} at that place.", todo="Check the path.")
     try:
         table = _by_format(reading)
-    except MemoryError:  # Arrow's is an ArrowException, too
-        raise
     except PermissionError:
         raise TableError(f"There is no permission to read {file.name!r}.", todo="Check its owner.") from None
-    except (*_DAMAGED, *_BADLY_PACKED) as error:
+    except (pa.ArrowException, *_DAMAGED, *_BADLY_PACKED) as error:
         # What the libraries say may quote the file.
         raise TableError(
             f"The file {file.name!r} cannot be read as {'Parquet' if os.path.isdir(file) else _suffix(file)}.",

@@ -16,6 +16,7 @@ import pyarrow.parquet as pq
 
 from zkp_nb.errors import TableError
 from zkp_nb.srs import MAX_ROWS
+from zkp_nb.table.extensions import with_interval_strings
 from zkp_nb.table.index import omitted_index, with_pandas_index
 from zkp_nb.table.readers.fields import Fields, typed_columns
 from zkp_nb.table.readers.options import Reading
@@ -162,7 +163,7 @@ def _parquet_rows(reading: Reading, path: Path) -> pa.Table:
 
 def _indexed(reading: Reading, table: pa.Table) -> pa.Table:
     """With the index that pandas stored, as a frame has it."""
-    table = with_pandas_index(table)
+    table = with_interval_strings(with_pandas_index(table))
     if (sentence := omitted_index(table)) and sentence not in reading.omitted:
         reading.omitted.append(sentence)
     return table
