@@ -32,6 +32,7 @@ from zkp_nb.openings import AnyOpening, Opening
 from zkp_nb.parentage import Parentage
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Prover, Task
+from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.statements import Claim, Statement, Subject, conjunction, path
@@ -47,7 +48,16 @@ from zkp_nb.table.frames import at_hand
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.trust import Origin, origin_of
 from zkp_nb.vault import Vault
-from zkp_nb.verdict import AnyReceipt, Status, read_receipt, sentence_of, status_of, verify, verify_entry
+from zkp_nb.verdict import (
+    AnyReceipt,
+    Status,
+    assumes_types,
+    read_receipt,
+    sentence_of,
+    status_of,
+    verify,
+    verify_entry,
+)
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
@@ -107,6 +117,7 @@ class Project:
         self._logs = KnownLogs.open()
         self._logs.observe(self._ledger)
         self._prover: Prover = prover or LocalProver()
+        self._types = TypeProver(self._prover, self._ledger.find)
         self._tables = CommittedTables(self._vault, self._ledger, self._prover, self._append)
         self.variable_of: Callable[[object], VariableAt | None] = lambda frame: None
         self.parentage = Parentage(self._tables, self._ledger)
@@ -462,7 +473,9 @@ class Project:
         outputs = document["outputs"] or document["inputs"]
         for logged in self._ledger.find(outputs[0]):
             if isinstance(logged.entry, ProofEntry) and logged.entry.statement == document:
-                return self._receipt(logged.index)
+                receipt = self._receipt(logged.index)
+                if not assumes_types(receipt.file):  # an entry of format version 1 may, and is proven again
+                    return receipt
         return self._prove_anew(statement, progress)
 
     def _prove_anew(self, statement: Statement, progress: Progress | None) -> Receipt:
@@ -470,14 +483,18 @@ class Project:
         tables = {
             name: self._tables[name] for role in ("inputs", "outputs", "witnesses") for name in document[role]
         }
+        task = Task(statement, self.ledger_id, tables)
         started = time.perf_counter()
-        proofs = self._prover.prove(Task(statement, self.ledger_id, tables), progress)
+        type_proofs = self._types.proofs_for(task, progress)
+        proofs = self._prover.prove(task, progress)
         proven = time.perf_counter()
         entry = ProofEntry(
+            version=2 if type_proofs else 1,
             statement=document,
             proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
             layouts=statement.layouts({name: table.record for name, table in tables.items()}),
             prover=PROVER,
+            type_proofs=type_proofs,
         )
         # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
         records = [table.record for table in tables.values() if table.record.made_for_a_proof]

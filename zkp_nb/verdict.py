@@ -15,14 +15,28 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Literal, Protocol, TypeAlias
 
 from zkp_nb._files import beginning
+from zkp_nb.edges import asserted_sentence, ordered, read
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, SetupError, StatementError, ZkpError
 from zkp_nb.ledger.known import Head, KnownLogs, forked
 from zkp_nb.ledger.note import Checkpoint
-from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, ReceiptFile, Written
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
+from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry, Proven, TypeProof
+from zkp_nb.pins import pin_checks
 from zkp_nb.srs import srs_id_of
+from zkp_nb.statements.exactness import weaknesses
+from zkp_nb.statements.programs.usage import Properties
 from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import count_of, listed, name_of, names_of, parse, quoted
+from zkp_nb.statements.statement import (
+    Statement,
+    UnknownStatement,
+    count_of,
+    listed,
+    name_of,
+    names_of,
+    parse,
+    quoted,
+)
+from zkp_nb.statements.type_safety import assumption_text, check_results, coverage, type_statement
 from zkp_nb.trust import FORGEABLE, Origin, origin_of, trust_in
 from zkp_nb.verifying import Claim, verify_all
 
@@ -45,6 +59,8 @@ AnyReceipt: TypeAlias = str | PathLike[str] | bytes | ReceiptFile | HoldsReceipt
 """A receipt, or where its file is, or what is in it."""
 
 
+_VERSION: Final = "version"
+
 # A receipt is written by a stranger: what no check foresaw is a refusal too.
 _UNFORESEEN = (
     ArithmeticError,
@@ -56,10 +72,6 @@ _UNFORESEEN = (
     TypeError,
     ValueError,
 )
-
-
-MAX_NAMED: Final = 20
-"""Tables that the sentence of an asserted entry names on either side."""
 
 
 @dataclass(frozen=True)
@@ -85,6 +97,9 @@ class Verdict:
         head: the log's key and its signed checkpoint; None where the entry is not in it.
         tables: the ids of the datasets that the sentence names, by these names, tables between two steps among them.
             Anybody may call a table as another one is called: receipts speak of the same one where its id is the same.
+        assumptions: column types that the proofs rely on without proving them, one sentence each. Only receipts of
+            format version 1 can have any: whoever committed the table could have made their sentence false.
+        weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.statements.exactness`.
     """
 
     ok: bool
@@ -95,9 +110,21 @@ class Verdict:
     log_known: bool = False
     head: Head | None = field(default=None, repr=False)
     tables: Mapping[str, str] = field(default_factory=dict, repr=False)
+    assumptions: tuple[str, ...] = ()
+    weaknesses: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         return self.ok
+
+    @property
+    def exact(self) -> bool:
+        """Whether it is proven, and no step leaves the prover a choice of rows or values."""
+        return self.ok and self.status == "proven" and not self.weaknesses
+
+    @property
+    def unsupported(self) -> bool:
+        """Whether the receipt was not checked because it is of a newer format; `ok` is false then."""
+        return any(check.name == _VERSION for check in self.checks)
 
     @property
     def failure(self) -> str:
@@ -106,8 +133,10 @@ class Verdict:
 
     def __str__(self) -> str:
         if not self.ok:
-            return f"REFUSED: {self.failure}"
-        notes = []
+            return f"{'NOT CHECKED' if self.unsupported else 'REFUSED'}: {self.failure}"
+        notes = ["weak"] if self.weaknesses else []
+        if self.assumptions:
+            notes.append("assumes column types")
         relies = self.status == "proven" or any(check.name == "table" for check in self.checks)
         if relies and self.origin in FORGEABLE:
             notes.append(FORGEABLE[self.origin])
@@ -135,13 +164,13 @@ def verify_entry(
         The statement's sentence.
 
     Raises:
-        ProofRejected: a proof, or the number of them, is wrong.
+        ProofRejected: a proof, or the number of them, is wrong, or an entry of version 2 lacks a type proof.
         StatementError: the statement is malformed or does not fit its tables.
         SetupError: the verification key is not the one that the records name.
     """
     if any(record.id != name for name, record in records.items()):
         raise StatementError("A dataset record does not hash to the id under which the statement names it.")
-    return _verify_entry(entry, records, verification_key, context, verifier)
+    return _verify_entry(entry, records, verification_key, context, verifier)[0]
 
 
 def _verify_entry(
@@ -151,20 +180,55 @@ def _verify_entry(
     context: str,
     verifier: Verifier,
     written: bytes = b"",
-) -> str:
-    """As `verify_entry`, for records whose ids were computed from them; `written` is the statement's canonical JSON."""
+    verified: list[TypeProof] | None = None,
+) -> tuple[str, Properties]:
+    """As `verify_entry`, for records whose ids were computed from them.
+
+    Args:
+        written: the statement's canonical JSON, where it is known.
+        verified: type proofs that need no second check; those of this entry are added.
+
+    Returns:
+        The sentence, and the column types that the entry assumes.
+    """
     statement = parse(entry.statement, written)
     srs_id = srs_id_of(verification_key)
     if any(record.srs_id != srs_id for record in records.values()):
         raise SetupError("A dataset was committed under another set-up than the verification key at hand.")
-    proofs = entry.proof_bytes()
-    # Without layouts a verifier would search for them, for as long as a forger's statement likes.
-    if len(proofs) != len(entry.layouts):
+    _verify_proofs(entry, statement, records, verification_key, context, verifier)
+    verified = [] if verified is None else verified
+    for proof in entry.type_proofs:
+        about_types = type_statement(proof, statement)
+        if proof not in verified:
+            _verify_proofs(proof, about_types, records, verification_key, context, verifier)
+            verified.append(proof)
+    assumed = coverage(entry, statement, records).assumed
+    if assumed and entry.version > 1:
         raise ProofRejected(
-            f"The entry holds {count_of(len(proofs), 'proof')} and {count_of(len(entry.layouts), 'layout')}.",
+            "The entry lacks a type proof that its statement needs.",
+            why=f"It would assume this: {assumption_text(next(iter(assumed)), records, names_of(records))}",
+        )
+    if assumed:
+        check_results(statement, records)
+    return sentence_with_notes(statement, records), assumed
+
+
+def _verify_proofs(
+    proven: Proven,
+    statement: Statement,
+    records: Mapping[str, DatasetRecord],
+    verification_key: bytes,
+    context: str,
+    verifier: Verifier,
+) -> None:
+    proofs = proven.proof_bytes()
+    # Without layouts a verifier would search for them, for as long as a forger's statement likes.
+    if len(proofs) != len(proven.layouts):
+        raise ProofRejected(
+            f"The entry holds {count_of(len(proofs), 'proof')} and {count_of(len(proven.layouts), 'layout')}.",
             why="Each proof has a layout, which says how its program is put together.",
         )
-    programs = statement.programs(records, entry.layouts)
+    programs = statement.programs(records, proven.layouts)
     used = {commitment.dataset for program in programs for commitment in program.commitments}
     if not used.issuperset(statement.witnesses):
         raise StatementError("The statement names a witness table that no proof of it is about.")
@@ -176,9 +240,8 @@ def _verify_entry(
         ]
         claims.append(Claim(program, commitments, proof))
     verify_all(
-        verification_key, context.encode(), statement.absorbed(entry.layouts), claims, verifier=verifier
+        verification_key, context.encode(), statement.absorbed(proven.layouts), claims, verifier=verifier
     )
-    return sentence_with_notes(statement, records)
 
 
 def verify(
@@ -188,6 +251,7 @@ def verify(
     ledger_keys: Collection[str] = (),
     table: object = None,
     opening: AnyOpening | None = None,
+    pinned: Mapping[str, str] | None = None,
 ) -> Verdict:
     """Checks a receipt, offline and without the data.
 
@@ -198,6 +262,8 @@ def verify(
             there are any, a receipt of another log is refused.
         table: a frame that the caller has, or the path of its file; the receipt must speak of it.
         opening: the `.opening` file that came with the table, which tells whether it is the committed one.
+        pinned: ids that the caller knew beforehand, by table name; a receipt that has no table of that name, or
+            another one, is refused.
 
     Returns:
         The verdict. A receipt that is missing, damaged or forged is a verdict that is not ok, never an exception.
@@ -207,6 +273,7 @@ def verify(
     sentence = ""
     origin: Origin | Literal[""] = ""
     known = False
+    assumptions: tuple[str, ...] = ()
     head: Head | None = None
     step = "file"
     try:
@@ -232,19 +299,11 @@ def verify(
             origin = trust.origin
             checks.append(Check("set-up", True, str(trust)))
             step = "proof"
-            sentences = [
-                _verify_entry(step.entry, records, key, document.ledger_id, verifier)
-                for step in document.steps
-            ]
-            sentences.append(
-                _verify_entry(entry, records, key, document.ledger_id, verifier, written.statement)
-            )
-            status, sentence = "proven", "\n".join(sentences)
-            size = sum(map(len, document.proofs))
-            count = count_of(len(document.proofs), "proof")
-            if document.steps:
-                count += f" of {len(sentences)} steps"
-            checks.append(Check("proof", True, f"{count} verified, {size:,} bytes."))
+            said, assumptions = _verify_steps(document, written, records, key, verifier)
+            step = "ranges"
+            _check_ranges(document, records)
+            status, sentence = "proven", said
+            checks.append(Check("proof", True, _proof_words(document)))
         elif isinstance(entry, AssertedEntry):
             status, sentence = "asserted", asserted_sentence(entry, names_of(records))
         elif isinstance(entry, DatasetEntry):
@@ -255,6 +314,9 @@ def verify(
             step = "table"
             checks.append(Check("table", True, _check_held(table, opening, document, records, verifier)))
             origin = trust_in(_verification_key(document), verifier).origin
+    except (NewerReceipt, UnknownStatement) as error:
+        checks.append(Check(_VERSION, False, str(error)))
+        return Verdict(False, "", "", tuple(checks), origin, known, head)
     except ZkpError as error:
         detail = str(error)
         if isinstance(error, ProofRejected) and step == "proof":
@@ -265,7 +327,62 @@ def verify(
         checks.append(Check(step, False, "It is malformed in a way that no check has words for."))
         return Verdict(False, "", "", tuple(checks), origin, known)
     tables = {name: each for each, name in names_of(records).items() if each in document.spoken_of}
-    return Verdict(True, status, sentence, tuple(checks), origin, known, head, tables)
+    weak = weaknesses(document.entries, records)
+    verdict = Verdict(True, status, sentence, tuple(checks), origin, known, head, tables, assumptions, weak)
+    return with_pins([verdict], pinned or {})[0]
+
+
+def _verify_steps(
+    document: ReceiptFile,
+    written: Written,
+    records: Mapping[str, DatasetRecord],
+    key: bytes,
+    verifier: Verifier,
+) -> tuple[str, tuple[str, ...]]:
+    """Checks the proofs of the steps and of the entry; returns their sentences, and their assumptions."""
+    sentences, assumed, verified = [], Properties(), list[TypeProof]()
+    for entry in document.entries:
+        assert isinstance(entry, ProofEntry)
+        canonical = written.statement if entry is document.entry else b""
+        sentence, own = _verify_entry(entry, records, key, document.ledger_id, verifier, canonical, verified)
+        sentences.append(sentence)
+        assumed |= own
+    names = names_of(records)
+    return "\n".join(sentences), tuple(assumption_text(each, records, names) for each in assumed)
+
+
+def _check_ranges(document: ReceiptFile, records: Mapping[str, DatasetRecord]) -> None:
+    """Refuses what a trace of this receipt alone would doubt, by the same analysis."""
+    names = names_of(records)
+    order = ordered(read([("", document)], names), records, names)
+    for each in (*order.changes, *order.facts):
+        if each.doubt:
+            raise ProofRejected(each.doubt)
+
+
+def _proof_words(document: ReceiptFile) -> str:
+    count = count_of(len(document.proofs), "proof")
+    if document.steps:
+        count += f" of {len(document.entries)} steps"
+    types = (
+        f", and {count_of(len(carried), 'proof')} of column types"
+        if (carried := document.type_proofs)
+        else ""
+    )
+    return f"{count} verified, {sum(map(len, document.proofs)):,} bytes{types}."
+
+
+def with_pins(verdicts: Sequence[Verdict], pinned: Mapping[str, str]) -> list[Verdict]:
+    """The verdicts after a check of table ids that the caller knew beforehand; see `zkp_nb.pins`."""
+    found = pin_checks([each.tables for each in verdicts], pinned)
+    return [
+        replace(
+            each, ok=all(ok for ok, _ in pins), checks=(*each.checks, *(Check("pin", *it) for it in pins))
+        )
+        if each.ok and pins
+        else each
+        for each, pins in zip(verdicts, found, strict=True)
+    ]
 
 
 def verify_together(
@@ -288,6 +405,13 @@ def verify_together(
         else each
         for each in verdicts
     ]
+
+
+def assumes_types(file: ReceiptFile) -> bool:
+    """Whether a receipt relies on column types that it does not prove; no proof is checked."""
+    records = file.records()
+    old = (each for each in file.entries if isinstance(each, ProofEntry) and each.version == 1)
+    return any(coverage(each, parse(each.statement), records).assumed for each in old)
 
 
 def called_alike(verdicts: Iterable[Verdict]) -> Mapping[str, Sequence[Verdict]]:
@@ -338,24 +462,6 @@ def committed_sentence(record: DatasetRecord) -> str:
     """What a commitment says."""
     name = name_of({record.id: record.name}, record.id)
     return f"{name} is committed: {shape_of(record)}."
-
-
-def asserted_sentence(entry: AssertedEntry, names: Mapping[str, str]) -> str:
-    """What an asserted change says of tables with these names, by id, and that it is no more than said; without parents
-    nobody said anything.
-    """
-    roles = entry.named()
-    made, source = (_some(names, roles[role]) for role in ("outputs", "inputs"))
-    if not source:
-        return f"Nothing is proven about where {made} came from."
-    return f"{made} is said to come from {source}; nothing about it is proven."
-
-
-def _some(names: Mapping[str, str], tables: Sequence[str]) -> str:
-    """The first of them: nothing keeps an entry that has no proof from naming hundreds."""
-    shown = [name_of(names, each) for each in tables[:MAX_NAMED]]
-    more = len(tables) - len(shown)
-    return ", ".join([*shown, f"{more} more"] if more else shown)
 
 
 def read_receipt(receipt: AnyReceipt) -> ReceiptFile:

@@ -27,7 +27,7 @@ from zkp_nb.ledger import (
 )
 from zkp_nb.ledger.identity import local_name
 from zkp_nb.ledger.note import Signer
-from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, VERSION
+from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, VERSION, NewerReceipt
 from zkp_nb.ledger.records import dataset_leaf, sha256_hex
 
 MakeRecord = Callable[..., DatasetRecord]
@@ -156,12 +156,16 @@ def test_a_receipt_whose_names_are_damaged_is_called_damaged(receipt: bytes) -> 
         ReceiptFile.parse(receipt.replace(b'"entry":', b'"entrz":'))
 
 
-@pytest.mark.parametrize("version", [0, 2, VERSION + 1, 10**30, "1", True, 1.5, None])
-def test_an_unknown_version_is_refused(receipt: bytes, version: Any) -> None:
-    content = json.loads(receipt) | {"version": version}
-    beyond_canonical = version == 10**30
-    data = json.dumps(content).encode() if beyond_canonical else resealed(content)
-    with pytest.raises(ReceiptError, match="not of version 1"):
+@pytest.mark.parametrize("version", [0, 2, "1", True, 1.5, None])
+def test_a_version_that_is_not_that_of_the_entry_is_refused(receipt: bytes, version: Any) -> None:
+    with pytest.raises(ReceiptError, match=r"malformed.*version"):
+        ReceiptFile.parse(resealed(json.loads(receipt) | {"version": version}))
+
+
+@pytest.mark.parametrize("version", [VERSION + 1, 10**30])
+def test_a_newer_version_has_its_own_message(receipt: bytes, version: int) -> None:
+    data = json.dumps({"version": version, "entry": "in a new form"}).encode()
+    with pytest.raises(NewerReceipt, match=r"newer format.* not checked.* Upgrade"):
         ReceiptFile.parse(data)
 
 

@@ -1,4 +1,7 @@
-"""Steps that are each true modulo r, and together lead past it: no receipt shows that by itself; their trace does."""
+"""Steps that are each true modulo r, and together lead past it.
+
+Type proofs stop such a chain at its first ill-typed table. Entries of format version 1 have none: a trace doubts them.
+"""
 
 from __future__ import annotations
 
@@ -7,11 +10,14 @@ from math import prod
 
 import numpy as np
 import pandas as pd
+import pytest
 
 import zkp_nb as zkp
 from zkp_nb.committed import Content
+from zkp_nb.errors import StatementFalse
 from zkp_nb.project import Project
-from zkp_nb.receipt import Receipt
+from zkp_nb.proving.types import TypeProver
+from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Statement, col, conjunction
 from zkp_nb.statements.claims import conforms
 from zkp_nb.statements.columns.derive import Derive, Derived
@@ -25,6 +31,12 @@ from zkp_nb.table.cells import FIELD_MODULUS, Cells, wide_from_ints
 
 AMOUNTS = [3, 5, 7]
 BITS = 60
+
+
+@pytest.fixture
+def without_type_proofs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A prover that writes entries of format version 1."""
+    monkeypatch.setattr(TypeProver, "proofs_for", lambda *_: ())
 
 
 def committed(project: Project, name: str, columns: Mapping[str, Sequence[int]]) -> str:
@@ -79,6 +91,12 @@ def multiplied(project: Project, factor: int, *, vouched: bool = False) -> tuple
     return source, receipts
 
 
+def test_a_chain_that_leaves_its_types_has_no_proof(project: Project) -> None:
+    with pytest.raises(StatementFalse):
+        multiplied(project, FIELD_MODULUS - 1)
+
+
+@pytest.mark.usefixtures("without_type_proofs")
 def test_a_false_sum_behind_steps_that_lead_past_the_order_of_the_field(project: Project) -> None:
     """What is due is a multiple of amounts above 0, and adds up to -15. The last table even conforms to its types."""
     last, receipts = multiplied(project, FIELD_MODULUS - 1)
@@ -93,6 +111,7 @@ def test_a_false_sum_behind_steps_that_lead_past_the_order_of_the_field(project:
     assert trace.came_from("due 3", "amounts"), "as far as nothing can have come round"
 
 
+@pytest.mark.usefixtures("without_type_proofs")
 def test_tables_from_nowhere_vouch_for_no_numbers(project: Project) -> None:
     _, receipts = multiplied(project, FIELD_MODULUS - 1, vouched=True)
     trace = zkp.trace(receipts)
@@ -102,6 +121,7 @@ def test_tables_from_nowhere_vouch_for_no_numbers(project: Project) -> None:
     assert trace.came_from("due 5", "voucher 5"), "which is another question"
 
 
+@pytest.mark.usefixtures("without_type_proofs")
 def test_a_false_sum_of_means_that_are_fractions(project: Project) -> None:
     """A mean that is not rounded is a sum over a number of rows, whatever cell that is; fractions of many kinds add up
     to any number, though all amounts are small."""
@@ -131,7 +151,8 @@ def test_a_false_sum_of_means_that_are_fractions(project: Project) -> None:
     assert "A receipt that `shops` conforms to its types would rule that out." in str(trace)
 
 
-def test_a_long_chain_is_in_doubt_until_a_table_on_the_way_conforms(project: Project) -> None:
+def products(project: Project) -> tuple[list[Receipt], Dataset]:
+    """Five honest steps that each multiply a column, and the table after the second."""
     frame = pd.DataFrame({"a": [3, 5, 7], "b": [2, 4, 6]})
     receipts, source = [], project.commit(frame, "source")
     middle = source
@@ -140,6 +161,16 @@ def test_a_long_chain_is_in_doubt_until_a_table_on_the_way_conforms(project: Pro
         receipts.append(project.prove(frame, [zkp.derive("a", "a * b")], name=f"step {step}", parents=source))
         source = project.commit(frame)
         middle = source if step == 2 else middle
+    return receipts, middle
+
+
+def test_a_long_chain_with_type_proofs_is_not_in_doubt(project: Project) -> None:
+    assert zkp.trace(products(project)[0]).came_from("step 5", "source")
+
+
+@pytest.mark.usefixtures("without_type_proofs")
+def test_a_long_chain_without_is_in_doubt_until_a_table_on_the_way_conforms(project: Project) -> None:
+    receipts, middle = products(project)
     trace = zkp.trace(receipts)
     assert trace.came_from("step 2", "source"), "an honest pipeline of a few products"
     assert not trace.came_from("step 5", "source")

@@ -104,7 +104,7 @@ def test_origins_are_found(project: Project, people: pd.DataFrame) -> None:
 
 def test_a_frame_without_parents_conforms_to_its_schema(project: Project, people: pd.DataFrame) -> None:
     receipt = project.prove(people, name="people")
-    assert receipt.sentence.startswith("Every cell of `people` is as its column says")
+    assert receipt.sentence.startswith("In `people`, these ")
     assert_proven(receipt, receipt.sentence)
 
 
@@ -325,7 +325,7 @@ def test_a_ledger_that_lost_entries_is_not_opened(tmp_path: Path, people: pd.Dat
 
 
 def test_what_was_tried_is_not_put_together_again(
-    project: Project, people: pd.DataFrame, monkeypatch: pytest.MonkeyPatch
+    project: Project, people: pd.DataFrame, monkeypatch: pytest.MonkeyPatch, compiled_anew: None
 ) -> None:
     """Hidden tables are committed once it is known that the statement about them fits."""
     put_together = []
@@ -339,7 +339,7 @@ def test_what_was_tried_is_not_put_together_again(
     ranked = people.assign(place=people.age.rank(method="first"))
     receipt = project.prove(ranked, [claims.rank("age", method="first", into="place")], name="ranked")
     assert len(receipt.file.entry.statement["witnesses"]) == 2
-    assert len(put_together) == 1
+    assert len(put_together) == 1 + len(receipt.file.entry.type_proofs)
 
 
 def test_a_frame_that_could_not_be_logged_is_committed_again(people: pd.DataFrame, tmp_path: Path) -> None:

@@ -36,7 +36,7 @@ def in_steps(project: Project) -> Receipt:
 def test_the_whole_way_is_in_the_receipt(project: Project, tmp_path: Path) -> None:
     receipt = in_steps(project)
     path = receipt.save(tmp_path / "dear")
-    assert path.stat().st_size < 12_000
+    assert path.stat().st_size < 20_000
     for said in (receipt, project.receipt(receipt.index), verify(path, verifier="both")):
         assert said.sentence == SENTENCE
     assert verify(path)

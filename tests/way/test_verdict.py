@@ -15,13 +15,14 @@ import pandas as pd
 import pytest
 
 import zkp_nb
+from zkp_nb.edges import MAX_NAMED, asserted_sentence
 from zkp_nb.errors import ReceiptError, StatementError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements import claims
-from zkp_nb.verdict import MAX_NAMED, Check, asserted_sentence, verify, verify_entry
+from zkp_nb.verdict import Check, verify, verify_entry
 
 MALFORMED = "It is malformed in a way that no check has words for."
 PACKAGE = Path(zkp_nb.__file__).parent

@@ -65,7 +65,9 @@ class _Submission:
     leaf: bytes
     digest: bytes
     named: dict[str, tuple[str, ...]]
-    record: bytes | None  # canonical, of a dataset entry
+    record: (
+        bytes | None
+    )  # what the leaf may hold only the hash of: a canonical dataset record, or proof entry
 
     @classmethod
     def of(cls, entry: AnyEntry) -> _Submission:
@@ -73,7 +75,7 @@ class _Submission:
         if isinstance(entry, DatasetEntry):
             record = entry.record.canonical()
             return cls(entry, leaf, leaf_hash(leaf), {"dataset": (sha256_hex(record),)}, record)
-        return cls(entry, leaf, leaf_hash(leaf), entry.named(), None)
+        return cls(entry, leaf, leaf_hash(leaf), entry.named(), entry.canonical())
 
     def datasets(self) -> list[str]:
         """Ids of the datasets that the entry names, each once, in its order."""
@@ -262,6 +264,7 @@ class Ledger:
                     datasets.append(NamedDataset(record=record, inclusion=inclusion))
             setup = None if verification_key is None else base64.b64encode(verification_key).decode()
             receipt = ReceiptFile(
+                version=max(each.version for each in (entry, *steps.values())),
                 entry=entry,
                 steps=tuple(
                     ProvenStep(
@@ -342,7 +345,7 @@ class Ledger:
         return proof
 
     def _steps(self, reader: LogReader, entry: AnyEntry) -> dict[int, ProofEntry]:
-        """What made the inputs of an entry where they were made for a proof alone, and so on; by index, ascending."""
+        """The steps that made an entry's intermediate tables, by index, the first step first."""
         found: dict[int, ProofEntry] = {}
         waiting = [entry]
         while waiting and len(found) < MAX_STEPS:
@@ -350,11 +353,12 @@ class Ledger:
                 if self._record(reader, dataset)[1].made_for_a_proof:
                     made = (_logged(_leaf_at(reader, at)) for at in reader.naming(dataset, ("outputs",)))
                     proven = {each.index: each.entry for each in made if isinstance(each.entry, ProofEntry)}
-                    for index in [*proven][:1]:  # the first proof is as good as the next
+                    # The first proof is as good as the next, unless only a later one carries type proofs.
+                    for index in sorted(proven, key=lambda at: -proven[at].version)[:1]:
                         if index not in found:
                             found[index] = proven[index]
                             waiting.append(proven[index])
-        return dict(sorted(found.items()))
+        return _in_order(found)
 
     def _record(self, reader: LogReader, dataset: str) -> tuple[int, DatasetRecord]:
         for index in reader.naming(dataset, ("dataset",)):
@@ -365,6 +369,21 @@ class Ledger:
             f"The dataset {dataset[:12]} is not in this log.",
             todo="Commit it to this ledger first, then try again.",
         )
+
+
+def _in_order(steps: Mapping[int, ProofEntry]) -> dict[int, ProofEntry]:
+    """Steps by index, but each after those that made its inputs: one may have been proven again later."""
+    waiting, ordered = dict(sorted(steps.items())), {}
+    while waiting:
+        made = {each: at for at, step in waiting.items() for each in step.named()["outputs"]}
+        ready = (
+            at
+            for at, step in waiting.items()
+            if all(made.get(each, at) == at for each in step.named()["inputs"])
+        )
+        index = next(ready, min(waiting))
+        ordered[index] = waiting.pop(index)
+    return ordered
 
 
 def _leaf_at(reader: LogReader, index: int) -> StoredLeaf:

@@ -13,9 +13,9 @@ import base64
 import json
 from codecs import BOM_UTF8
 from collections.abc import Mapping, Sequence
-from typing import Annotated, Any, Final, Literal, NamedTuple
+from typing import Annotated, Any, Final, Literal, NamedTuple, Self
 
-from pydantic import Field, ValidationError, field_validator
+from pydantic import Field, ValidationError, field_validator, model_validator
 from pydantic_core import from_json
 
 from zkp_nb.errors import LedgerError, ReceiptError
@@ -43,14 +43,18 @@ SUFFIX: Final = ".zkp"
 MAX_RECEIPT_BYTES: Final = 4 * 1024 * 1024
 """A longer file is refused before it is read as JSON."""
 
-VERSION: Final = 1
-"""Version of the receipt format written here, and the only one read."""
+VERSION: Final = 2
+"""The newest receipt format. A receipt has the highest version of its entries; all versions up to this are read."""
 
 MAX_STEPS: Final = 64
 """Steps of one change."""
 
 _MAX_LEVELS: Final = 64
 _SAY_AGAIN: Final = "Ask for the receipt again from whoever gave it to you."
+
+
+class NewerReceipt(ReceiptError):
+    """A receipt in a format that this release cannot check, which says nothing about its truth."""
 
 
 class Inclusion(Document):
@@ -107,7 +111,7 @@ class ReceiptFile(Document):
     """The content of a receipt file.
 
     Attributes:
-        version: 1.
+        version: the highest version of its entries.
         entry: what was logged.
         steps: how the entry's inputs came to be where they were made for a proof alone; the first step first.
         datasets: records of exactly the datasets that the statements of steps and entry name; none for a dataset entry.
@@ -119,7 +123,7 @@ class ReceiptFile(Document):
         created: when the receipt was written, RFC 3339 UTC; not covered by any proof.
     """
 
-    version: Literal[1] = VERSION
+    version: Literal[1, 2] = 1
     entry: Entry
     steps: Annotated[tuple[ProvenStep, ...], Field(max_length=MAX_STEPS)] = ()
     datasets: Annotated[tuple[NamedDataset, ...], Field(max_length=10_000)]
@@ -140,6 +144,12 @@ class ReceiptFile(Document):
         if value is not None:
             decode_base64(value, "the verification key")
         return value
+
+    @model_validator(mode="after")
+    def _versioned(self) -> Self:
+        if self.version != max(entry.version for entry in self.entries):
+            raise LedgerError("The version of a receipt is the highest version of its entries.")
+        return self
 
     @classmethod
     def parse(cls, data: bytes) -> ReceiptFile:
@@ -168,9 +178,12 @@ class ReceiptFile(Document):
         if not isinstance(content, dict) or "version" not in content or "entry" not in content:
             raise ReceiptError("The file is damaged, or it is no receipt.", todo=_SAY_AGAIN)
         version = content["version"]
-        if type(version) is not int or version != VERSION:
-            raise ReceiptError(
-                f"The receipt is not of version {VERSION}, the only one that this package reads.",
+        if type(version) is not int or version < 1:
+            raise ReceiptError("The receipt is malformed.", why="Its version is not valid.", todo=_SAY_AGAIN)
+        if version > VERSION:
+            raise NewerReceipt(
+                f"The receipt has a newer format than this version of zkp-nb, which reads versions 1 to {VERSION}.",
+                why="It was not checked, and may well be valid.",
                 todo="Upgrade zkp-nb, then try again.",
             )
         digest = content.pop("digest", None)
@@ -215,9 +228,16 @@ class ReceiptFile(Document):
 
     @property
     def proofs(self) -> tuple[bytes, ...]:
-        """The proofs of all entries."""
+        """The proofs of all entries' statements, without their type proofs."""
         proven = (entry for entry in self.entries if isinstance(entry, ProofEntry))
         return tuple(proof for entry in proven for proof in entry.proof_bytes())
+
+    @property
+    def type_proofs(self) -> tuple[bytes, ...]:
+        """The proofs of column types that the entries carry, each once."""
+        proven = (entry for entry in self.entries if isinstance(entry, ProofEntry))
+        carried = (each for entry in proven for each in entry.type_proofs)
+        return tuple(dict.fromkeys(proof for each in carried for proof in each.proof_bytes()))
 
     @property
     def ledger_id(self) -> str:

@@ -14,10 +14,19 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
 from functools import cached_property, lru_cache
-from typing import Annotated, Any, Final, Literal, Self, TypeVar
+from typing import Annotated, Any, Final, Literal, Self, TypeAlias, TypeVar
 
 import rfc8785
-from pydantic import BaseModel, ConfigDict, Field, JsonValue, TypeAdapter, ValidationError, field_validator
+from pydantic import (
+    BaseModel,
+    ConfigDict,
+    Field,
+    JsonValue,
+    TypeAdapter,
+    ValidationError,
+    field_validator,
+    model_validator,
+)
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.note import NoteError, decode_base64
@@ -305,7 +314,9 @@ def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
 
 
 class _Entry(Document):
-    version: Literal[1] = 1
+    """Base of entries. One has version 2 only if it uses a field that version 1 lacks, so old readers take the rest."""
+
+    version: Literal[1, 2] = 1
 
     def named(self) -> dict[str, tuple[str, ...]]:
         """Role to the ids of the datasets that this entry names."""
@@ -332,6 +343,7 @@ class _Entry(Document):
 class DatasetEntry(_Entry):
     """A dataset was committed."""
 
+    version: Literal[1] = 1
     kind: Literal["dataset"] = "dataset"
     record: DatasetRecord
 
@@ -356,6 +368,19 @@ class HashedDatasetLeaf(Document):
     @classmethod
     def _hex_hash(cls, value: str) -> str:
         return check_hex32(value, "The hash of a record")
+
+
+class HashedProofLeaf(Document):
+    """Leaf of a proof entry that is kept beside the log, as its type proofs make it too large for a leaf."""
+
+    version: Literal[2] = 2
+    kind: Literal["proof-hash"] = "proof-hash"
+    entry_sha256: str
+
+    @field_validator("entry_sha256")
+    @classmethod
+    def _hex_hash(cls, value: str) -> str:
+        return check_hex32(value, "The hash of an entry")
 
 
 def dataset_leaf(record: bytes) -> bytes:
@@ -396,28 +421,19 @@ class Layout(Frozen):
     helpers: tuple[int, ...]
 
 
-class ProofEntry(_Claim):
+class Proven(Frozen):
     """A statement with its proofs.
 
     Attributes:
         statement: the claim, opaque but for the datasets it names.
         proofs: one or more proofs, base64.
         layouts: one for each proof, or no verifier accepts it.
-        prover: name and version of the software that made them.
     """
 
-    kind: Literal["proof"] = "proof"
+    statement: dict[str, JsonValue]
     proofs: Annotated[tuple[str, ...], Field(min_length=1)]
     # A log that holds entries without layouts stays readable: their hashes are of documents that name none.
     layouts: tuple[Layout, ...] = Field(default=(), exclude_if=lambda layouts: not layouts)
-    prover: str
-
-    @field_validator("statement")
-    @classmethod
-    def _not_asserted(cls, value: dict[str, JsonValue]) -> dict[str, JsonValue]:
-        if value.get("kind") == "asserted":
-            raise LedgerError("An asserted change has no proof; it cannot be logged as one.")
-        return value
 
     @field_validator("proofs")
     @classmethod
@@ -433,6 +449,48 @@ class ProofEntry(_Claim):
     @cached_property
     def _decoded(self) -> tuple[bytes, ...]:
         return tuple(map(_proof_bytes, self.proofs))
+
+
+class TypeProof(Proven):
+    """A proof that some columns of one table hold values of their types."""
+
+
+class ProofEntry(_Claim, Proven):
+    """A statement with its proofs, as the log holds it.
+
+    Attributes:
+        prover: name and version of the software that made them.
+        type_proofs: of the columns whose types the statement relies on; only in version 2.
+    """
+
+    kind: Literal["proof"] = "proof"
+    prover: str
+    type_proofs: tuple[TypeProof, ...] = Field(default=(), exclude_if=lambda proofs: not proofs)
+
+    @model_validator(mode="after")
+    def _versioned(self) -> Self:
+        if (self.version == 2) != bool(self.type_proofs):
+            raise LedgerError(
+                "A proof entry has version 2 if it carries type proofs, and version 1 otherwise."
+            )
+        return self
+
+    @field_validator("statement")
+    @classmethod
+    def _not_asserted(cls, value: dict[str, JsonValue]) -> dict[str, JsonValue]:
+        if value.get("kind") == "asserted":
+            raise LedgerError("An asserted change has no proof; it cannot be logged as one.")
+        return value
+
+    def leaf(self, canonical: bytes | None = None) -> bytes:
+        """The leaf: the entry itself, or its hash where only the type proofs make it too large."""
+        leaf = canonical or self.canonical()
+        if len(leaf) <= MAX_LEAF_BYTES or not self.type_proofs:
+            return super().leaf(leaf)
+        self.model_copy(
+            update={"type_proofs": ()}
+        ).leaf()  # the limit still holds for the statement's own proofs
+        return HashedProofLeaf(entry_sha256=sha256_hex(leaf)).canonical()
 
 
 class AssertedEntry(_Claim):
@@ -464,8 +522,9 @@ class AssertedEntry(_Claim):
 Entry = Annotated[DatasetEntry | ProofEntry | AssertedEntry, Field(discriminator="kind")]
 """Any entry of a log."""
 
-_LEAVES: TypeAdapter[DatasetEntry | ProofEntry | AssertedEntry | HashedDatasetLeaf] = TypeAdapter(
-    Annotated[DatasetEntry | ProofEntry | AssertedEntry | HashedDatasetLeaf, Field(discriminator="kind")],
+_Leaf: TypeAlias = DatasetEntry | ProofEntry | AssertedEntry | HashedDatasetLeaf | HashedProofLeaf
+_LEAVES: TypeAdapter[_Leaf] = TypeAdapter(
+    Annotated[_Leaf, Field(discriminator="kind")],
     config=ConfigDict(defer_build=True),
 )
 
@@ -476,7 +535,7 @@ def parse_leaf(leaf: bytes, record: bytes | None = None) -> DatasetEntry | Proof
 
     Args:
         leaf: the leaf's bytes.
-        record: canonical record kept beside the log, where the leaf holds only its hash.
+        record: canonical record or proof entry kept beside the log, where the leaf holds only its hash.
 
     Raises:
         UnreadableEntry: the leaf is not one that this version writes.
@@ -489,6 +548,11 @@ def parse_leaf(leaf: bytes, record: bytes | None = None) -> DatasetEntry | Proof
             raise LedgerError("The record kept beside the log is missing, or not the one the log names.")
         with parsing_entry():
             entry = DatasetEntry(record=DatasetRecord.model_validate_json(record))
+    elif isinstance(entry, HashedProofLeaf):
+        if record is None or sha256_hex(record) != entry.entry_sha256:
+            raise LedgerError("The entry kept beside the log is missing, or not the one the log names.")
+        with parsing_entry():
+            entry = ProofEntry.model_validate_json(record)
     if entry.leaf() != leaf:
         raise UnreadableEntry("An entry of the log is not in canonical form.")
     return entry

@@ -13,11 +13,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Literal
 
+from zkp_nb.edges import Order, Said, ordered
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance import words
-from zkp_nb.provenance.said import Order, Said, ordered
 from zkp_nb.statements.naming import poses
 from zkp_nb.statements.statement import name_of
 from zkp_nb.verdict import Verdict

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from zkp_nb.provenance.said import Said
+from zkp_nb.edges import Said
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import count_of, listed, name_of
 

@@ -34,6 +34,7 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "facts.quantiles": ("quantile",),
     "facts.schema": ("not-null", "conforms"),
     "facts.sums": ("sum", "mean", "null-count", "variance"),
+    "facts.types": ("column-types",),
     "facts.weighted": ("weighted-mean",),
     "facts.within": ("total-between",),
     "groups.beside": ("with-totals",),

@@ -33,6 +33,7 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task, joined, packed
 from zkp_nb.statements.programs.program import Program
 from zkp_nb.statements.programs.ranges import limb_widths
+from zkp_nb.statements.programs.usage import TypeUsage
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 
@@ -77,6 +78,10 @@ _PLAIN_VALUE: Final = re.compile(r"[\w.:+-]+( s)?")
 DatasetId = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 
 
+class UnknownStatement(StatementError):
+    """A statement of a kind or version that this release cannot check, which says nothing about its truth."""
+
+
 class Part(Frozen):
     """Base of what statements are made of.
 
@@ -112,6 +117,20 @@ def _beyond_limits(kind: str | None, error: ValidationError) -> StatementError:
         case "string_too_short":
             return StatementError(f"{whose} takes no empty text as `{field}`.", todo="Name one.")
     return StatementError(f"{whose} cannot be made like this.", why=first_complaint(error))
+
+
+class ColumnSum(NamedTuple):
+    """A result that is the sum of a product of columns of the first input.
+
+    Attributes:
+        factors: the columns, repeated for powers; none for a number of rows.
+        text: the sum, with all digits of its scale.
+        rows: over how many rows; None where the statement does not say.
+    """
+
+    factors: tuple[str, ...]
+    text: str
+    rows: int | None = None
 
 
 class Statement(Part):
@@ -220,6 +239,10 @@ class Statement(Part):
         """
         return {}
 
+    def column_sums(self) -> Iterable[ColumnSum]:
+        """Its results that are sums over rows, for checking them against the column types."""
+        return ()
+
     def narrows(self, table: Reaches) -> Mapping[str, Reach]:
         """Columns of its input that it proves to go no further than that."""
         return {}
@@ -245,7 +268,11 @@ class Statement(Part):
         Raises:
             StatementError: as there, or the layouts are not of this statement.
         """
-        return tuple(program for program, _ in self._compiled(records, layouts))
+        return tuple(program for program, _ in self._compiled(records, layouts).programs)
+
+    def type_usage(self, records: Records, layouts: Sequence[Layout] = ()) -> TypeUsage:
+        """The column types that its programs rely on, and those that they prove; raises as `programs`."""
+        return self._compiled(records, layouts).usage
 
     def witness(
         self, records: Records, tables: Tables, layouts: Sequence[Layout] = ()
@@ -258,7 +285,7 @@ class Statement(Part):
             layouts: of `programs`.
         """
         empty = Builder(records, tables)
-        for _, told in self._compiled(records, layouts):
+        for _, told in self._compiled(records, layouts).programs:
             builder = empty.other(told.limb_bits)
             for task in told.tasks:
                 task(builder)
@@ -280,7 +307,7 @@ class Statement(Part):
         named = (*self.inputs, *self.outputs, *self.witnesses)
         return _Source(self, {each: records[each] for each in named if each in records})
 
-    def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Sequence[tuple[Program, Told]]:
+    def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Compiled:
         source = self._source(records)
         return compiled(source, tuple(layouts) or fastest(_Alike(source)))
 
@@ -290,6 +317,13 @@ class Told(NamedTuple):
 
     tasks: Sequence[Task]
     limb_bits: int
+
+
+class Compiled(NamedTuple):
+    """The programs of a statement, each with the tasks that it was built from."""
+
+    programs: Sequence[tuple[Program, Told]]
+    usage: TypeUsage
 
 
 class _Source:
@@ -347,7 +381,7 @@ class _Alike:
         return hash(self._key)
 
 
-@lru_cache(maxsize=4)
+@lru_cache(maxsize=64)
 def fastest(alike: _Alike) -> tuple[Layout, ...]:
     """The layouts that a prover takes: of large tables after a closer look at what a proof takes."""
     empty = Builder(alike.source.records)
@@ -356,8 +390,8 @@ def fastest(alike: _Alike) -> tuple[Layout, ...]:
     return tuple(pack.layout() for pack in joined(packs, tasks))
 
 
-@lru_cache(maxsize=4)
-def compiled(source: _Source, layouts: tuple[Layout, ...]) -> Sequence[tuple[Program, Told]]:
+@lru_cache(maxsize=16)
+def compiled(source: _Source, layouts: tuple[Layout, ...]) -> Compiled:
     """Kept for a while: a statement is compiled to see whether it fits, to be proven, and to be verified."""
     empty = Builder(source.records)
     tasks = source.statement.tasks(empty)
@@ -373,7 +407,7 @@ def compiled(source: _Source, layouts: tuple[Layout, ...]) -> Sequence[tuple[Pro
         for task in told.tasks:
             task(builder)
         programs.append((builder.build(layout.helpers), told))
-    return programs
+    return Compiled(programs, empty.usage)
 
 
 S = TypeVar("S", bound=type[Statement])
@@ -413,9 +447,10 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
         raise StatementError("A statement is a JSON object; this is none.")
     kind = document.get("kind")
     if document.get("version") != VERSION or not isinstance(kind, str) or kind not in MODULE_OF:
-        raise StatementError(
-            "This version does not know statements of that kind.",
-            todo="Update zkp-nb, or ask for another statement.",
+        raise UnknownStatement(
+            "This version of zkp-nb does not know the kind or version of the statement.",
+            why="It may have been written by a newer version.",
+            todo="Upgrade zkp-nb, then try again.",
         )
     sections = [document.get("parameters"), document.get("results")]
     if not all(isinstance(section, Mapping) for section in sections):

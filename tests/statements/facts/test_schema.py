@@ -51,7 +51,7 @@ def test_nulls_that_cancel_out_are_refused(flags: tuple[int, int]) -> None:
 def test_every_column_by_its_type() -> None:
     case = Case(claims.conforms(), committed(FRAME, "people"))
     assert case.sentence == (
-        "Every cell of `people` is as its column says: age int64, never null; price decimal(2), "
+        "In `people`, these 7 columns are as declared: age int64, never null; price decimal(2), "
         "never null; income int64; ratio float64, never null; member bool, never null; state text, contents not "
         "checked; wei decimal(0, int128), contents not checked."
     )

@@ -110,7 +110,13 @@ class Derive(Statement):
                 linear[cell] = linear.get(cell, builder.constant(0)) + power * c
             for product in products:
                 rest = rest + power * product
-        operand = builder.operand("row", [(coefficient, cell) for cell, coefficient in linear.items()])
+        for column, each in zip(output.columns, self.columns, strict=True):
+            inputs = [source.column(name) for name in references(each.formula)]
+            if not isinstance(each.formula, Reference) or inputs[0].unit != column.unit:
+                for computed in (*inputs, column):
+                    computed.rely()
+        with builder.copying([cell.of for cell in linear]):
+            operand = builder.operand("row", [(coefficient, cell) for cell, coefficient in linear.items()])
         builder.require(output, operand + rest)
 
 

@@ -22,6 +22,7 @@ from zkp_nb.statements.programs.program import MAX_COLUMNS
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import integer_dot, power_sums
 from zkp_nb.statements.statement import (
+    ColumnSum,
     Digits,
     Part,
     count_of,
@@ -99,6 +100,11 @@ class Association(Fact):
 
     columns: tuple[Name, ...]
     pairs: Annotated[tuple[Pair, ...], Field(min_length=1)]
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for each in self.pairs:
+            for (i, j), text in zip(_MOMENTS, each.sums, strict=True):
+                yield ColumnSum((each.x,) * i + (each.y,) * j, text, each.count)
 
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]

@@ -305,7 +305,7 @@ class Share(Fact):
         bit = bits.of(tree)
         if bit.scalar:
             # What the types alone decide asks no column anything, and a proof has at least one.
-            builder.column(source.columns[0], source.columns[0].parts[0])
+            builder.mention(source.columns[0])
         builder.count(source, bit, self.count)
 
 

@@ -7,7 +7,7 @@ central moments, corrected for bias as G1 and G2 (Joanes and Gill, The Statistic
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
 from functools import cached_property
 from math import comb
@@ -22,6 +22,7 @@ from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import power_sums
 from zkp_nb.statements.statement import (
     RESULT_LIMIT,
+    ColumnSum,
     Digits,
     Part,
     count_of,
@@ -99,6 +100,11 @@ class _Shape(Fact):
     def value(self, each: Moments) -> str:
         """The measure, as text."""
         raise NotImplementedError
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for each in self.columns:
+            for power, text in enumerate(each.sums, 1):
+                yield ColumnSum((each.column,) * power, text, each.count)
 
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]

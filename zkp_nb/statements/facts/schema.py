@@ -1,8 +1,7 @@
 """Form: columns without nulls, and tables that conform to a schema.
 
-A commitment holds whatever its maker put in. `conforms` proves that the cells are what the record's types
-promise, which other statements take as given: values within bounds, null companions of 0 and 1 with empty
-cells behind them. That a hash is the hash of a text cannot be proven; that a text is one of some known ones can.
+`conforms` proves that the listed columns hold what their types and a schema allow. It cannot prove that a hash is the
+hash of a string, only that a string is one of a list of known ones.
 """
 
 from __future__ import annotations
@@ -23,6 +22,7 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
+from zkp_nb.statements.programs.usage import Property
 from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.statements.terms.named import Fact, Name, distinct
@@ -56,12 +56,13 @@ def no_nulls(builder: Builder, source: Source, columns: Sequence[SourceColumn]) 
     """Every companion is 0 in every row; the columns without one have no nulls by their record."""
     companions = [column.null for column in columns if column.null is not None]
     if not companions:
-        first = columns[0]
-        builder.sum(source, 0 * builder.column(first, first.parts[0]), builder.constant(0))
+        builder.sum(source, 0 * builder.mention(columns[0]), builder.constant(0))
         return
     alpha = builder.challenge(_CHALLENGE) if len(companions) > 1 else builder.constant(1)
     powers = builder.powers(alpha, len(companions))
     builder.require(source, builder.operand("nulls", list(zip(powers, companions, strict=True))))
+    for column in columns:
+        column.proven(Property.BOOLEAN_NULLS | Property.ZERO_BEHIND_NULLS)
 
 
 class Rule(Part):
@@ -121,7 +122,8 @@ class Conforms(Fact):
 
     def sentence(self, names: Mapping[str, str]) -> str:
         table, rules = name_of(names, self.inputs[0]), "; ".join(map(str, self.rules))
-        return f"Every cell of {table} is as its column says: {rules}."
+        which = "this column is" if len(self.rules) == 1 else f"these {len(self.rules):,} columns are"
+        return f"In {table}, {which} as declared: {rules}."
 
     def narrows(self, table: Reaches) -> Mapping[str, Reach]:
         columns = [(table.source.column(rule.column), rule) for rule in self.rules]
@@ -166,9 +168,11 @@ class Conforms(Fact):
                     f"Column {rule.column!r} is {column.type.describe()}, which has no bounds here."
                 )
             builder.require(source, null * _told_apart(builder, column))
+            column.proven(Property.ZERO_BEHIND_NULLS)
             return
         x = builder.column(column)
         builder.require(source, null * x)
+        column.proven(Property.ZERO_BEHIND_NULLS)
         low, high = bounds_of(column, rule.low, rule.high)
         if column.type.kind == "bool" and (low, high) == (0, 1):
             builder.committed_bit(column)

@@ -6,7 +6,7 @@ the results are fixed: 448 bytes. Nulls count as nothing: their cells are 0.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
 from functools import partial
 from typing import Annotated, ClassVar
@@ -19,7 +19,7 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum, power_sums
-from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import ColumnSum, Part, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.terms.figures import grouped, root, shown, unit_of
 from zkp_nb.statements.terms.literals import number_cell, number_text
@@ -93,6 +93,9 @@ class Sums(Fact):
         parts = (f"{quoted(each.column)} {grouped(each.sum)}" for each in self.columns)
         return f"The sums of columns of {table} are: {listed(parts)}."
 
+    def column_sums(self) -> Iterator[ColumnSum]:
+        return (ColumnSum((each.column,), each.sum) for each in self.columns)
+
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]
         return {each.column: table.total(each.column, result=each.sum) for each in self.columns}
@@ -125,6 +128,9 @@ class Means(Fact):
             return f"The mean of {first} in {table} is {parts[0].removeprefix(f'{first} ')}."
         return f"The means of columns of {table} are: {listed(parts)}."
 
+    def column_sums(self) -> Iterator[ColumnSum]:
+        return (ColumnSum((each.column,), each.sum, each.count) for each in self.columns)
+
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]
         return {each.column: table.total(each.column, result=each.sum) for each in self.columns}
@@ -151,6 +157,9 @@ class NullCounts(Fact):
         table = name_of(names, self.inputs[0])
         parts = listed(f"{quoted(each.column)} has {count_of(each.nulls, 'null')}" for each in self.columns)
         return f"In {table} {parts}."
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        return (ColumnSum((), str(each.nulls)) for each in self.columns)
 
     def compile(self, builder: Builder) -> None:
         source, columns = self.columns_of(builder, [each.column for each in self.columns])
@@ -192,6 +201,11 @@ class Variances(Fact):
             return f"The {kind} {self.measure} of {first} in {table} is {parts[0].removeprefix(f'{first} ')}."
         return f"The {kind} {self.measure}s of columns of {table} are: {listed(parts)}."
 
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for each in self.columns:
+            yield ColumnSum((each.column,), each.sum, each.count)
+            yield ColumnSum((each.column,) * 2, each.squares, each.count)
+
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]
         return {
@@ -232,7 +246,8 @@ def combined_sum(
 ) -> None:
     """sum_k alpha^k f_k adds up to sum_k alpha^k S_k; without totals, 0 times the first column to 0."""
     if totals is None:
-        builder.sum(source, 0 * builder.operand("sum", [(1, cells[0])]), builder.constant(0))
+        with builder.copying([cells[0].of]):
+            builder.sum(source, 0 * builder.operand("sum", [(1, cells[0])]), builder.constant(0))
         return
     alpha = builder.challenge("fact/alpha") if len(cells) > 1 else builder.constant(1)
     powers = builder.powers(alpha, len(cells))

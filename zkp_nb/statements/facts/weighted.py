@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
 from typing import Annotated, ClassVar, Self
 
@@ -15,6 +15,7 @@ from zkp_nb.statements.programs.program import MAX_COLUMNS
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import integer_dot, integer_sum
 from zkp_nb.statements.statement import (
+    ColumnSum,
     Digits,
     Part,
     count_of,
@@ -80,6 +81,11 @@ class WeightedMeans(Fact):
             for each in self.columns
         ]
         return f"In {table}, weighted by {weight}, {listed(parts)}."
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for each in self.columns:
+            yield ColumnSum((each.column, self.weight), each.weighted, each.count)
+            yield ColumnSum((self.weight,), each.weights, each.count)
 
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]

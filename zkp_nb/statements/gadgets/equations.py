@@ -36,9 +36,14 @@ class Equations:
         self._power: Expr | None = None
         self._linear: dict[Cell, Expr] = {}
         self._rest = builder.constant(0)
+        self._computed: set[Cell] = set()
 
     def add(self, terms: Sequence[tuple[int, Cell]], rest: Expr | None = None) -> None:
         """The sum of the terms, and of `rest`, is 0."""
+        self._computed.update(cell for _, cell in terms)
+        self._add(terms, rest)
+
+    def _add(self, terms: Sequence[tuple[int, Cell]], rest: Expr | None = None) -> None:
         zero = self._builder.constant(0)
         power = self._builder.constant(1)
         if self._power is not None:
@@ -68,14 +73,15 @@ class Equations:
     def equal(self, ours: SourceColumn, theirs: SourceColumn) -> None:
         """A column of the output is one of the input, nulls included."""
         left, right = common_units([ours, theirs])
+        add = self._add if left == right else self.add
         for part in ours.parts:
-            self.add([(left, ours.cell(part)), (-right, theirs.cell(part))])
-        self.same_nulls(ours, theirs)
+            add([(left, ours.cell(part)), (-right, theirs.cell(part))])
+        if terms := _null_difference(ours, theirs):
+            add(terms)
 
     def same_nulls(self, ours: SourceColumn, theirs: SourceColumn) -> None:
         """A column of the output is null where one of the input is."""
-        terms = [(sign, cell) for sign, cell in ((1, ours.null), (-1, theirs.null)) if cell]
-        if terms:
+        if terms := _null_difference(ours, theirs):
             self.add(terms)
 
     def never_null(self, ours: SourceColumn) -> None:
@@ -93,8 +99,15 @@ class Equations:
         """Says all of it to the builder: of all rows, or of those of weight 1."""
         if self._linear:
             terms = [(coefficient, cell) for cell, coefficient in self._linear.items()]
-            zero = self._builder.operand("rows", terms) + self._rest
+            for cell in self._computed:
+                cell.of.rely(cell.part)
+            with self._builder.copying([cell.of for cell in self._linear]):
+                zero = self._builder.operand("rows", terms) + self._rest
             self._builder.require(self.output, zero if weight is None else weight * zero)
+
+
+def _null_difference(ours: SourceColumn, theirs: SourceColumn) -> list[tuple[int, Cell]]:
+    return [(sign, cell) for sign, cell in ((1, ours.null), (-1, theirs.null)) if cell]
 
 
 def check_follows(parent: Subject, child: Subject, wrong: Mapping[str, Mask]) -> None:

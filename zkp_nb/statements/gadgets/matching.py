@@ -121,7 +121,7 @@ def taken_by_key(
     keys, columns = looked_up
     ours, theirs = [*keys, *columns], [*known[0], *known[1]]
     family = builder.family()
-    left, right = builder.fingerprints([ours, theirs], family.alpha)
+    left, right = builder.copies([ours, theirs], family.alpha, len(keys))
     there = present(builder, keys)
     family.left(ours[0].source, left, there)
 
@@ -145,7 +145,8 @@ def absent(builder: Builder, columns: Sequence[SourceColumn], where: Expr) -> No
         missing = missing + power
         if column.null is not None:
             terms.append((0 - power, column.null))
-    builder.require(columns[0].source, where * (builder.operand("nulls", terms) + missing))
+    with builder.copying(columns):  # it sets their cells, and reads none
+        builder.require(columns[0].source, where * (builder.operand("nulls", terms) + missing))
 
 
 def key_table(

@@ -99,6 +99,8 @@ class WithTotals(Statement):
             for each in (output, groups)
         )
         taken_by_key(builder, ours, theirs)
+        for aggregate in ours[1]:  # copied from a witness table, but computed by this statement
+            aggregate.rely()
 
 
 def state_with_totals(

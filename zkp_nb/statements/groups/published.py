@@ -6,7 +6,7 @@ rows, or one whose values add up to 0, cannot be passed over or invented: its co
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from fractions import Fraction
 from typing import Annotated, Any, ClassVar
 
@@ -20,7 +20,16 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words
-from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import (
+    ColumnSum,
+    Part,
+    count_of,
+    listed,
+    name_of,
+    quoted,
+    register,
+    value_text,
+)
 from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.terms.figures import grouped, shown, unit_of
 from zkp_nb.statements.terms.literals import number_cell, number_text
@@ -85,6 +94,11 @@ class Grouped(Fact):
             )
             totals.append(f"{quoted(name)} sum {grouped(total)}{mean}")
         return f"{key_text(group.key)} ({', '.join(totals)})"
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for group in self.groups:
+            for name, text, count in zip(self.values, group.sums, group.counts, strict=True):
+                yield ColumnSum((name,), text, count)
 
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]

@@ -178,7 +178,7 @@ def same_rows(
 ) -> None:
     """The rows of weight 1 are those of the output."""
     family = builder.family()
-    left, right = builder.fingerprints([rows, output], family.alpha)
+    left, right = builder.copies([rows, output], family.alpha)
     family.left(rows[0].source, left, weight)
     family.right(output[0].source, right)
 
@@ -188,7 +188,7 @@ def _among_right(builder: Builder, tables: JoinTables) -> None:
     ours = [*tables.output_key, *tables.output_right]
     theirs = [*tables.right_key, *tables.right]
     family = builder.family()
-    left, right = builder.fingerprints([ours, theirs], family.alpha)
+    left, right = builder.copies([ours, theirs], family.alpha, len(tables.right_key))
     family.left(tables.output, left)
     family.among(
         theirs[0].source, right, "matches", lambda: occurrences(*reversed(hash_rows([ours, theirs])))
@@ -205,7 +205,9 @@ def extended(
     """The marked rows of a table of keys are those of the right table; the others hold nothing but a key."""
     mark = builder.committed_bit(side)
     family = builder.family()
-    ours, theirs = builder.fingerprints([[*keys, *rest], [*tables.right_key, *tables.right]], family.alpha)
+    ours, theirs = builder.copies(
+        [[*keys, *rest], [*tables.right_key, *tables.right]], family.alpha, len(keys)
+    )
     family.left(side.source, ours, mark)
     family.right(tables.right_key[0].source, theirs, present(builder, tables.right_key))
     absent(builder, rest, builder.negated(mark))

@@ -117,7 +117,8 @@ class ManyJoin(Join):
         if side:
             found = has_match(builder, self.witnesses[0], tables.left_key, tables.right_key)
         family = builder.family()
-        row, pair, (step, mark) = _numbered(builder, family, tables.left, tables.output_left, nth)
+        with builder.copying(tables.left, tables.output_left):
+            row, pair, (step, mark) = _numbered(builder, family, tables.left, tables.output_left, nth)
         pair = pair + mark * alone
         family.left(tables.output, pair)
         family.right(tables.output, pair + step, builder.negated(builder.committed_bit(last)))
@@ -145,7 +146,7 @@ class ManyJoin(Join):
         ours = [*tables.output_key, *tables.output_right, nth, last]
         theirs = [*key, *tables.right, number, end]
         family = builder.family()
-        left, right = builder.fingerprints([ours, theirs], family.alpha)
+        left, right = builder.copies([ours, theirs], family.alpha, len(key))
         family.left(tables.output, left, is_pair)
 
         def counts() -> Cells:

@@ -191,7 +191,7 @@ class _KeepingJoin(Join):
             # Another task proves that it is a bit, and so of the mark below.
             found = builder.certified(builder.column(self._found(builder)))
         family = builder.family()
-        left, right = builder.fingerprints([tables.left, tables.output_left], family.alpha)
+        left, right = builder.copies([tables.left, tables.output_left], family.alpha)
         family.left(tables.left[0].source, left, found)
         family.right(tables.output, right, builder.negated(alone))
         others = [each for each in tables.output_left if each not in tables.output_key]
@@ -219,13 +219,15 @@ class _KeepingJoin(Join):
             common_units([mine, its, *lost[at : at + 1]])
             for at, (mine, its) in enumerate(zip(ours, theirs, strict=True))
         ]
-        held = builder.fingerprint(ours, family.alpha, [unit[0] for unit in units])
+        with builder.copying(tables.output_right, columns):
+            held = builder.fingerprint(ours, family.alpha, [unit[0] for unit in units])
         terms = builder.terms(theirs, family.alpha, [unit[1] for unit in units])
         if lost:
             (mark,) = builder.powers_after(theirs, family.alpha, 1)
             held = held + mark
             terms.append((mark, side.cell()))
-        whole = builder.operand("held", terms)
+        with builder.copying(tables.output_right, columns):
+            whole = builder.operand("held", terms)
         if lost:
             # A left row without a match has a key that is there without the mark, and nothing else.
             value = builder.fingerprint(lost, family.alpha, [unit[2] for unit in units[: len(lost)]])

@@ -126,7 +126,7 @@ class SemiJoin(Keyed):
         found = has_match(builder, self.witnesses[0], left_key, right_key)
         family = builder.family()
         rows = [[each.column(name) for name in output.names] for each in (source, output)]
-        left, right = builder.fingerprints(rows, family.alpha)
+        left, right = builder.copies(rows, family.alpha)
         family.left(source, left, builder.negated(found) if self.anti else found)
         family.right(output, right)
 

@@ -6,7 +6,7 @@ coefficients are the sums of the products of any two columns, so that one proof 
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction
 from functools import cached_property
@@ -24,6 +24,7 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words, integer_dot, integer_sum, inverses
 from zkp_nb.statements.statement import (
+    ColumnSum,
     Digits,
     count_of,
     decimal_number,
@@ -179,6 +180,11 @@ class Regression(Fact):
                 rows[i][j] = rows[j][i] = (pivot * rows[i][j] - chosen[i] * chosen[j]) // before
             chosen[at], before = -before, pivot
         return rows, before
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        names = (*self.on, self.target)
+        for pair, text in self._totals.items():
+            yield ColumnSum(tuple(names[at - 1] for at in pair if at), text, self.count)
 
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table, found = tables[self.inputs[0]], dict[str | None, Reach]()

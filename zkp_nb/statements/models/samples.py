@@ -6,7 +6,7 @@ own, so that no group can be passed over.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from fractions import Fraction
 from typing import Annotated, Any, ClassVar, Self
@@ -21,7 +21,7 @@ from zkp_nb.statements.models.pvalues import of_t, p_text
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.witness import power_sums
-from zkp_nb.statements.statement import Digits, Part, count_of, name_of, quoted, register
+from zkp_nb.statements.statement import ColumnSum, Digits, Part, count_of, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.terms.figures import MEASURE_DIGITS, root, shown
 from zkp_nb.statements.terms.literals import number_cell, number_text
@@ -115,6 +115,11 @@ class TTest(Fact):
     def chance(self) -> Decimal:
         """The two-sided p-value."""
         return of_t(self.squared, self.freedom)
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for each in self.groups:
+            yield ColumnSum((self.column,), each.sum, each.count)
+            yield ColumnSum((self.column,) * 2, each.squares, each.count)
 
     def reaches(self, tables: Mapping[str, Reaches]) -> Found:
         table = tables[self.inputs[0]]

@@ -11,7 +11,8 @@ The same run makes the witness, where the tables are at hand. The program never 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Final
 
 import numpy as np
@@ -26,6 +27,7 @@ from zkp_nb.statements.programs.inplace import Side
 from zkp_nb.statements.programs.program import ELEMENTS, Aux, Commitment, Extent, Operand, check_columns
 from zkp_nb.statements.programs.ranges import Values
 from zkp_nb.statements.programs.sources import Cell, Placed, Source, SourceColumn, common_units
+from zkp_nb.statements.programs.usage import Property, TypeUsage, holds_interval
 from zkp_nb.statements.programs.witness import LIMB_BITS, Words, evaluate, words
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
@@ -45,9 +47,12 @@ class Builder(Draft):
     Args:
         records: the records of the datasets that the statement names, by id.
         tables: their data, where the witness is wanted.
+
+    Attributes:
+        usage: the column types that it relies on and proves, together with the builders derived from it.
     """
 
-    shared = Draft.shared | {"_records", "_tables", "_known"}
+    shared = Draft.shared | {"_records", "_tables", "_known", "usage", "_copied"}
 
     def __init__(
         self, records: Mapping[str, DatasetRecord], tables: Mapping[str, Table] | None = None
@@ -55,6 +60,8 @@ class Builder(Draft):
         self._records = records
         self._tables = tables
         self._known: dict[str, Source] = {}
+        self.usage = TypeUsage()
+        self._copied: frozenset[SourceColumn] = frozenset()
         super().__init__()
 
     def _empty(self, limb_bits: int = LIMB_BITS) -> None:
@@ -62,6 +69,7 @@ class Builder(Draft):
         self._sources: dict[str, Source] = {}
         self._numbers: dict[Commitment, int] = {}
         self._bits: set[Expr] = set()
+        self._plain_cells: dict[Expr, Cell] = {}
         self._confined: dict[Expr, Extent] = {}
         self._cells: dict[Expr, Cells] = {}
         self._aux_cells: list[Cells] = []
@@ -89,7 +97,7 @@ class Builder(Draft):
                     todo="Commit all of them again under one set-up.",
                 )
             table = None if self._tables is None else self._tables[dataset]
-            self._known[dataset] = Source(dataset, record, table)
+            self._known[dataset] = Source(dataset, record, table, self.usage)
         return self._sources.setdefault(dataset, self._known[dataset])
 
     def half(self) -> Expr:
@@ -111,6 +119,8 @@ class Builder(Draft):
             raise StatementError("Columns of tables of different size cannot be added row by row.")
         numbered = []
         for coefficient, cell in terms:
+            if cell.of not in self._copied:
+                cell.of.rely(cell.part)
             commitment = Commitment(cell.source.dataset, cell.column, cell.part)
             self._commitments.setdefault(commitment, cell.source.extent)
             at = self._numbers.setdefault(commitment, len(self._numbers))
@@ -128,9 +138,30 @@ class Builder(Draft):
             self._operand_list.append(Operand(label, key))
             self._check_room()
             self._homes[operand] = extents.pop()
-            if self.proving and len(terms) == 1 and numbered[0][0] is self.constant(1):
-                self._cells[operand] = _cells(terms[0][1])
+            if len(terms) == 1 and numbered[0][0] is self.constant(1):
+                self._plain_cells[operand] = terms[0][1]
+                if self.proving:
+                    self._cells[operand] = _cells(terms[0][1])
         return self._operands[key]
+
+    @contextmanager
+    def copying(self, *tables: Sequence[SourceColumn]) -> Iterator[None]:
+        """Operands made in this block only move cells between these columns, so their types are not relied on.
+
+        The sequences correspond position by position. Columns whose units differ are multiplied, and so relied on.
+        """
+        groups = (group for group in zip(*tables, strict=True) if len({each.unit for each in group}) == 1)
+        before = self._copied
+        self._copied = before.union(*groups)
+        try:
+            yield
+        finally:
+            self._copied = before
+
+    def mention(self, column: SourceColumn) -> Expr:
+        """A column that is listed only because a program needs at least one."""
+        with self.copying([column]):
+            return self.column(column, column.parts[0])
 
     def column(self, column: SourceColumn, part: str = "value") -> Expr:
         """One committed column as it is."""
@@ -147,6 +178,7 @@ class Builder(Draft):
         """The cells of a column that is not hashed, and its nulls, proven to be 0 where null."""
         value, null = self.column(column), self.null(column)
         self.require(column.source, null * value)
+        column.proven(Property.ZERO_BEHIND_NULLS)
         return value, null
 
     def fingerprint(
@@ -185,6 +217,11 @@ class Builder(Draft):
             self.fingerprint(columns, alpha, [unit[at] for unit in units])
             for at, columns in enumerate(tables)
         ]
+
+    def copies(self, tables: Sequence[Sequence[SourceColumn]], alpha: Expr, keys: int = 0) -> list[Expr]:
+        """`fingerprints` of rows that are copied from one table to another; only the first `keys` are compared."""
+        with self.copying(*(columns[keys:] for columns in tables)):
+            return self.fingerprints(tables, alpha)
 
     # -- bits -----------------------------------------------------------------------------------
 
@@ -227,6 +264,10 @@ class Builder(Draft):
         """A committed column, proven to be 0 or 1 on every row."""
         bit = self.column(column, part)
         self.require(column.source, bit * (bit - 1))
+        if part == "null":
+            column.proven(Property.BOOLEAN_NULLS)
+        elif holds_interval(column.type, 0, 1):
+            column.proven(Property.IN_RANGE)
         return self.certified(bit)
 
     def certified(self, bit: Expr, cells: Callable[[], Cells] | None = None) -> Expr:
@@ -409,7 +450,20 @@ class Builder(Draft):
         A range says it where the interval has 2^w values. Narrow ones take a range from either end; wide ones are
         covered by two intervals of 2^w values, and a bit says in which one the value is.
         """
-        self._ranges.within(self, Values(source, expr, self._graph.lift(weight)), low, high)
+        lifted = self._graph.lift(weight)
+        self._ranges.within(self, Values(source, expr, lifted), low, high)
+        cell = self._plain_cells.get(expr)
+        if cell is None or cell.part != "value":
+            return
+        if low <= high and holds_interval(cell.of.type, low, high) and self._is_present(cell.of, lifted):
+            cell.of.proven(Property.IN_RANGE)
+
+    def _is_present(self, column: SourceColumn, weight: Expr) -> bool:
+        """Whether a weight is 1 on every row where the column is not null."""
+        one = self.constant(1)
+        if weight.kind == "-" and weight.args[0] is one and column.nullable:
+            return self._plain_cells.get(weight.args[1]) == column.null
+        return weight is one
 
     # -- checks ---------------------------------------------------------------------------------
 

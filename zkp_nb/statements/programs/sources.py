@@ -11,6 +11,7 @@ from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.ledger.records import SAFE_INTEGER, DatasetRecord
 from zkp_nb.srs import MAX_ROWS, table_depth
 from zkp_nb.statements.programs.program import Extent
+from zkp_nb.statements.programs.usage import Property, TypeUsage, required
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.cells import FIELD_MODULUS
 from zkp_nb.table.rounding import how_exact
@@ -37,6 +38,11 @@ class Cell(NamedTuple):
     source: Source
     column: int
     part: str
+
+    @property
+    def of(self) -> SourceColumn:
+        """The column that it is a part of."""
+        return self.source.columns[self.column]
 
 
 @dataclass(frozen=True, eq=False)
@@ -88,6 +94,15 @@ class SourceColumn:
         """Columns of one family hold values that can be compared cell by cell, once their units agree."""
         return ("number" if self.type.kind in ("int", "decimal") else self.type.kind), self.type.zone
 
+    def rely(self, part: str = "value") -> None:
+        """Records that the statement holds only if the column is well typed; for "null", if its null flags are."""
+        needed = Property.BOOLEAN_NULLS if part == "null" else required(self.type, self.nullable)
+        self.source.usage.relied.add(self.source.dataset, self.name, needed)
+
+    def proven(self, properties: Property) -> None:
+        """Records that the constraints just added prove these properties on every row."""
+        self.source.usage.proven.add(self.source.dataset, self.name, properties)
+
     def how_exact(self, digits: int | None = None) -> str:
         """What to do about a column of floats where exact numbers are needed, of so many digits."""
         table = self.source.table
@@ -101,13 +116,17 @@ class Source:
         dataset: its id.
         record: its record.
         table: its data, where a witness is made.
+        usage: where the use of its columns' types is recorded.
 
     Raises:
         StatementError: the record does not describe a table.
         TableError: the record holds a column type that is not known.
     """
 
-    def __init__(self, dataset: str, record: DatasetRecord, table: Table | None = None) -> None:
+    def __init__(
+        self, dataset: str, record: DatasetRecord, table: Table | None = None, usage: TypeUsage | None = None
+    ) -> None:
+        self.usage = usage or TypeUsage()
         self.dataset = dataset
         self.record = record
         self.table = table

@@ -115,7 +115,7 @@ class Concat(Several):
         inputs, output = self.tables(builder)
         check_rows([columns[0].source for columns in inputs], output[0].source)
         family = builder.family()
-        *lefts, right = builder.fingerprints([*inputs, output], family.alpha)
+        *lefts, right = builder.copies([*inputs, output], family.alpha)
         before = 0
         for columns, value in zip(inputs, lefts, strict=True):
             source = columns[0].source
@@ -152,7 +152,7 @@ class Append(Together):
         if before.extent.rows > after.extent.rows:
             raise StatementError("The output has fewer rows than the input.")
         family = builder.family()
-        left, right = builder.fingerprints([old, new], family.alpha)
+        left, right = builder.copies([old, new], family.alpha)
         family.left(before, left + row_tag(builder, before, 0))
         family.right(after, right + row_tag(builder, after, 0), builder.first(after, before.extent.rows))
 

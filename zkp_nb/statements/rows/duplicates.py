@@ -109,7 +109,7 @@ class DropDuplicates(Statement):
         one = builder.challenge("kept/delta")
         cells = [one, one]
         if others:
-            cells = [one + one * one * each for each in builder.fingerprints(rest, one)]
+            cells = [one + one * one * each for each in builder.copies(rest, one)]
         rows = [[each.column(name) for name in output.names] for each in (source, output)]
         kept = builder.bit(source, "kept", lambda: _occurrences(rows[::-1]).astype(np.bool_))
         number = builder.aux(output, "occurrences", lambda: _occurrences(keys))

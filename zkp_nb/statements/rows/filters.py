@@ -60,7 +60,7 @@ class Filter(RowsStatement):
     def _select(self, builder: Builder, bits: Bits, tree: Tree) -> None:
         columns, (output,) = self.rows(builder)
         family = builder.family()
-        left, right = builder.fingerprints([columns, output], family.alpha)
+        left, right = builder.copies([columns, output], family.alpha)
         family.left(columns[0].source, left, bits.of(tree))
         family.right(output[0].source, right)
 

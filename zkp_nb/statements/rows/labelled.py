@@ -71,14 +71,16 @@ class Labelled(Several):
         powers = builder.powers_after(ours, family.alpha, len(label.parts))
         before = 0
         for at, (source, columns) in enumerate(zip(sources, inputs, strict=True)):
-            row = builder.fingerprint(columns, family.alpha, [unit[at] for unit in units])
+            with builder.copying(columns, ours):
+                row = builder.fingerprint(columns, family.alpha, [unit[at] for unit in units])
             member = member_of(self.labels[at], label)
             cells = parts_of(member)
             for power, cell in zip(powers, cells, strict=True):
                 row = row + power * cell
             family.left(source, row + row_tag(builder, source, before))
             before += source.extent.rows
-        whole = builder.fingerprint([*ours, label], family.alpha, [*(unit[-1] for unit in units), 1])
+        with builder.copying(*inputs, ours):
+            whole = builder.fingerprint([*ours, label], family.alpha, [*(unit[-1] for unit in units), 1])
         family.right(output, whole + row_tag(builder, output, 0))
 
 

@@ -7,8 +7,8 @@ differ, no row is of two proofs.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from functools import partial
 from typing import Annotated, Any, ClassVar, Final
 
@@ -114,9 +114,10 @@ class Melt(Statement):
         source, output, count = sides.source, sides.output, len(self.melted)
         alpha, rows = builder.challenge("place/alpha"), source.extent.rows
         (*theirs, unit), ids = sides.units
-        ours = builder.fingerprint(
-            [*sides.ids, sides.value, sides.label], alpha, [*(right for _, right in ids), unit, 1]
-        )
+        with sides.copying(builder):
+            ours = builder.fingerprint(
+                [*sides.ids, sides.value, sides.label], alpha, [*(right for _, right in ids), unit, 1]
+            )
         # The places of each column begin with a block.
         size = 1 << block_bits(output.extent.rows)
         blocks = -(-rows // size)
@@ -132,11 +133,13 @@ class Melt(Statement):
             for scalar, cell in zip(sides.of_label(builder, alpha), parts_of(member), strict=True):
                 labels = labels + power * (scalar * cell)
         fixed = [(total * scalar, cell) for scalar, cell in fingerprint[:kept]]
+        with sides.copying(builder):
+            theirs_together = builder.operand("rows", [*fixed, *values])
         builder.in_place(
             Side(
                 output, ours, [Stretch(at * rows, (at + 1) * rows, at * blocks * size) for at in range(count)]
             ),
-            Side(source, builder.operand("rows", [*fixed, *values]) + labels, [Stretch(0, rows, 0)]),
+            Side(source, theirs_together + labels, [Stretch(0, rows, 0)]),
         )
 
     def _compared(self, start: int, size: int, builder: Builder) -> None:
@@ -147,17 +150,19 @@ class Melt(Statement):
         family = builder.family()
         (*units, unit), ids = sides.units
         for at in some:
-            row = builder.fingerprint(
-                [*sides.kept, sides.columns[at]], family.alpha, [*(left for left, _ in ids), units[at]]
-            )
+            with sides.copying(builder):
+                row = builder.fingerprint(
+                    [*sides.kept, sides.columns[at]], family.alpha, [*(left for left, _ in ids), units[at]]
+                )
             for power, cell in zip(
                 sides.of_label(builder, family.alpha), parts_of(sides.members[at]), strict=True
             ):
                 row = row + power * cell
             family.left(source, row)
-        ours = builder.fingerprint(
-            [*sides.ids, sides.value, sides.label], family.alpha, [*(right for _, right in ids), unit, 1]
-        )
+        with sides.copying(builder):
+            ours = builder.fingerprint(
+                [*sides.ids, sides.value, sides.label], family.alpha, [*(right for _, right in ids), unit, 1]
+            )
         theirs: Expr | int = 1
         if len(some) < len(self.melted):
             labels = OneOf(sides.label, tuple(sides.members[at] for at in some))
@@ -186,6 +191,13 @@ class _Sides:
             [common_units(pair) for pair in zip(self.kept, self.ids, strict=True)],
         )
         """Of the columns that are melted and the one of values; and of each column that is kept, in both tables."""
+
+    @contextmanager
+    def copying(self, builder: Builder) -> Iterator[None]:
+        """Kept and melted columns are only copied."""
+        melted = ([each] for each in (*self.columns, self.value))
+        with builder.copying(self.kept, self.ids), builder.copying(*melted):
+            yield
 
     def of_label(self, builder: Builder, alpha: Expr) -> list[Expr]:
         """The powers of the parts of a label in a fingerprint."""

@@ -59,7 +59,7 @@ class DropNulls(RowsStatement):
         source = builder.table(self.inputs[0])
         keep = _complete(builder, source, distinct(source, self.subset))
         family = builder.family()
-        left, right = builder.fingerprints([columns, output], family.alpha)
+        left, right = builder.copies([columns, output], family.alpha)
         family.left(source, left, keep)
         family.right(output[0].source, right)
 

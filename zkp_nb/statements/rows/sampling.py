@@ -96,7 +96,7 @@ class Sample(RowsStatement):
         places.left(source, builder.index(source), keep)
         places.listed([((1,), (number,)) for number in numbers])
         family = builder.family()
-        left, right = builder.fingerprints([columns, output], family.alpha)
+        left, right = builder.copies([columns, output], family.alpha)
         family.left(source, left, keep)
         family.right(drawn, right)
 

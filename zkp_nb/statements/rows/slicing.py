@@ -53,7 +53,7 @@ class Slice(Together):
         if self.end > source.extent.rows or self.end - self.start != output.extent.rows:
             raise StatementError("The output does not have as many rows as the piece of the input.")
         family = builder.family()
-        left, right = builder.fingerprints([whole, piece], family.alpha)
+        left, right = builder.copies([whole, piece], family.alpha)
         there = builder.both(
             builder.first(source, self.end), builder.negated(builder.first(source, self.start))
         )

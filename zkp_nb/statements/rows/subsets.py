@@ -109,7 +109,7 @@ class RowsOf(RowsStatement):
     def compile(self, builder: Builder) -> None:
         columns, (output,) = self.rows(builder)
         family = builder.family()
-        left, right = builder.fingerprints([columns, output], family.alpha)
+        left, right = builder.copies([columns, output], family.alpha)
         keep = builder.bit(columns[0].source, "keep", lambda: _selection(columns, output))
         family.left(columns[0].source, left, keep)
         family.right(output[0].source, right)
@@ -138,7 +138,7 @@ class Split(RowsStatement):
 def compile_same(builder: Builder, columns: list[SourceColumn], outputs: list[list[SourceColumn]]) -> None:
     """The rows of the input are those of the outputs together."""
     family = builder.family()
-    left, *rights = builder.fingerprints([columns, *outputs], family.alpha)
+    left, *rights = builder.copies([columns, *outputs], family.alpha)
     family.left(columns[0].source, left)
     for output, right in zip(outputs, rights, strict=True):
         family.right(output[0].source, right)

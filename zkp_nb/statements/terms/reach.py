@@ -1,9 +1,9 @@
 """How far the numbers of calculated columns can go, as far as proofs tell.
 
 Equations are proven modulo r. A compiler sees one statement and the types of its columns, and refuses it where numbers
-of these types could come round. That a calculated cell is of its type is no part of the statement, though, so that
-numbers can grow from step to step until they pass r, and then a false total has a proof. Whoever has all steps adds
-up here what they allow.
+of these types could come round. Entries of format version 1 do not prove that a calculated cell is of its type, so
+their numbers can grow from step to step until they pass r, and then a false sum has a proof. Whoever has all steps
+adds up here what they allow.
 
 A column's numbers are those that the sentences speak of: half of 3 is 3/2, whatever cell stands for it.
 """
@@ -206,7 +206,7 @@ def follow(
     inputs = [tables[each] for each in statement.inputs]
     passed = [name for name, each in found.items() if each.comes_round]
     outputs = {}
-    for each in statement.outputs:
+    for each in filter(tables.__contains__, statement.outputs):  # a table without rows has no numbers
         output, columns = tables[each], {}
         for name in output.source.names:
             carried = [table[name] for table in inputs if name in table]

@@ -147,8 +147,10 @@ def resolve(predicate: Predicate, source: Source) -> Tree:
             column = source.column(name)
             return Missing(column) if column.nullable else FALSE
         case IsIn(column=name, values=values):
+            source.column(name).rely()  # the type may decide the answer without any cell being read
             return _one_of(source.column(name), values)
         case Compare(op=op, column=name, value=value):
+            source.column(name).rely()
             return _compare(source.column(name), op, value)
         case Relation():
             return _relate(source, predicate)

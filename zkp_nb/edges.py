@@ -1,0 +1,281 @@
+"""What receipts say of tables, put in order: from where nothing is said of an origin to what came from there.
+
+Tables are known by their ids alone. Whoever writes a receipt chooses the names in it.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final, Literal
+
+from zkp_nb.ledger.receipt import ReceiptFile
+from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
+from zkp_nb.statements.exactness import Chain
+from zkp_nb.statements.overflow import doubt
+from zkp_nb.statements.programs.sources import Source
+from zkp_nb.statements.programs.usage import Properties
+from zkp_nb.statements.sentences import sentence_with_notes
+from zkp_nb.statements.statement import Statement, name_of, parse
+from zkp_nb.statements.terms.reach import Reaches, follow, typed
+from zkp_nb.statements.type_safety import coverage, well_typed
+
+Records = Mapping[str, DatasetRecord]
+Names = Mapping[str, str]
+
+MAX_NAMED: Final = 20
+"""Tables that the sentence of an asserted entry names on either side."""
+
+
+@dataclass(frozen=True)
+class Said:
+    """A change that made tables of others, or, without outputs, a fact.
+
+    Attributes:
+        status: whether there is a proof of it.
+        kind: of its statement; "" where it is asserted.
+        inputs: ids of the tables that it starts from; tables that were committed to hide something are not among them.
+        outputs: ids of those that it made.
+        sentence: what is said.
+        receipts: names of the receipts that say it.
+        doubt: why it may be false all the same, a sentence; "" where nothing speaks for that.
+        weakness: what its proof leaves to the prover's choice, a sentence; "" where it is exact or has no proof.
+        types: what its entry proves of column types.
+    """
+
+    status: Literal["proven", "asserted"]
+    kind: str
+    inputs: tuple[str, ...]
+    outputs: tuple[str, ...]
+    sentence: str
+    receipts: tuple[str, ...]
+    doubt: str = ""
+    statement: Statement | None = field(default=None, repr=False, compare=False)
+    weakness: str = ""
+    types: Properties = field(default_factory=Properties, repr=False, compare=False)
+
+    @property
+    def proven(self) -> bool:
+        """Whether it has a proof, and nothing speaks against it."""
+        return self.status == "proven" and not self.doubt
+
+    @property
+    def exact(self) -> bool:
+        """Whether it is proven, and leaves the prover no choice of rows or values."""
+        return self.proven and not self.weakness
+
+    @property
+    def grows(self) -> bool:
+        """Whether what it made may have further rows, of which it says nothing."""
+        return self.statement is not None and self.statement.grows
+
+
+def read(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> list[Said]:
+    """All that receipts say, each thing once, in the order of their logs.
+
+    Args:
+        receipts: names, and files that were verified.
+        names: of the tables, by id.
+    """
+    found: dict[object, Said] = {}
+    for name, file in sorted(receipts, key=lambda each: (each[1].ledger_id, each[1].inclusion.index)):
+        for key, said in _said(file, names):
+            known = found.get(key, said)
+            receipts_of = tuple(dict.fromkeys((*known.receipts, name)))
+            found[key] = replace(known, receipts=receipts_of, types=known.types | said.types)
+    return list(found.values())
+
+
+def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, Said]]:
+    records = file.records()
+    for entry in file.entries:
+        if isinstance(entry, ProofEntry):
+            whole = parse(entry.statement)
+            types = coverage(entry, whole, records).proven
+            for part in whole.parts:
+                sentence = sentence_with_notes(part, records, names)
+                said = Said(
+                    "proven", part.kind, part.inputs, part.made, sentence, (), statement=part, types=types
+                )
+                yield part.canonical(), said
+        elif isinstance(entry, AssertedEntry):
+            roles, sentence = entry.named(), asserted_sentence(entry, names)
+            inputs = roles["inputs"]
+            made = tuple(each for each in roles["outputs"] if each not in inputs)
+            if not inputs:  # that nobody knows where a table came from is a fact about it
+                inputs, made = made, ()
+            yield (inputs, made), Said("asserted", "", inputs, made, sentence, ())
+
+
+def asserted_sentence(entry: AssertedEntry, names: Mapping[str, str]) -> str:
+    """What an asserted change says of tables with these names, by id, and that it is no more than said; without parents
+    nobody said anything.
+    """
+    roles = entry.named()
+    made, source = (_some(names, roles[role]) for role in ("outputs", "inputs"))
+    if not source:
+        return f"Nothing is proven about where {made} came from."
+    return f"{made} is said to come from {source}; nothing about it is proven."
+
+
+def _some(names: Mapping[str, str], tables: Sequence[str]) -> str:
+    """The first of them: nothing keeps an entry that has no proof from naming hundreds."""
+    shown = [name_of(names, each) for each in tables[:MAX_NAMED]]
+    more = len(tables) - len(shown)
+    return ", ".join([*shown, f"{more} more"] if more else shown)
+
+
+@dataclass(frozen=True)
+class Order:
+    """What was said, and what follows from it.
+
+    Attributes:
+        origins: by table how it came to be, where anything says so: exact, or else proven, where there is a choice.
+            Nothing came from itself in a roundabout way.
+        changes, facts: all that is said, with what speaks against it.
+    """
+
+    origins: Mapping[str, Said]
+    changes: Sequence[Said]
+    facts: Sequence[Said]
+
+
+def ordered(
+    said: Sequence[Said], records: Records, names: Names, begin: Sequence[str] | None = None
+) -> Order:
+    """Finds out how each table came to be, and how far its numbers can go.
+
+    Args:
+        records: of every table that is named.
+        begin: ids of tables, to see only what came from these alone. What others say of their own cells is no reason to
+            believe a step, as whoever wants a false number believed can commit as many tables as it takes.
+    """
+    return _Ordering(said, records, names, begin).order
+
+
+class _Ordering:
+    def __init__(
+        self, said: Sequence[Said], records: Records, names: Names, begin: Sequence[str] | None
+    ) -> None:
+        self._records, self._names, self._whole = records, names, begin is None
+        facts = [each for each in said if not each.outputs]
+        self._proven = defaultdict[str, list[Statement]](list)
+        for fact in facts:
+            if fact.statement is not None:
+                self._proven[fact.inputs[0]].append(fact.statement)
+        documents = (each.statement.document() for each in facts if each.statement and each.kind == "sorted")
+        self._chain = Chain(documents, records, names)
+        self._proven_types = Properties(use for each in said for use in each.types)
+        self._types: dict[str, Reaches] = {}
+        self._known: dict[str, Reaches | None] = {}
+        self._origins: dict[str, Said] = {}
+        self._changes: list[Said] = []
+        waiting = [each for each in said if each.outputs]
+        made = {each for change in waiting for each in change.outputs}
+        self._begin([each for each in records if each not in made] if begin is None else begin)
+        size = -1
+        while waiting and len(waiting) != size:
+            size, waiting = len(waiting), self._followed(waiting)
+        made_again = [
+            each
+            for change in self._changes
+            for each in change.outputs
+            if self._origins.get(each) is not change
+        ]
+        if made_again:
+            self._widen(len(made_again))
+        known = (each for each in facts if self._known.keys() >= {*each.inputs})
+        self.order = Order(self._origins, self._changes, [self._examined(each) for each in known])
+
+    def _begin(self, tables: Iterable[str]) -> None:
+        """Takes tables for what their types say."""
+        for each in tables:
+            self._known.setdefault(each, None)
+
+    def _followed(self, waiting: Sequence[Said]) -> list[Said]:
+        """Goes as far as exact proofs lead, and where they lead nowhere one step further; returns what is left."""
+        left, others = [], []
+        for change in waiting:
+            if not self._known.keys() >= {*change.inputs}:
+                left.append(change)
+            elif (examined := self._graded(self._examined(change))).exact:
+                self._follow(examined)
+            else:
+                others.append(examined)
+        if len(left) + len(others) == len(waiting):
+            if others:
+                others.sort(key=lambda each: (not each.proven, each.grows))  # what says most goes first
+                self._follow(others.pop(0))
+            elif self._whole:  # they go in a circle, which the first one began
+                self._begin(left[0].inputs)
+                return self._followed(left)
+        return left + others
+
+    def _follow(self, change: Said) -> None:
+        self._changes.append(change)
+        if change.statement is not None:
+            self._chain.add(change.statement.document())
+        found = follow(change.statement, self._tables(change.statement))[0] if change.statement else {}
+        for each in change.outputs:
+            if each not in self._known:
+                self._origins[each] = change
+                self._known[each] = found.get(each)
+
+    def _widen(self, ways: int) -> None:
+        """Takes tables that came to be in several ways for the most that one of them allows.
+
+        The least would do if all sources were of their types; but so a table from nowhere could vouch for any number.
+        No table came to be by way of itself: a number that grows on a way and back again would grow for ever.
+
+        Args:
+            ways: how many there are beside the first one of each table. Changes are in the order of the first ones, so
+                that going through them once more than that follows every way to its end.
+        """
+        moved = {*self._known}
+        for _ in range(ways + 1):
+            near, moved = moved, set[str]()
+            for change in self._changes:
+                statement = change.statement
+                if statement is None or (near | moved).isdisjoint(change.inputs):
+                    continue
+                found = follow(statement, self._tables(statement))[0]
+                for each in {*change.outputs} & found.keys():
+                    known = self._known[each] or self._typed(each)
+                    self._known[each] = wider = known.widened(found[each])
+                    if wider is not known:
+                        moved.add(each)
+        again = {id(each): self._examined(each) for each in self._changes}
+        self._changes = [*again.values()]
+        self._origins = {table: again[id(change)] for table, change in self._origins.items()}
+
+    def _graded(self, change: Said) -> Said:
+        """The same, with what makes it weak after the steps that were followed so far."""
+        if change.statement is None:
+            return change
+        return replace(change, weakness=self._chain.weakness(change.statement.document()))
+
+    def _examined(self, said: Said) -> Said:
+        """The same, with what speaks against it."""
+        if said.statement is None:
+            return said
+        return replace(said, doubt=doubt(said.statement, self._tables(said.statement), self._names))
+
+    def _tables(self, statement: Statement) -> dict[str, Reaches]:
+        """The tables of a statement: how far the numbers of its inputs go, and what the types of its outputs say."""
+        outputs = {each: self._typed(each) for each in statement.outputs if self._records[each].n_rows}
+        return outputs | {each: self._reaches(each) for each in statement.inputs}
+
+    def _reaches(self, table: str) -> Reaches:
+        found = self._known[table] or self._typed(table)
+        found = found.narrowed(
+            {each.name: typed(each) for each in well_typed(self._proven_types, found.source)}
+        )
+        for fact in self._proven[table]:
+            found = found.narrowed(fact.narrows(found))
+        return found
+
+    def _typed(self, table: str) -> Reaches:
+        if table not in self._types:
+            self._types[table] = Reaches(Source(table, self._records[table]))
+        return self._types[table]

@@ -1,0 +1,87 @@
+"""Type proofs for a statement: each column is proven on first need, and that proof is reused afterwards."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+
+from zkp_nb.ledger.log import LoggedEntry
+from zkp_nb.ledger.records import ProofEntry, TypeProof
+from zkp_nb.progress import Progress
+from zkp_nb.proving.protocol import Prover, Task
+from zkp_nb.statements.overflow import check_no_overflow
+from zkp_nb.statements.programs.usage import Properties
+from zkp_nb.statements.statement import Records
+from zkp_nb.statements.type_safety import relied_on, type_statement, type_statements
+
+
+class TypeProver:
+    """Makes and remembers the type proofs of one ledger.
+
+    Args:
+        history: gives the logged entries that name a dataset; their type proofs are reused.
+    """
+
+    def __init__(self, prover: Prover, history: Callable[[str], Iterable[LoggedEntry]]) -> None:
+        self._prover = prover
+        self._history = history
+        self._known: dict[str, dict[bytes, tuple[Properties, TypeProof]]] = {}
+
+    def proofs_for(self, task: Task, progress: Progress | None = None) -> tuple[TypeProof, ...]:
+        """The type proofs that the entry of a task must carry.
+
+        Raises:
+            StatementError: values of these types could wrap around the field in the statement.
+            SetupError, ProvingInterrupted: see `Prover.prove`.
+        """
+        records = task.records
+        needed = relied_on(task.statement, records)
+        check_no_overflow(task.statement, records)
+        reused, missing = self._reusable(needed)
+        if missing:
+            for dataset in {use.dataset for use in missing}:
+                self._read_log(dataset, records)
+            reused, missing = self._reusable(needed)
+        for statement in type_statements(missing):
+            (dataset,) = statement.inputs
+            own = replace(task, statement=statement, tables={dataset: task.tables[dataset]})
+            proofs = self._prover.prove(own, _as_type_stage(progress))
+            proof = TypeProof(
+                statement=statement.document(),
+                proofs=tuple(base64.b64encode(each).decode() for each in proofs),
+                layouts=statement.layouts(own.records),
+            )
+            self._remember(proof, records)
+            reused.append(proof)
+        return tuple(reused)
+
+    def _reusable(self, needed: Properties) -> tuple[list[TypeProof], Properties]:
+        """Known proofs that cover what is needed, the smallest first, and what they leave uncovered."""
+        chosen = []
+        for dataset in dict.fromkeys(use.dataset for use in needed):
+            known = self._known.get(dataset, {}).values()
+            for covered, proof in sorted(known, key=lambda each: len(each[1].proofs)):
+                left = [use for use in needed if use.properties not in covered.of(use.dataset, use.column)]
+                if left != list(needed):
+                    chosen.append(proof)
+                    needed = Properties(left)
+        return chosen, needed
+
+    def _read_log(self, dataset: str, records: Records) -> None:
+        for logged in self._history(dataset):
+            for proof in logged.entry.type_proofs if isinstance(logged.entry, ProofEntry) else ():
+                if proof.statement.get("inputs") == [dataset]:
+                    self._remember(proof, records)
+
+    def _remember(self, proof: TypeProof, records: Records) -> None:
+        statement = type_statement(proof)
+        known = self._known.setdefault(statement.inputs[0], {})
+        known.setdefault(statement.canonical(), (statement.covered(records), proof))
+
+
+def _as_type_stage(progress: Progress | None) -> Progress | None:
+    """Shows type proofs as a stage of their own, so that the bar of the statement's proof does not start twice."""
+    if progress is None:
+        return None
+    return lambda stage, done, total: progress("column types" if stage == "prove" else stage, done, total)
