@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
+from hypothesis import HealthCheck, settings
 
 from zkp_nb import srs
 from zkp_nb.project import Project
@@ -19,11 +20,36 @@ from zkp_nb.statements import statement
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
 
+DEEP = bool(os.environ.get("ZKP_NB_DEEP"))
+
+# No deadline and no check of speed in either profile: a busy machine must not fail a test.
+settings.register_profile(
+    "quick", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
+settings.register_profile(
+    "deep", derandomize=False, print_blob=True, deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
+settings.load_profile("deep" if DEEP else "quick")
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Scales each property test's `max_examples`: a third of it in the quick profile, five times in the deep one.
+
+    A profile alone cannot do that, because a test's own `@settings` overrides it.
+    """
+    functions = (getattr(item, "function", None) for item in items)
+    for test in {each for each in functions if hasattr(each, "hypothesis")}:
+        own = test._hypothesis_internal_use_settings
+        declared = own.max_examples
+        examples = declared * 5 if DEEP else max(declared // 3, min(declared, 10))
+        test._hypothesis_internal_use_settings = settings(own, max_examples=examples)
+
 
 def pytest_collection_finish() -> None:
-    """Modules and tests stay to the end: the garbage collector need not walk through them again and again."""
+    """Keeps the garbage collector off what stays to the end, and makes it run less often."""
     gc.collect()
     gc.freeze()
+    gc.set_threshold(20_000)
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -95,26 +95,31 @@ def loans() -> pd.DataFrame:
     )
 
 
+def sales_columns() -> dict[str, Any]:
+    """Built outside the notebook: every `prove` reads the notebook's cells and unrolls their comprehensions."""
+    n = 60
+    return {
+        "id": range(n),
+        "price": [round(1.25 + 0.37 * i, 2) for i in range(n)],
+        "rate": [round(0.05 + 0.01 * (i % 9), 2) for i in range(n)],
+        "count": [1 + i % 7 for i in range(n)],
+        "age": [None if i % 11 == 3 else 20 + i * 7 % 50 for i in range(n)],
+        "state": [("CA", "NY", "TX")[i % 3] for i in range(n)],
+        "grade": [None if i % 13 == 5 else i % 4 for i in range(n)],
+        "city": [(" Lviv", "kyiv ", "ODESA")[i * 5 % 3] for i in range(n)],
+        "day": pd.date_range("2023-03-01", periods=n, freq="9D"),
+    }
+
+
 SALES = """
 import numpy as np, pandas as pd, polars as pl
 n = 60
-sales = pd.DataFrame({
-    "id": range(n),
-    "price": [round(1.25 + 0.37 * i, 2) for i in range(n)],
-    "rate": [round(0.05 + 0.01 * (i % 9), 2) for i in range(n)],
-    "count": [1 + i % 7 for i in range(n)],
-    "age": [None if i % 11 == 3 else 20 + i * 7 % 50 for i in range(n)],
-    "state": [("CA", "NY", "TX")[i % 3] for i in range(n)],
-    "grade": [None if i % 13 == 5 else i % 4 for i in range(n)],
-    "city": [(" Lviv", "kyiv ", "ODESA")[i * 5 % 3] for i in range(n)],
-    "day": pd.date_range("2023-03-01", periods=n, freq="9D"),
-})
+sales = pd.DataFrame(sales_columns())
 """
 
 
 @pytest.fixture
 def sales(notebook: Notebook) -> Notebook:
     """Sixty sales, committed."""
-    notebook.run(SALES)
-    notebook.run("%zkp_commit sales")
-    return notebook
+    notebook.set(sales_columns=sales_columns)
+    return notebook.begin(SALES, "sales")
