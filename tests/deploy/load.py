@@ -6,6 +6,7 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from types import TracebackType
 
@@ -20,6 +21,10 @@ from zkp_nb.ledger.remote import RemoteLedger
 CLIENTS = 4
 PAUSE = 0.05
 """Seconds between two requests of a client: the processors are needed for what is tested."""
+LAST_ANSWER = 300
+"""Seconds that the clients get at the end for the entries that are not acknowledged yet."""
+TOKEN_LIFETIME = 24 * 3600
+"""Seconds; longer than any test may run."""
 
 
 class Load:
@@ -32,12 +37,12 @@ class Load:
 
     def __init__(self, cluster: Cluster, name: str, folder: Path) -> None:
         self._cluster, self._name, self._folder = cluster, name, folder
-        self._token = token(cluster.secrets["jwt_secret"])
+        self._token = token(cluster.secrets["jwt_secret"], exp=int(time.time()) + TOKEN_LIFETIME)
         self._indices: dict[str, int] = {}
         self._last = time.monotonic()
         self._ending, self._given_up = threading.Event(), threading.Event()
-        self._threads = [threading.Thread(target=self._submit, args=(each,)) for each in range(CLIENTS)]
-        self._threads.append(threading.Thread(target=self._guard(self._watch)))
+        work = [*(partial(self._submit, each) for each in range(CLIENTS)), self._watch]
+        self._threads = [threading.Thread(target=self._guard(each), daemon=True) for each in work]
         self._failed: list[BaseException] = []
         self._seen: set[int] = set()
         self.errors: list[str] = []
@@ -50,12 +55,17 @@ class Load:
 
     def __exit__(self, kind: type[BaseException] | None, error: object, trace: TracebackType | None) -> None:
         self._ending.set()
-        if kind is not None:
+        try:
+            if kind is None:
+                until(self._ended, f"an entry is never acknowledged: {self.errors[-3:]}", LAST_ANSWER)
+        finally:
             self._given_up.set()
-        for thread in self._threads:
-            thread.join()
+            until(self._ended, "a client does not end")
         if kind is None:
             self._check()
+
+    def _ended(self) -> bool:
+        return not any(thread.is_alive() for thread in self._threads)
 
     def more(self, entries: int = 40) -> None:
         """Wait until so many more entries are acknowledged."""
