@@ -22,7 +22,10 @@ if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
 
 ROOT = Path(__file__).parents[1]
-PAGES = [ROOT / "README.md", ROOT / "SECURITY.md", *sorted((ROOT / "docs").rglob("*.md"))]
+PAGES = [
+    *(ROOT / name for name in ("README.md", "SECURITY.md", "CONTRIBUTING.md")),
+    *sorted((ROOT / "docs").rglob("*.md")),
+]
 
 
 class Fetched(HTMLParser):
@@ -71,7 +74,7 @@ def examples() -> list[tuple[str, str]]:
     return found
 
 
-@pytest.mark.parametrize(("page", "code"), examples())
+@pytest.mark.parametrize(("page", "code"), examples(), ids=[page for page, _ in examples()])
 def test_examples_name_what_there_is(page: str, code: str) -> None:
     for magic in re.findall(r"^%(zkp_\w+)", code, re.M):
         assert hasattr(ZkpMagics, magic), (page, magic)
@@ -85,16 +88,21 @@ def test_examples_name_what_there_is(page: str, code: str) -> None:
         assert hasattr(zkp, name), (page, name)
 
 
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
-def test_programs_in_the_text_exist(page: Path) -> None:
-    for path in re.findall(r"`(?:python )?((?:benchmarks|scripts)/[\w/.-]+\.\w+)", page.read_text("utf-8")):
-        assert (ROOT / path).exists(), path
+def mentioned(pattern: str) -> set[tuple[str, str]]:
+    """Every match in the documentation, with its page. A pattern that matches nothing checks nothing, and fails."""
+    found = {(page.name, each) for page in PAGES for each in re.findall(pattern, page.read_text("utf-8"))}
+    assert found, pattern
+    return found
 
 
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
-def test_claims_in_the_text_exist(page: Path) -> None:
-    names = set(re.findall(r"`zkp\.(\w+)\(", page.read_text("utf-8")))
-    assert {name for name in names if not hasattr(zkp, name)} == set()
+def test_files_in_the_text_exist() -> None:
+    paths = mentioned(r"(?<![\w/.-])(?![\w/.-]*[*<{])((?:benchmarks|scripts|tests|\.ci)/[\w/.-]*\w)")
+    assert {(page, path) for page, path in paths if not (ROOT / path).exists()} == set()
+
+
+def test_functions_in_the_text_exist() -> None:
+    names = mentioned(r"`zkp\.(\w+)\(")
+    assert {(page, name) for page, name in names if not hasattr(zkp, name)} == set()
 
 
 def run_examples(notebook: Notebook, page: str) -> None:
