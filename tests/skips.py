@@ -1,0 +1,40 @@
+"""A pytest plugin for CI, `-p tests.skips`: a run fails if it skips a test for a reason that is not listed here.
+
+Most skips mean that a program or package is missing. `.ci/run` installs them all, so there such a skip is a fault.
+"""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+EXPECTED = (
+    r"takes minutes: set ZKP_NB_DEEP=1",
+    # The verifier page embeds Pyodide and some wheels, which it downloads.
+    r".*, a part of the page, cannot be fetched\.",
+)
+"""Patterns that match the beginning of a reason."""
+
+
+def _unexpected(config: pytest.Config) -> list[str]:
+    reporter = config.pluginmanager.get_plugin("terminalreporter")
+    found = []
+    for report in reporter.stats.get("skipped", ()):
+        reason = report.longrepr[2].removeprefix("Skipped: ")
+        if not any(re.match(pattern, reason) for pattern in EXPECTED):
+            found.append(f"{report.nodeid}: {reason}")
+    return found
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    is_worker = hasattr(session.config, "workerinput")
+    if not is_worker and session.exitstatus == pytest.ExitCode.OK and _unexpected(session.config):
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    if found := _unexpected(config):
+        terminalreporter.section("skips that tests/skips.py does not expect", red=True)
+        for line in found:
+            terminalreporter.line(line)

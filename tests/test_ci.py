@@ -1,0 +1,83 @@
+"""CI leaves out a slow job only when nothing that it covers changed, and fails on a skip that it does not expect."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).parents[1]
+JOBS = sorted((ROOT / ".ci" / "jobs").iterdir())
+
+JOB = """#!/bin/sh
+# covers: code :!code/other
+echo working
+! grep -qr broken code
+"""
+
+
+@pytest.mark.parametrize("job", JOBS, ids=lambda job: job.name)
+def test_a_job_is_run_and_covers_files_that_exist(job: Path) -> None:
+    covered = " ".join(re.findall(r"^# covers: (.*)", job.read_text("utf-8"), re.M)).split()
+    assert covered
+    assert [path for path in covered if not path.startswith(":!") and not (ROOT / path).exists()] == []
+    callers = "".join((ROOT / ".ci" / name).read_text("utf-8") for name in ("run", "core"))
+    assert re.search(rf"^run_job {job.name}\b", callers, re.M)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="CI runs on Linux")
+def test_a_job_runs_until_it_passes_and_again_after_a_change(tmp_path: Path) -> None:
+    def write(path: str, text: str) -> None:
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).write_text(text)
+
+    def outcome(all_jobs: str = "") -> str:
+        command = ["bash", "-euo", "pipefail", "-c", 'source "$0"; run_job slow', ROOT / ".ci" / "steps.sh"]
+        environment = os.environ | {"ALL_JOBS": all_jobs, "GIT_CEILING_DIRECTORIES": str(tmp_path.parent)}
+        done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
+        return "failed" if done.returncode else "passed" if "working" in done.stdout else "not run"
+
+    write(".ci/jobs/slow", JOB)
+    (tmp_path / ".ci/jobs/slow").chmod(0o755)
+    write("code/a.py", "one")
+    subprocess.run("git init -q && git add .", shell=True, cwd=tmp_path, check=True)
+    assert [outcome(), outcome(), outcome(all_jobs="1")] == ["passed", "not run", "passed"]
+    for path in ("elsewhere.py", "code/other/b.py", "code/README.md"):
+        write(path, "new")
+    assert outcome() == "not run"
+    write("code/a.py", "broken")
+    assert [outcome(), outcome()] == ["failed", "failed"]
+    for path, text in (("code/a.py", "two"), ("code/new file.py", ""), (".ci/jobs/slow", f"{JOB}\n")):
+        write(path, text)
+        assert [outcome(), outcome()] == ["passed", "not run"], path
+    (tmp_path / "code/a.py").unlink()
+    assert [outcome(), outcome()] == ["passed", "not run"]
+    shutil.rmtree(tmp_path / ".git")
+    assert [outcome(), outcome()] == ["passed", "passed"]
+
+
+@pytest.mark.parametrize(
+    ("skip", "code"),
+    [
+        ("def test_b(): pytest.skip('takes minutes: set ZKP_NB_DEEP=1')", 0),
+        ("def test_b(): pytest.skip('there is no etcd on this machine')", 1),
+        ("pytest.importorskip('a_missing_package')", 1),
+    ],
+)
+def test_only_listed_skips_pass(tmp_path: Path, skip: str, code: int) -> None:
+    (tmp_path / "test_a.py").write_text("def test_a(): pass")
+    (tmp_path / "test_b.py").write_text(f"import pytest\n{skip}")
+    environment = os.environ | {
+        "PYTHONPATH": str(ROOT),
+        "PYTEST_ADDOPTS": "-p tests.skips",
+        "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+    }
+    command = [sys.executable, "-m", "pytest"]
+    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
+    assert "1 passed, 1 skipped" in done.stdout
+    assert done.returncode == code
