@@ -263,7 +263,7 @@ class _Ordering:
 
     def _tables(self, statement: Statement) -> dict[str, Reaches]:
         """The tables of a statement: how far the numbers of its inputs go, and what the types of its outputs say."""
-        outputs = {each: self._typed(each) for each in statement.outputs if self._records[each].n_rows}
+        outputs = {each: self._typed(each) for each in statement.outputs}
         return outputs | {each: self._reaches(each) for each in statement.inputs}
 
     def _reaches(self, table: str) -> Reaches:

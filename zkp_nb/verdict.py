@@ -67,7 +67,6 @@ _UNFORESEEN = (
     AssertionError,
     AttributeError,
     LookupError,
-    MemoryError,
     RecursionError,
     TypeError,
     ValueError,
@@ -323,6 +322,9 @@ def verify(
             detail = f"The proof does not prove this statement about these tables: {detail}"
         checks.append(Check(step, False, detail))
         return Verdict(False, status, sentence, tuple(checks), origin, known, head)
+    except MemoryError:
+        checks.append(Check(step, False, "There is not enough memory to check it."))
+        return Verdict(False, "", "", tuple(checks), origin, known)
     except _UNFORESEEN:
         checks.append(Check(step, False, "It is malformed in a way that no check has words for."))
         return Verdict(False, "", "", tuple(checks), origin, known)
@@ -509,10 +511,9 @@ def _check_held(
     record = records.get(held.dataset)
     if record is None or record.id not in document.spoken_of or record.made_for_a_proof:
         raise ReceiptError("The receipt does not speak of the table that the opening is of.")
-    held.check(table, record, _verification_key(document), verifier)
-    return (
-        f"Your table is {name_of(names_of(records), record.id)}: {shape_of(record)}.{_rounding_words(record)}"
-    )
+    note = held.check(table, record, _verification_key(document), verifier)
+    name = name_of(names_of(records), record.id)
+    return f"Your table is {name}: {shape_of(record)}.{_rounding_words(record)} {note}".rstrip()
 
 
 def _rounding_words(record: DatasetRecord) -> str:

@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 
 from zkp_nb.cli import run
-from zkp_nb.cli.bench import COMMIT_ONLY, Line, measure_in
+from zkp_nb.cli.bench import COMMIT_ONLY, Line, TimingProver, measure_in
 from zkp_nb.cli.cases import CASES
 from zkp_nb.cli.demo import run_demo
 from zkp_nb.notebook.code.claimtext import claim_names
 from zkp_nb.project import Project
-from zkp_nb.proving import LocalProver
 from zkp_nb.statements.statement import kinds
+from zkp_nb.verdict import verify
 
 
 def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
@@ -31,6 +31,7 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     receipts = sorted(tmp_path.glob("[!.]*.zkp"))
     assert len(receipts) >= 6
     assert run(["verify", *map(str, receipts)]) == 0
+    assert [verify(each).assumptions for each in receipts] == [()] * len(receipts)
 
 
 def test_the_demonstration_respects_no_color(
@@ -48,16 +49,17 @@ def lines(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Line]:
     """Every line of the bench, on few rows, one after another, with one prover."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("ZKP_NB_DATA", str(tmp_path_factory.mktemp("data")))
-        prover, folder = LocalProver(), tmp_path_factory.mktemp("projects")
+        prover, folder = TimingProver(), tmp_path_factory.mktemp("projects")
         # A project of its own for each: a frame takes the types of columns of the same name that are known.
         return {
-            name: measure_in(Project(folder / str(number), prover), name, 120)
+            name: measure_in(Project(folder / str(number), prover), prover, name, 120)
             for number, name in enumerate([*CASES, COMMIT_ONLY])
         }
 
 
 def test_the_bench_has_a_line_for_every_kind_of_statement(lines: dict[str, Line]) -> None:
-    assert {line.kind for line in lines.values()} - {""} == set(kinds())
+    assert {line.kind for line in lines.values()} - {""} == set(kinds()) - {"column-types"}
+    assert [lines[name].typed_columns for name in ("same_rows", "between", "filter", "derive")] == [0, 0, 1, 3]
 
 
 def test_every_line_of_the_bench_is_proven(lines: dict[str, Line]) -> None:

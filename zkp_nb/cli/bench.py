@@ -2,7 +2,8 @@
 
 `commit` is of the parent table, reading the frame included. `prove` is the user's whole call: reading the frame
 again, the check that the claim holds, witnesses, tables that are committed for the proof alone, the proofs, their
-verification and the ledger. A line's peak memory is the resident size of its process, with the table in it; `base`
+verification and the ledger. `types` is what the first statement about these columns takes in addition, for the
+proofs of their types; it is not part of `prove`, but verifying those proofs is. A line's peak memory is the resident size of its process, with the table in it; `base`
 is what the process held before the first commitment, so the difference is the work's. The set-up is made
 beforehand and loaded, and is no part of any time.
 """
@@ -29,12 +30,13 @@ from zkp_nb.cli.cases import CASES, Case, mixed, numbers
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.notebook.views.words import seconds
-from zkp_nb.progress import progress_bar, stage
+from zkp_nb.progress import Progress, progress_bar, stage
 from zkp_nb.project import Project
-from zkp_nb.proving import LocalProver
+from zkp_nb.proving import LocalProver, Task
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import current_srs, table_depth
 from zkp_nb.statements import claims as zkp
+from zkp_nb.statements.facts.types import ColumnTypes
 from zkp_nb.statements.programs.program import Extent
 from zkp_nb.statements.programs.witness import LIMB_BITS
 from zkp_nb.statements.statement import compiled
@@ -52,6 +54,8 @@ class Line:
         prove_s: from the call to the receipt.
         proof_s: witnesses and proofs alone.
         cpu_s: seconds of all processors together that the call took.
+        types_s, types_cpu_s: making the type proofs, which the three figures above leave out.
+        typed_columns: columns that got a type proof.
     """
 
     statement: str
@@ -68,6 +72,30 @@ class Line:
     proof_bytes: int
     base_memory: int
     peak_memory: int
+    types_s: float = 0.0
+    types_cpu_s: float = 0.0
+    typed_columns: int = 0
+
+
+class TimingProver(LocalProver):
+    """Adds up the time that type proofs take, so that a statement's own time can be told from it."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.reset()
+
+    def reset(self) -> None:
+        self.seconds = self.cpu_seconds = 0.0
+        self.columns = 0
+
+    def prove(self, task: Task, progress: Progress | None = None) -> tuple[bytes, ...]:
+        started, busy = time.perf_counter(), time.process_time()
+        proofs = super().prove(task, progress)
+        if isinstance(task.statement, ColumnTypes):
+            self.seconds += time.perf_counter() - started
+            self.cpu_seconds += time.process_time() - busy
+            self.columns += len(task.statement.columns) + len(task.statement.null_flags)
+        return proofs
 
 
 COMMIT_ONLY: Final = "commit 10 mixed columns"
@@ -134,18 +162,19 @@ def _measured_apart(name: str, rows: int, kernels: str | None) -> Line | None:
 def measure(name: str, rows: int) -> Line:
     """Measures one line in this process."""
     with tempfile.TemporaryDirectory(prefix="zkp-bench-") as folder:
-        prover = LocalProver()
+        prover = TimingProver()
         project = Project(Path(folder), prover)
-        project.prove(numbers(100), [zkp.between("age", 0, 120)])  # imports, and bases of small grids
+        warm = [zkp.between("age", 0, 120), zkp.sum("amount")]
+        project.prove(numbers(100), warm)  # imports, and bases of small grids
         prover.srs(*_grid(rows))
         try:
-            return measure_in(project, name, rows)
+            return measure_in(project, prover, name, rows)
         finally:
             project.close()
 
 
-def measure_in(project: Project, name: str, rows: int) -> Line:
-    """Measures one line in a project that is warm."""
+def measure_in(project: Project, prover: TimingProver, name: str, rows: int) -> Line:
+    """Measures one line in a project that is warm and uses this prover."""
     frame = mixed(rows) if name == COMMIT_ONLY else numbers(rows)
     case = CASES[name](frame) if name in CASES else Case(frame, ())
     parent = frame if case.parent is None else case.parent
@@ -162,14 +191,18 @@ def measure_in(project: Project, name: str, rows: int) -> Line:
     for number, other in enumerate(case.others):
         project.commit(other, f"other{number}")
     gc.collect()  # what imports and commitments left is no part of a proof
+    prover.reset()
     started, busy = time.perf_counter(), time.process_time()
     receipt = project.prove(case.child, case.claims, parents=() if child is source else (source,))
     line = replace(
         line,
         kind=_kind(receipt),
-        prove_s=time.perf_counter() - started,
-        cpu_s=time.process_time() - busy,
-        proof_s=receipt.timings.prove,
+        prove_s=time.perf_counter() - started - prover.seconds,
+        cpu_s=time.process_time() - busy - prover.cpu_seconds,
+        proof_s=(receipt.timings.prove or 0.0) - prover.seconds,
+        types_s=prover.seconds,
+        types_cpu_s=prover.cpu_seconds,
+        typed_columns=prover.columns,
         proofs=len(receipt.proofs),
         proof_bytes=len(receipt.proof),
         peak_memory=_peak_memory(base),
@@ -233,6 +266,7 @@ _COLUMNS: Final[tuple[tuple[str, int, Callable[[Line], str]], ...]] = (
     ("commit", 10, lambda line: seconds(line.commit_s)),
     ("prove", 10, lambda line: _time(line.prove_s)),
     ("cpu", 10, lambda line: _time(line.cpu_s)),
+    ("types", 10, lambda line: seconds(line.types_s) if line.typed_columns else ""),
     ("verify", 10, lambda line: _time(line.verify_s)),
     ("proof bytes", 13, _sizes),
     ("peak MiB", 9, lambda line: f"{line.peak_memory / 2**20:,.0f}"),

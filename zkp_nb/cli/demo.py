@@ -154,7 +154,7 @@ class _Demo:
             path = self._folder / f"{label}.zkp"
             native, native_s = _timed(path, "native")
             reference, reference_s = _timed(path, "reference")
-            accepted = bool(native) and bool(reference)
+            accepted = all(each.ok and not each.assumptions for each in (native, reference))
             self._wrong += not accepted
             failure = native.failure or reference.failure
             shape = SHAPES["proven" if accepted else "refused"]

@@ -12,7 +12,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb import _core
-from zkp_nb.errors import ProvingInterrupted, SetupError, StatementFalse, ZkpError
+from zkp_nb.errors import OutOfMemory, ProvingInterrupted, SetupError, StatementFalse
 from zkp_nb.openings import column_label, opened_table
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.protocol import CommittedTable, Task
@@ -143,6 +143,6 @@ def _translated() -> Iterator[None]:
             raise StatementFalse("The statement does not hold for these cells.", why=str(error)) from error
         raise SetupError("The native engine refused the work.", why=str(error)) from error
     except MemoryError as error:
-        raise ZkpError(
+        raise OutOfMemory(
             "There is not enough memory for this proof.", todo="Close other kernels, or prove fewer rows."
         ) from error

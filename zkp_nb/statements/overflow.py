@@ -24,7 +24,7 @@ def check_no_overflow(statement: Statement, records: Records) -> None:
         StatementError: they can.
     """
     for part in statement.parts:
-        named = (each for each in (*part.inputs, *part.outputs) if records[each].n_rows)
+        named = (*part.inputs, *part.outputs)
         wrapping = follow(part, {each: Reaches(Source(each, records[each])) for each in named})[1]
         if wrapping:
             raise StatementError(

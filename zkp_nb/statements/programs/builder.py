@@ -81,11 +81,11 @@ class Builder(Draft):
         """Whether the data are at hand and a witness is made."""
         return self._tables is not None
 
-    def table(self, dataset: str) -> Source:
+    def table(self, dataset: str, *, may_be_empty: bool = False) -> Source:
         """The committed table of that id.
 
         Raises:
-            StatementError: its record is missing, or its commitments belong to another set-up.
+            StatementError: its record is missing, it has no rows, or its commitments belong to another set-up.
         """
         if dataset not in self._known:
             record = self._records.get(dataset)
@@ -98,6 +98,9 @@ class Builder(Draft):
                 )
             table = None if self._tables is None else self._tables[dataset]
             self._known[dataset] = Source(dataset, record, table, self.usage)
+        if not (self._known[dataset].extent.rows or may_be_empty):
+            name = self._known[dataset].record.name
+            raise StatementError(f"`{name}` has no rows.", todo="Leave it out of the claim.")
         return self._sources.setdefault(dataset, self._known[dataset])
 
     def half(self) -> Expr:

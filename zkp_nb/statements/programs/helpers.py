@@ -27,8 +27,8 @@ from zkp_nb.statements.programs.program import (
 Fraction: TypeAlias = tuple[Expr, Expr]
 """Numerator and denominator."""
 
-# In units of one fraction on one coset, times the cells. Measured: docs/decisions/2026-12-17-small-tables.md,
-# 2026-12-17-lookups.md and 2026-12-18-measured-with-ifma.md.
+# Per cell, in units of the time to evaluate one fraction on one coset. Ratios of measured phase times:
+# core/README.md, "Measuring", says how to recalibrate them.
 _COSET: Final = 3
 _HELPER: Final = 160
 _LOOKUP: Final = 5

@@ -131,7 +131,7 @@ class Source:
         self.record = record
         self.table = table
         self.extent = Extent(record.depth, record.n_rows)
-        if not 0 < record.n_rows <= MAX_ROWS or record.depth != table_depth(record.n_rows):
+        if record.n_rows > MAX_ROWS or record.depth != table_depth(record.n_rows):
             # The same commitment read at two depths would be two tables.
             raise StatementError(f"The record of `{record.name}` names a depth that is not that of its rows.")
         if not record.columns:

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
-from zkp_nb.errors import StatementFalse
+from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
+from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
@@ -58,11 +60,24 @@ class Filter(RowsStatement):
         return answered(builder, self, [self.predicate], self._select)
 
     def _select(self, builder: Builder, bits: Bits, tree: Tree) -> None:
+        result = builder.table(self.outputs[0], may_be_empty=True)
+        if not result.extent.rows:
+            self._select_none(builder, bits.of(tree), result)
+            return
         columns, (output,) = self.rows(builder)
         family = builder.family()
         left, right = builder.copies([columns, output], family.alpha)
         family.left(columns[0].source, left, bits.of(tree))
         family.right(output[0].source, right)
+
+    def _select_none(self, builder: Builder, bit: Expr, output: Source) -> None:
+        """No row satisfies the predicate. That the output has none is public in its record."""
+        source = builder.table(self.inputs[0])
+        if self.columns != compared(source, [output]):
+            raise StatementError("The statement names other columns than its tables have.")
+        if bit.scalar:
+            builder.mention(source.columns[0])
+        builder.count(source, bit, 0)
 
 
 def state_filter(parent: Subject, child: Subject, predicate: Predicate) -> Filter:

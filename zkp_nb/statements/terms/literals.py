@@ -126,7 +126,7 @@ def _read(document: object, type_: ColumnType) -> Any:
         case "duration", str() if _PLAIN.fullmatch(document.removesuffix(" s")):
             nanos = int(Decimal(document.removesuffix(" s")) * 10**9)
             return np.timedelta64(nanos, "ns") if nanos % 1000 else timedelta(microseconds=nanos // 1000)
-        case "text", str():
+        case (("text" | "mixed"), str()):
             return document
         case (("int" | "decimal" | "float64"), str()) if _plain(document):
             return Decimal(document)

@@ -206,7 +206,7 @@ def follow(
     inputs = [tables[each] for each in statement.inputs]
     passed = [name for name, each in found.items() if each.comes_round]
     outputs = {}
-    for each in filter(tables.__contains__, statement.outputs):  # a table without rows has no numbers
+    for each in statement.outputs:
         output, columns = tables[each], {}
         for name in output.source.names:
             carried = [table[name] for table in inputs if name in table]
