@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from importlib.metadata import version
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Literal
 
@@ -22,7 +23,7 @@ import numpy.typing as npt
 
 from zkp_nb._sqlite import make_private_folder
 from zkp_nb.committed import CommittedTables, VariableAt
-from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, VaultError
+from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, VaultError, reporting_memory
 from zkp_nb.ledger import Ledger, LoggedEntry
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing
@@ -39,12 +40,14 @@ from zkp_nb.statements import Claim, Statement, Subject, conjunction, path
 from zkp_nb.statements.claims import conforms
 from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.statements.inference.chance import origin
+from zkp_nb.statements.inference.empty import check_provable, empty_origin, with_rows
 from zkp_nb.statements.inference.precision import rounded_where_said
 from zkp_nb.statements.sentences import stated
 from zkp_nb.statements.subject import uncommitted
 from zkp_nb.table import Table
 from zkp_nb.table.cells import float_values
 from zkp_nb.table.frames import at_hand
+from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.trust import Origin, origin_of
 from zkp_nb.vault import Vault
@@ -224,7 +227,8 @@ class Project:
             SetupError, VaultError, LedgerError: see there. Nothing is lost: run it again.
         """
         self._tables.make_room()
-        return self._dataset(*self._commit(frame, name, scales, widths, progress))
+        dataset = self._dataset(*self._commit(frame, name, scales, widths, progress))
+        return replace(dataset, omitted=omitted_index(frame))
 
     def _commit(
         self,
@@ -313,6 +317,7 @@ class Project:
 
     # -- proving ------------------------------------------------------------------------------
 
+    @reporting_memory("prove this")
     def prove(
         self,
         frame: object,
@@ -361,7 +366,8 @@ class Project:
         said = named or self.parentage.said(variable)
         beside = [self._resolve(other) for claim in claims for other in claim.others]
         content = self._tables.read(frame, sources=[*said, *beside], variable=variable)
-        if said and (claims or hints):
+        said = [each for each in said if self._tables[each].table.n_rows]
+        if said and content.table.n_rows and (claims or hints):
             calculated = self._as_calculated(
                 content.table, tuple(map(self._subject_alone, said)), claims, hints
             )
@@ -372,7 +378,10 @@ class Project:
         candidates = origins or ([] if named else self.parentage.possible(record.id))
         if claims and record.id in sources:  # a step may have changed nothing
             candidates = [*candidates, record.id]
-        subject = self._subject(record.id, candidates, frame)
+        subject = self._subject(
+            record.id, [each for each in candidates if self._tables[each].table.n_rows], frame
+        )
+        check_provable(subject, claims)
         if claims:
             proven = self._prove_all([stated(claim, subject) for claim in claims], progress)
             self.published |= {claim.publishes for claim in claims if claim.publishes}
@@ -380,11 +389,16 @@ class Project:
         unchanged = record.id in sources
         if unchanged and (known := self._origin_logged(record.id, ProofEntry)):
             return known
-        if not subject.parents:
+        if not record.n_rows and not origins:
+            return self._dataset(record).receipt
+        if not subject.parents and not origins:
             return self._prove(conforms().state(subject), progress)
         if chosen is None and (named or variable):
             chosen = named or self.parentage.chosen(variable)
-        found, why = origin(subject, hints, chosen, made_from=bool(origins))
+        if record.n_rows and subject.parents:
+            found, why = origin(subject, hints, chosen, made_from=bool(origins))
+        else:
+            found, why = empty_origin(subject, hints)
         receipt = self._prove_steps(found, progress) if found else None
         if receipt is None and unchanged:
             receipt = self._origin_logged(record.id, AssertedEntry)
@@ -432,7 +446,7 @@ class Project:
         return Subject(dataset_id, held.record, held.table)
 
     def _subject_of(self, frame: object) -> Subject:
-        return self._subject_alone(self._resolve(frame))
+        return with_rows(self._subject_alone(self._resolve(frame)))
 
     def _resolve(self, frame: object) -> str:
         if isinstance(frame, Dataset):
@@ -484,6 +498,7 @@ class Project:
             name: self._tables[name] for role in ("inputs", "outputs", "witnesses") for name in document[role]
         }
         task = Task(statement, self.ledger_id, tables)
+        self._tables.check_receipt_size(tables)
         started = time.perf_counter()
         type_proofs = self._types.proofs_for(task, progress)
         proofs = self._prover.prove(task, progress)
@@ -516,6 +531,8 @@ class Project:
 
     def _append(self, *entries: AnyEntry) -> int:
         """Logs them all, and gives the last one's index."""
+        if not isinstance(last := entries[-1], DatasetEntry):
+            self._tables.check_receipt_size(chain(*last.named().values()), last)
         *_, index = self._ledger.extend(entries, verifier=self._verify)
         self._logs.observe(self._ledger)
         return index

@@ -46,11 +46,11 @@ class Receipt:
     notes: Notes = field(default=Notes(), repr=False, compare=False)
 
     @classmethod
-    def of(cls, file: ReceiptFile, timings: Timings = Timings(), notes: Notes = Notes()) -> Receipt:
+    def of(cls, file: ReceiptFile, timings: Timings = Timings(), notes: Notes | None = None) -> Receipt:
         """The receipt in a file that was checked already."""
         records = file.records()
         sentence = "\n".join(sentence_of(entry, records) for entry in file.entries)
-        return cls(file, sentence, status_of(file.entry), timings, notes)
+        return cls(file, sentence, status_of(file.entry), timings, notes or Notes())
 
     def __str__(self) -> str:
         return f"{self.sentence} [{self.status}{'; weak' if self.weaknesses else ''}]"
@@ -135,10 +135,12 @@ class Dataset:
     Attributes:
         record: what everybody may see of it.
         receipt: that its commitment is in the ledger.
+        omitted: a note on what the frame holds and the commitment does not; "" if there is nothing.
     """
 
     record: DatasetRecord = field(repr=False)
     receipt: Receipt = field(repr=False)
+    omitted: str = field(default="", repr=False, compare=False)
 
     @property
     def id(self) -> str:
@@ -163,4 +165,4 @@ class Dataset:
         return self.receipt.index
 
     def __str__(self) -> str:
-        return str(self.receipt)
+        return f"{self.receipt} {self.omitted}".rstrip()

@@ -186,11 +186,13 @@ def register_accessors() -> None:
     # A module still being imported has no `api` yet; the next call finds it.
     if pandas is not None and hasattr(pandas, "api") and not _has(pandas.DataFrame):
         pandas.api.extensions.register_dataframe_accessor(NAMESPACE)(ZkpAccessor)
+        pandas.api.extensions.register_series_accessor(NAMESPACE)(ZkpAccessor)
     polars: Any = sys.modules.get("polars")
     if polars is not None and hasattr(polars, "api") and not _has(polars.DataFrame):
         with warnings.catch_warnings():
             warnings.simplefilter("error", UserWarning)
             polars.api.register_dataframe_namespace(NAMESPACE)(ZkpAccessor)
+            polars.api.register_series_namespace(NAMESPACE)(ZkpAccessor)
             # It cannot be committed, and says why and what to do.
             polars.api.register_lazyframe_namespace(NAMESPACE)(ZkpAccessor)
     if "marimo" in sys.modules:
