@@ -10,6 +10,7 @@ import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say
+from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import StatementError
 
 if TYPE_CHECKING:
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
 @click.option(
     "--out", type=data_file, help="Where the receipt goes; by default CHILD_FILE's name with .zkp, here."
 )
+@file_options
 @project_option
 @quiet_option
 def prove(
@@ -36,6 +38,7 @@ def prove(
     wanted: Sequence[str],
     where: str | None,
     out: Path | None,
+    reading: FileOptions,
     folder: Path,
     quiet: bool,
 ) -> None:
@@ -47,7 +50,6 @@ def prove(
     from zkp_nb.notebook.code.claimtext import read_claim
     from zkp_nb.progress import progress_bar
     from zkp_nb.statements import claims as catalogue
-    from zkp_nb.table import read_file
 
     claims = [read_claim(each) for each in wanted]
     if where is not None:
@@ -57,11 +59,11 @@ def prove(
             "A claim is about one table; several are named.",
             todo="Leave out the claims to prove a split, or prove them one file at a time.",
         )
-    first, *others = [read_file(each) for each in children]
+    first, *others = [reading.read(each, [*children, *parents]) for each in children]
     project = open_project(folder)
     with progress_bar(quiet) as progress:
         sources = [
-            project.commit(read_file(parent), table_name(parent), progress=progress) for parent in parents
+            project.commit(reading.read(parent, [*children, *parents]), table_name(parent), progress=progress) for parent in parents
         ]
         if others:
             rest = [
