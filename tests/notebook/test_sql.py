@@ -362,6 +362,11 @@ def test_tables_of_a_query_need_not_be_committed(shop: Notebook) -> None:
     assert "exactly the rows of `customers` with id > 20" in receipt.sentence
 
 
+def test_a_cte_may_be_named_like_its_table(shop: Notebook) -> None:
+    query = "WITH sales AS (SELECT * FROM sales WHERE price > 100) SELECT * FROM sales WHERE quantity * 2 > 4"
+    assert_said(proven(shop, f"out = zkp.sql({query!r})"), ["exactly the rows of `sales` with price > 100"])
+
+
 def test_a_result_is_of_the_kind_of_its_tables(shop: Notebook) -> None:
     shop.run("few = pl.from_pandas(customers)")
     assert isinstance(shop.run("zkp.sql('SELECT name FROM few')"), pl.DataFrame)

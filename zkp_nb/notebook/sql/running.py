@@ -51,12 +51,13 @@ def sql(query: str, /, **tables: object) -> Any:
     import polars as pl
 
     from zkp_nb.notebook import session
+    from zkp_nb.notebook.sql import overflow, scopes
 
     parsed = _read(query)
     found = _named(parsed, tables, session.variables())
-    context = pl.SQLContext({name: _as_polars(name, frame) for name, frame in found.items()})
+    frames = {name: _as_polars(name, frame) for name, frame in found.items()}
     try:
-        result = context.execute(query, eager=True)
+        result = overflow.execute(scopes.without_shadowing(query, parsed), frames)
     except pl.exceptions.PolarsError as error:
         _explain(error, found)
     made = _like(next(iter(found.values()), None), result)
@@ -107,10 +108,11 @@ def _named(
     """The frames that a query names, in the order in which it does."""
     from sqlglot import exp
 
-    own = {each.alias for each in query.find_all(exp.CTE)}
+    from zkp_nb.notebook.sql.scopes import cte_of
+
     found: dict[str, object] = {}
-    for name in (each.name for each in query.find_all(exp.Table, bfs=False)):
-        if name in own or name in found:
+    for name in (each.name for each in query.find_all(exp.Table, bfs=False) if cte_of(each) is None):
+        if name in found:
             continue
         frame = tables.get(name, variables.get(name))
         if frame is None:
@@ -148,12 +150,14 @@ def _like(frame: object, result: pl.DataFrame) -> Any:
     if not is_pandas(frame):
         return result
     import pandas as pd
+    import polars as pl
 
     made = result.to_pandas()
     for name, column in zip(result.columns, result, strict=True):
         # Numbers with gaps would be floats, which have not all whole numbers, and flags objects.
         if column.null_count() and (column.dtype.is_integer() or column.dtype == bool):
-            kind: Any = pd.Int64Dtype() if column.dtype.is_integer() else pd.BooleanDtype()
+            integers = pd.UInt64Dtype() if column.dtype == pl.UInt64 else pd.Int64Dtype()
+            kind: Any = integers if column.dtype.is_integer() else pd.BooleanDtype()
             made[name] = pd.Series(kind.__from_arrow__(column.to_arrow()))
     return made
 
