@@ -245,3 +245,12 @@ def test_times_are_valid_whatever_the_interpreter_parses() -> None:
     for text in ("2026-11-23T24:00:00Z", "2026-02-30T00:00:00Z", "2026-11-23T20:00:60Z"):
         with pytest.raises(LedgerError):
             check_time(text)
+
+
+@pytest.mark.parametrize(("version", "code_hash"), [(1, "ab" * 32), (2, "")])
+def test_an_asserted_entry_has_version_2_only_with_a_code_hash(version: int, code_hash: str) -> None:
+    statement = {"version": 1, "kind": "asserted", "outputs": ["cd" * 32]}
+    with pytest.raises(LedgerError, match="has version 2 if"):
+        AssertedEntry(version=version, statement=statement, reason="", code_hash=code_hash)
+    entry = AssertedEntry(version=3 - version, statement=statement, reason="", code_hash=code_hash)
+    assert parse_leaf(entry.leaf()) == entry

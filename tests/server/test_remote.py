@@ -11,12 +11,15 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+import httpx
 import pytest
 
+from tests.ledger.test_listing import NewerEntry
 from tests.server.conftest import (
     JWT_SECRET,
     VERIFICATION_KEY,
     RunningNode,
+    bearer,
     check_proof,
     make_proof,
     make_record,
@@ -26,6 +29,7 @@ from tests.server.conftest import (
 from tests.server.network import BadNetwork
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected
 from zkp_nb.ledger import AssertedEntry, DatasetEntry, DatasetRecord, KnownLogs, Ledger, ProofEntry
+from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.remote import RemoteLedger
 from zkp_nb.server import Settings, create_app
 
@@ -270,3 +274,20 @@ def test_what_cannot_work_is_said(served: str, connect: Connect) -> None:
         unheard.bind(("127.0.0.1", 0))
         with pytest.raises(LedgerError, match="cannot be reached"):
             connect(f"http://127.0.0.1:{unheard.getsockname()[1]}", patience=0.5)
+
+
+def test_listings_continue_past_an_entry_of_a_newer_version(
+    settings: Callable[..., Settings], connect: Connect
+) -> None:
+    app = create_app(settings(), verify=check_proof)
+    app.state.node.ledger.extend(
+        [dataset("a"), NewerEntry(record=make_record("b")), dataset("c")], verifier=accept
+    )
+    with serving(app) as url:
+        page = httpx.get(f"{url}/api/v1/entries", headers=bearer(token())).json()
+        assert ([each["index"] for each in page["entries"]], page["unreadable"]) == ([0, 2], [1])
+        ledger = connect(url)
+        first, second, third = listing(ledger, 0, 10, lambda logged: logged.entry.record.name)
+        assert (first, type(second), third) == ("a", Unreadable, "c")
+        with pytest.raises(LedgerError, match="server's version cannot read it"):
+            ledger.entry(1)

@@ -28,6 +28,7 @@ from pydantic import (
     model_validator,
 )
 
+from zkp_nb._text import UNPRINTABLE
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.note import NoteError, decode_base64
 
@@ -50,14 +51,6 @@ _TIME: Final = "%Y-%m-%dT%H:%M:%SZ"
 _TIME_FORM: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-9]{2}:[0-9]{2}Z")
 _HEX32 = re.compile(r"[0-9a-f]{64}")
 
-_UNPRINTABLE: Final = re.compile(
-    r"[\x00-\x1f\x7f-\xa0\xad\u0600-\u0605\u061c\u06dd\u070f\u0890\u0891\u08e2\u1680\u180e\u2000-\u200f\u2028-\u202f"
-    r"\u205f-\u206f\u3000\ud800-\uf8ff\ufdd0-\ufdef\ufeff\ufff0-\ufffb\ufffe\uffff\U000110bd\U000110cd"
-    r"\U00013430-\U0001343f\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e00ff\U000e01f0-\U0010ffff]"
-)
-"""Control, format, separator (except the space), surrogate and private-use characters of Unicode 15.1, and the code
-points reserved for invisible ones. This list is part of the record format and must never grow."""
-
 Model = TypeVar("Model", bound=BaseModel)
 
 
@@ -70,7 +63,7 @@ class UnreadableEntry(LedgerError):
 
 def is_printable(text: str) -> bool:
     """Like `str.isprintable`, but independent of the interpreter's Unicode version: unassigned code points pass."""
-    return _UNPRINTABLE.search(text) is None
+    return UNPRINTABLE.search(text) is None
 
 
 def canonical_json(document: Any) -> bytes:
@@ -510,6 +503,14 @@ class AssertedEntry(_Claim):
     code_hash: Annotated[str, Field(pattern=r"^([0-9a-f]{64})?$")] = Field(
         default="", exclude_if=lambda digest: not digest
     )
+
+    @model_validator(mode="after")
+    def _versioned(self) -> Self:
+        if (self.version == 2) != bool(self.code_hash):
+            raise LedgerError(
+                "An asserted entry has version 2 if it carries a code hash, and version 1 otherwise."
+            )
+        return self
 
     @field_validator("statement")
     @classmethod

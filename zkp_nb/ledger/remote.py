@@ -17,9 +17,10 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import TypeAdapter
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
+from zkp_nb._encoding import decode_text
 from zkp_nb._files import data_folder
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ReceiptError
 from zkp_nb.ledger.http import Http, nonsense, safe_url
@@ -28,7 +29,15 @@ from zkp_nb.ledger.log import AnyEntry, LoggedEntry, Verifier
 from zkp_nb.ledger.merkle import leaf_hash, verify_inclusion
 from zkp_nb.ledger.note import Checkpoint, VerifierKey, decode_base64
 from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, Entry, ProofEntry, canonical_json
+from zkp_nb.ledger.records import (
+    DatasetEntry,
+    DatasetRecord,
+    Entry,
+    ProofEntry,
+    UnreadableEntry,
+    canonical_json,
+    parsing_entry,
+)
 
 PATIENCE: Final = 60.0
 """Seconds for which a request is tried again while the server cannot be reached or is too busy."""
@@ -259,6 +268,8 @@ class RemoteLedger:
             listed = page.get("entries", [])
             if not isinstance(listed, list):
                 raise nonsense()
+            if page.get("unreadable"):
+                raise UnreadableEntry(why="The server's version cannot read it.")
             found += [_logged(each) for each in listed]
             following = page.get("next")
             if following is not None and _integer(following) <= cursor:
@@ -275,7 +286,7 @@ def _pins() -> Path:
 def _pin(file: Path, url: str, vkey: str) -> None:
     """See that the server shows the log that it showed first, and remember that."""
     try:
-        pins = json.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
+        pins = json.loads(decode_text(file.read_bytes())) if file.exists() else {}
         if not isinstance(pins, dict):
             raise ValueError
         if url not in pins:
@@ -303,10 +314,10 @@ def _logged(document: object) -> LoggedEntry:
 
 
 def _entry(document: object) -> AnyEntry:
-    try:
+    if not isinstance(document, dict):
+        raise nonsense()
+    with parsing_entry():
         return _ENTRY.validate_json(canonical_json(document))
-    except ValidationError:
-        raise nonsense() from None
 
 
 def _hashes(document: Mapping[str, Any]) -> list[bytes]:

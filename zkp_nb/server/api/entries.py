@@ -12,6 +12,7 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, TypeAdapter, ValidationError
 
 from zkp_nb.errors import LedgerError, SetupError
+from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry, LoggedEntry
 from zkp_nb.ledger.merkle import leaf_hash
 from zkp_nb.ledger.note import NoteError, decode_base64
@@ -79,10 +80,14 @@ class EntryDocument(BaseModel):
 
 
 class PageDocument(BaseModel):
-    """Entries in order. `next` is the cursor of the page that follows, null at the end of the log."""
+    """Entries in order. `next` is the cursor of the page that follows, null at the end of the log.
+
+    `unreadable` holds the indices of entries that are left out because this server's version cannot parse them.
+    """
 
     entries: list[EntryDocument]
     next: int | None
+    unreadable: list[int]
 
 
 class DatasetDocument(BaseModel):
@@ -335,8 +340,8 @@ def _require(node: Node, index: int) -> int:
 
 
 def _page(node: Node, start: int, limit: int, kind: EntryKind | None) -> PageDocument:
-    looked_at = node.ledger.entries(start, limit if kind is None else MAX_PAGE)
-    wanted = [logged for logged in looked_at if kind is None or logged.entry.kind == kind]
+    looked_at = listing(node.ledger, start, limit if kind is None else MAX_PAGE, _document)
+    wanted = [each for each in looked_at if isinstance(each, Unreadable) or kind in (None, each.entry.kind)]
     return _cut(wanted, limit, lambda: _after(node, start, len(looked_at)))
 
 
@@ -349,12 +354,19 @@ def _history(node: Node, dataset: str, roles: list[EntryRole], start: int, limit
     _dataset(node, dataset)
     with node.store.reading() as reader:
         indices = [index for index in reader.naming(dataset, roles) if index >= start]
-    return _cut([node.ledger.entry(index) for index in indices[: limit + 1]], limit, lambda: None)
+    found = [each for index in indices[: limit + 1] for each in listing(node.ledger, index, 1, _document)]
+    return _cut(found, limit, lambda: None)
 
 
-def _cut(found: list[LoggedEntry], limit: int, otherwise: Callable[[], int | None]) -> PageDocument:
+def _cut(
+    found: list[EntryDocument | Unreadable], limit: int, otherwise: Callable[[], int | None]
+) -> PageDocument:
     following = found[limit].index if len(found) > limit else otherwise()
-    return PageDocument(entries=[_document(logged) for logged in found[:limit]], next=following)
+    return PageDocument(
+        entries=[each for each in found[:limit] if isinstance(each, EntryDocument)],
+        next=following,
+        unreadable=[each.index for each in found[:limit] if isinstance(each, Unreadable)],
+    )
 
 
 def _leaf(node: Node, digest: str) -> LeafDocument:

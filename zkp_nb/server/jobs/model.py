@@ -72,7 +72,7 @@ class CommitRequest(_Strict):
     """Commit a table: every part of every column."""
 
     task: Literal["commit"]
-    n_rows: Annotated[int, Field(ge=1, le=2**32)]
+    n_rows: Annotated[int, Field(ge=0, le=2**32)]
     depth: Annotated[int, Field(ge=4, le=16_384)]
     columns: Annotated[tuple[ColumnSchema, ...], Field(min_length=1, max_length=10_000)]
     uploads: Annotated[tuple[Upload, ...], Field(min_length=1, max_length=1)]
