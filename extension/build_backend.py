@@ -4,6 +4,8 @@ maturin puts the folder `jupyter/` into the wheel's data, whence an installer la
 folder is not kept in git: it is made here from the sources beside this file, again whenever they changed. A source
 distribution carries it ready-made. Every hook makes it, also those for metadata, as maturin refuses to
 start without the folder.
+
+With `ZKP_NB_SKIP_EXTENSION=1` the folder stays empty, so a server or a verifier installs without Node.js and npm.
 """
 
 from __future__ import annotations
@@ -15,6 +17,7 @@ import shutil
 import subprocess
 import sys
 import sysconfig
+import tomllib
 from collections.abc import Iterator
 from importlib.util import find_spec
 from pathlib import Path
@@ -34,40 +37,43 @@ _SHARED = ("zkp_nb/notebook/views/card.css", "zkp_nb/notebook/views/static/*")
 
 def get_requires_for_build_wheel(config_settings: Any = None) -> list[str]:
     """What the wheel needs: maturin's own, and what makes the extension where it is not made."""
-    return [*maturin.get_requires_for_build_wheel(config_settings), *_builders()]
+    return [*maturin.get_requires_for_build_wheel(config_settings), *([] if _is_skipped() else _builders())]
 
 
 def get_requires_for_build_editable(config_settings: Any = None) -> list[str]:
     """The same as for a wheel."""
-    return [*maturin.get_requires_for_build_editable(config_settings), *_builders()]
+    return [
+        *maturin.get_requires_for_build_editable(config_settings),
+        *([] if _is_skipped() else _builders()),
+    ]
 
 
 def get_requires_for_build_sdist(config_settings: Any = None) -> list[str]:
-    """The same as for a wheel."""
+    """The same as for a wheel; a source distribution always carries the extension."""
     return [*maturin.get_requires_for_build_sdist(config_settings), *_builders()]
 
 
 def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: Any = None) -> str:
     """maturin's, with the extension in place."""
-    _make()
+    _prepare()
     return maturin.prepare_metadata_for_build_wheel(metadata_directory, config_settings)
 
 
 def prepare_metadata_for_build_editable(metadata_directory: str, config_settings: Any = None) -> str:
     """maturin's, with the extension in place."""
-    _make()
+    _prepare()
     return maturin.prepare_metadata_for_build_editable(metadata_directory, config_settings)
 
 
 def build_wheel(wheel_directory: str, config_settings: Any = None, metadata_directory: Any = None) -> str:
     """maturin's, with the extension in place."""
-    _make()
+    _prepare()
     return maturin.build_wheel(wheel_directory, config_settings, metadata_directory)
 
 
 def build_editable(wheel_directory: str, config_settings: Any = None, metadata_directory: Any = None) -> str:
     """maturin's, with the extension in place."""
-    _make()
+    _prepare()
     return maturin.build_editable(wheel_directory, config_settings, metadata_directory)
 
 
@@ -75,6 +81,40 @@ def build_sdist(sdist_directory: str, config_settings: Any = None) -> str:
     """maturin's, with the extension in place."""
     _make()
     return maturin.build_sdist(sdist_directory, config_settings)
+
+
+def _prepare() -> None:
+    _check_rust()
+    if not _is_skipped():
+        _make()
+    elif not _is_made():
+        shutil.rmtree(_ROOT / "jupyter", ignore_errors=True)  # An outdated extension must not be packed.
+        _DATA.mkdir(parents=True)
+
+
+def _is_skipped() -> bool:
+    return os.environ.get("ZKP_NB_SKIP_EXTENSION", "") not in ("", "0")
+
+
+def _check_rust() -> None:
+    """An old cargo fails on the lock file's format without naming the cause. If Rust is missing, maturin fetches it."""
+    manifest = tomllib.loads((_ROOT / "core" / "Cargo.toml").read_text("utf-8"))
+    needed = manifest["workspace"]["package"]["rust-version"]
+    found = _version_of(os.environ.get("RUSTC", "rustc"))
+    if found is not None and found < tuple(map(int, needed.split("."))):
+        sys.exit(
+            f"zkp-nb needs Rust {needed} or newer, and this machine has {found[0]}.{found[1]}. "
+            "Run `rustup update`, install Rust from https://rustup.rs, or install a wheel."
+        )
+
+
+def _version_of(program: str) -> tuple[int, int] | None:
+    try:
+        said = subprocess.run([program, "--version"], stdout=subprocess.PIPE, text=True).stdout
+    except OSError:
+        return None
+    found = re.search(r"(\d+)\.(\d+)", said)
+    return (int(found[1]), int(found[2])) if found else None
 
 
 def _builders() -> list[str]:
@@ -86,12 +126,7 @@ def _builders() -> list[str]:
 
 def _has_node() -> bool:
     """Whether there is a Node.js that the bundler runs on: 20.19 or 22.12 and newer."""
-    try:
-        said = subprocess.run(["node", "--version"], stdout=subprocess.PIPE, text=True).stdout
-    except OSError:
-        return False
-    found = re.match(r"v(\d+)\.(\d+)", said)
-    version = (int(found[1]), int(found[2])) if found else (0, 0)
+    version = _version_of("node") or (0, 0)
     return (20, 19) <= version < (21, 0) or version >= (22, 12)
 
 
