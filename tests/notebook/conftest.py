@@ -1,7 +1,10 @@
 from __future__ import annotations
 
 import atexit
+import os
+import zlib
 from collections.abc import Iterator, Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -11,14 +14,19 @@ from IPython.core.interactiveshell import InteractiveShell
 from IPython.utils.capture import capture_output
 from traitlets.config import Config
 
+from tests.notebook.witness_check import WitnessCheck
 from zkp_nb.notebook import session
+
+REAL_PROOFS = 8
+"""`Notebook.proven` makes real proofs in one of so many cases of a parametrized test."""
 
 
 class Notebook:
     """A real IPython shell with the extension loaded."""
 
-    def __init__(self, shell: Any) -> None:
+    def __init__(self, shell: Any, witness_check: WitnessCheck | None = None) -> None:
         self.shell = shell
+        self._proving = witness_check.instead_of_proofs if witness_check else nullcontext
 
     def run(self, code: str) -> Any:
         """The value of a cell; what it raises is raised."""
@@ -34,7 +42,8 @@ class Notebook:
     def proven(self, call: str) -> list[str]:
         """What is proven of the steps that a call of `prove` takes; nothing where its receipt is only asserted."""
         before = session.project().ledger.size
-        receipt = self.run(call)
+        with self._proving():
+            receipt = self.run(call)
         if receipt.status == "asserted":
             return []
         assert receipt.verify()
@@ -67,14 +76,24 @@ class Notebook:
         return result
 
 
+def needs_real_proofs(test: pytest.Item) -> bool:
+    """Always the same cases, and all of them with `ZKP_NB_DEEP=1`."""
+    if os.environ.get("ZKP_NB_DEEP") or not hasattr(test, "callspec"):
+        return True
+    return zlib.crc32(test.name.encode()) % REAL_PROOFS == 0
+
+
 @pytest.fixture
-def notebook(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Notebook]:
+def notebook(
+    request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> Iterator[Notebook]:
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
     monkeypatch.chdir(tmp_path)
     InteractiveShell.clear_instance()
     quiet = Config()
     quiet.HistoryManager.enabled = False
-    made = Notebook(InteractiveShell.instance(config=quiet))
+    witness_check = None if needs_real_proofs(request.node) else WitnessCheck(monkeypatch)
+    made = Notebook(InteractiveShell.instance(config=quiet), witness_check)
     made.run("%load_ext zkp_nb")
     yield made
     session.close()
