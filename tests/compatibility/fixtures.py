@@ -1,0 +1,105 @@
+"""What the generator and the tests share: the tables behind the stored data, and what is pinned of a receipt."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import tarfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pandas as pd
+
+from tests.server.conftest import JWT_SECRET, serving
+from zkp_nb.server import Settings, create_app
+from zkp_nb.statements import Program, parse
+from zkp_nb.verdict import read_receipt
+
+SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")
+"""Listings of the API that are recorded beside a server folder."""
+
+
+def loans() -> pd.DataFrame:
+    """A column of each family of types, some with nulls. The vault finds a table by a digest of these values."""
+    return pd.DataFrame(
+        {
+            "id": np.arange(12, dtype=np.uint8),
+            "age": pd.array([17, 34, None, 52, 18, 71, 16, None, 45, 29, 63, 38], "Int64"),
+            "state": ["CA", "NY", "Zürich", None, "CA", "NY", "", "CA", "東京", "NY", None, "CA"],
+            "amount": [12.5, 980.0, 0.01, 47.25, None, 310.1, 5.0, 66.6, 1200.0, 8.75, 19.99, 250.0],
+            "score": [(at - 4) / 7 for at in range(12)],
+            "ratio": [at / 3 for at in range(12)],
+            "repaid": [at % 3 > 0 for at in range(12)],
+            "opened": pd.date_range("2024-03-30", periods=12, freq="17h", tz="Europe/Paris", unit="us"),
+        }
+    )
+
+
+def visits() -> pd.DataFrame:
+    """A small table, for the ceremony's setup and for the server."""
+    return pd.DataFrame({"days": np.array([3, 0, 14, 7, 2], np.uint8)})
+
+
+@contextmanager
+def server(folder: Path) -> Iterator[str]:
+    """The address of a node in this process that keeps its data in the folder."""
+    settings = Settings(
+        server={"data_folder": folder},
+        monitoring={"prometheus_port": 0},
+        secrets={"jwt_secret": JWT_SECRET},
+        performance={"max_worker_threads": 2},
+    )
+    with serving(create_app(settings)) as url:
+        yield url
+
+
+def archived(path: Path) -> dict[str, bytes]:
+    """The files of an archive, by name."""
+    with tarfile.open(path) as archive:
+        return {each.name: archive.extractfile(each).read() for each in archive if each.isfile()}
+
+
+def receipts(folder: Path) -> dict[str, bytes]:
+    """The receipts of a format version, by group and name."""
+    loose = {f"receipts/{path.name}": path.read_bytes() for path in sorted(folder.glob("receipts/*.zkp"))}
+    return loose | archived(folder / "variants.tar.xz") | archived(folder / "large.tar.xz")
+
+
+def claims_of(receipt: bytes) -> list[dict[str, Any]]:
+    """Kind, parameters and results of each claim of a receipt, as this version reads them."""
+    statements = [parse(entry.statement) for entry in read_receipt(receipt).entries]
+    documents = [part.document() for statement in statements for part in statement.parts]
+    return [{name: each[name] for name in ("kind", "parameters", "results")} for each in documents]
+
+
+def program_digests(receipt: bytes) -> list[str]:
+    """A digest of each program that this version compiles for the proofs of a receipt."""
+    file = read_receipt(receipt)
+    return [
+        program_digest(program)
+        for entry in file.entries
+        for program in parse(entry.statement).programs(file.records(), entry.layouts)
+    ]
+
+
+def program_digest(program: Program) -> str:
+    """Of everything but the labels of columns, on which no proof depends."""
+    document = program.document()
+    for column in (*document["operands"], *document["aux"], *document["helpers"]):
+        del column["label"]
+    return digest(document)
+
+
+def digest(document: object) -> str:
+    """64 bits of a hash: enough to notice a change, and short enough for a readable manifest."""
+    return hashlib.sha256(json.dumps(document, sort_keys=True).encode()).hexdigest()[:16]
+
+
+def pinned(receipt: bytes) -> dict[str, Any]:
+    """What the manifest holds of a receipt."""
+    file, claims = read_receipt(receipt), claims_of(receipt)
+    kinds = [entry.statement["kind"] for entry in file.entries] + [each["kind"] for each in claims]
+    return {"kinds": sorted(set(kinds)), "claims": digest(claims), "programs": program_digests(receipt)}
