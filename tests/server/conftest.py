@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import hashlib
 import os
 import signal
@@ -22,6 +23,7 @@ import pytest
 import trustme
 import uvicorn
 from fastapi import FastAPI
+from fastapi.openapi.utils import get_openapi
 from joserfc import jwt
 from joserfc.jwk import OctKey
 
@@ -101,6 +103,21 @@ def token(
 def bearer(text: str) -> dict[str, str]:
     """The header that carries a token."""
     return {"Authorization": f"Bearer {text}"}
+
+
+@pytest.fixture(scope="session", autouse=True)
+def one_openapi_document() -> Iterator[None]:
+    """All applications have the same routes, and generating their document takes longer than most tests."""
+    documents: list[dict[str, Any]] = []
+
+    def generated_once(**arguments: Any) -> dict[str, Any]:
+        if not documents:
+            documents.append(get_openapi(**arguments))
+        return copy.deepcopy(documents[0])
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("zkp_nb.server.app.get_openapi", generated_once)
+        yield
 
 
 @pytest.fixture(autouse=True)
