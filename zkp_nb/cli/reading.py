@@ -36,6 +36,7 @@ _OPTIONS: Final = {
     "header_rows": ("N", "0 if there is no header, 2 if a row of units follows the names."),
     "skip_footer": ("N", "Rows below the data, such as totals."),
     "blank_rows": ("skip|keep", "Rows without any value are skipped, or kept as nulls."),
+    "short_rows": ("refuse|pad", "Lines with too few fields are refused, or padded with nulls."),
 }
 _COUNTS: Final = ("skip_rows", "header_rows", "skip_footer")
 

@@ -181,6 +181,8 @@ def _declared(reading: Reading, table: pa.Table, names: Sequence[str] | None = N
                     todo="Do not declare a type for it.",
                 ) from None
             is_number = pa.types.is_floating(field.type) or pa.types.is_decimal(field.type)
-            fields = Fields(field.name, text, range(1, len(text) + 1), "number" if is_number else "string")
+            fields = Fields(
+                field.name, text, np.arange(1, len(text) + 1), "number" if is_number else "string"
+            )
             table = table.set_column(at, field.name, typed_columns(reading, [fields], "")[0])
     return table

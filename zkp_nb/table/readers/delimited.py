@@ -21,7 +21,16 @@ import pyarrow.csv
 
 from zkp_nb.errors import TableError
 from zkp_nb.table.readers.encoding import utf8_content
-from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, Row, extent, find_header, skip_to_header, to_table
+from zkp_nb.table.readers.layout import (
+    HEAD_ROWS,
+    Grid,
+    Row,
+    extent,
+    find_header,
+    is_value,
+    skip_to_header,
+    to_table,
+)
 from zkp_nb.table.readers.options import WORDS, Reading
 
 _DELIMITERS: Final = (",", ";", "\t", "|")
@@ -126,11 +135,33 @@ def _delimiter(reading: Reading, data: bytes, usual: str, skipped: int) -> str:
             why=f"Its lines can be split at {' and at '.join(f'{WORDS[each]}s' for each in best)}.",
             todo=f"Add {' or '.join(file.option('delimiter', WORDS[each]) for each in best)}.",
         )
+    _check_single_column(reading, data, heads, usual, skipped)
+    return usual
+
+
+def _check_single_column(
+    reading: Reading, data: bytes, heads: dict[str, list[Row]], usual: str, skipped: int
+) -> None:
+    """Refuses a file whose header has no delimiter, if its lines look like several columns all the same."""
+    file = reading.file
+    if len(reading.expected.types) == 1:
+        return
+    header, *body = [
+        row[: extent(row)] for row in _dialect(reading, data, " ").head(data) if extent(row)
+    ] or [[]]
+    is_even = len(header) > 1 and body and all(len(row) == len(header) for row in body)
+    if is_even and all(is_value(row[-1]) for row in body):
+        raise TableError(
+            f"The delimiter of {file.name!r} is ambiguous.",
+            why="Its lines can be split at spaces only.",
+            todo=f"Add {file.option('delimiter', 'space')}, or {file.option('delimiter', WORDS[usual])} "
+            "if the file has one column.",
+        )
     for delimiter, rows in heads.items():
         lengths = [len(row) for row in rows if extent(row)]
         wide = [length for length in lengths if length > 1]
         is_table = len(wide) > 1 and len(set(wide)) == 1 and lengths[-len(wide) :] == wide
-        if is_table and delimiter != usual and len(reading.expected.types) != 1:
+        if is_table and delimiter != usual:
             above = next(at for at, row in enumerate(rows) if len(row) > 1)
             raise TableError(
                 f"The header of {file.name!r} is ambiguous.",
@@ -138,7 +169,6 @@ def _delimiter(reading: Reading, data: bytes, usual: str, skipped: int) -> str:
                 todo=f"Add {file.option('skip_rows', skipped + above)} if it is a title, or "
                 f"{file.option('delimiter', WORDS[usual])} if the file has one column.",
             )
-    return usual
 
 
 def _check_quotes(reading: Reading, data: bytes, dialect: _Dialect, skipped: int) -> None:
@@ -147,7 +177,7 @@ def _check_quotes(reading: Reading, data: bytes, dialect: _Dialect, skipped: int
     quote, delimiter = dialect.quote.encode(), re.escape(dialect.delimiter.encode())
     if not quote or quote not in data:
         return
-    quoted = rb"Q(?:[^Q]*+QQ)*+[^Q]*+Q *+(?=[D\r\n]|\Z)"
+    quoted = rb"Q(?:[^Q]*+QQ)*+[^Q]*+Q *(?=[D\r\n]|\Z)"
     field = rb"%b(?:%b|(?!Q)[^D\r\n]*+)" % (b" *+" if dialect.padded else b"", quoted)
     pattern = (rb"(?:%b(?:[D\r\n]|\Z))*+" % field).replace(b"Q", quote).replace(b"D", delimiter)
     valid = re.match(pattern, data)
@@ -209,18 +239,28 @@ def _check_lengths(reading: Reading, lines: list[tuple[int, Row]], data: bytes) 
     usual = Counter(len(row) for _, row in body).most_common(1)[0][0]
     if usual < extent(header) or any(extent(row) > len(header) for _, row in body):
         usual = len(header)
-    odd = [at for at, (_, row) in enumerate(body) if len(row) != usual]
+    if file.short_rows == "pad":
+        usual = len(header)
+        odd = [at for at, (_, row) in enumerate(body) if extent(row) > usual]
+    else:
+        odd = [at for at, (_, row) in enumerate(body) if len(row) != usual]
     if not odd:
         return
     line, row = body[odd[0]]
     todo = "Correct the line; a field that holds the delimiter needs quotes."
     unused = [each for each in _DELIMITERS if each.encode() not in data]
+    last = body[-1][1]
     if odd[0] and len(odd) == len(body) - odd[0] and len(row) < usual:
         footer = len(odd) + (file.skip_footer or 0)
-        todo = f"Check that the file is complete, or add {file.option('skip_footer', footer)} if this is a footer."
-    elif odd[0] == 0 and len(body) > 1 and len(body[-1][1]) > len(header):
-        start = next(number for number, each in body if len(each) == len(body[-1][1]))
-        todo += f" If the header is in line {start:,}, add {file.option('skip_rows', start - 1)}."
+        todo = (
+            f"Check that the file is complete. If this is a footer, add {file.option('skip_footer', footer)}."
+        )
+    elif odd[0] == 0 and len(body) > 1 and len(last) > len(header):
+        start, first = next((number, each) for number, each in body if len(each) == len(last))
+        todo += f" If the table begins in line {start:,}, add {file.option('skip_rows', start - 1)}"
+        todo += f" and {file.option('header_rows', 0)}." if any(map(is_value, first)) else "."
+    if all(extent(each) <= len(header) for _, each in body):
+        todo += f" If the missing fields are null, add {file.option('short_rows', 'pad')}."
     if len(header) == 1 and unused:
         todo += f" If the file has one column, add {file.option('delimiter', WORDS[unused[0]])}."
     raise TableError(

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any, Final
 
+import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
@@ -78,9 +79,24 @@ def typed_columns(reading: Reading, columns: Sequence[Fields], delimiter: str) -
     Raises:
         TableError: numbers are ambiguous, or a value is not of its column's declared type.
     """
-    parsers = [_Parser(reading, each, len(columns) == 1) for each in columns]
+    distinct = [_distinct(each) for each in columns]
+    parsers = [_Parser(reading, each, len(columns) == 1) for each, _ in distinct]
     evidence = {each.evidence() for each in parsers} - {None}
-    return [each.column(delimiter, evidence) for each in parsers]
+    return [
+        parser.column(delimiter, evidence).take(codes)
+        for parser, (_, codes) in zip(parsers, distinct, strict=True)
+    ]
+
+
+def _distinct(fields: Fields) -> tuple[Fields, Any]:
+    """Each value once, with the row where it first stands, and the codes that restore the column.
+
+    Most columns repeat their values, and every check costs time for each one.
+    """
+    coded = fields.text.dictionary_encode(null_encoding="encode")
+    # Codes are given in order of appearance.
+    first = np.searchsorted(np.maximum.accumulate(coded.indices.to_numpy()), np.arange(len(coded.dictionary)))
+    return replace(fields, text=coded.dictionary, rows=np.asarray(fields.rows)[first]), coded.indices
 
 
 class _Parser:
@@ -134,9 +150,9 @@ class _Parser:
         if self.declared or self.name in expected.literal:
             return present
         found = _without(text, NULL_WORDS)
-        if words := found.null_count - present.null_count:
+        if found.null_count > present.null_count:
             self.reading.notes.append(
-                f"In column {self.name!r}, words such as NA or None were read as null ({words:,} of them). "
+                f"In column {self.name!r}, words such as NA or None were read as null. "
                 f"To keep them, add {self.file.type_option(self.name, 'text')}."
             )
         return found
@@ -278,7 +294,11 @@ class _Parser:
 
 def _without(text: Any, nulls: frozenset[str] | set[str]) -> Any:
     is_null = pc.is_in(text, pa.array(sorted(nulls), text.type))
-    return pc.if_else(is_null, pa.scalar(None, text.type), text) if pc.any(is_null).as_py() else text
+    if not pc.any(is_null).as_py():
+        return text
+    # Not if_else, which corrupts slices of strings in older versions of Arrow. A null in a filter gives a null.
+    keep = pc.if_else(is_null, pa.scalar(None, pa.bool_()), True)
+    return text.filter(keep, null_selection_behavior="emit_null")
 
 
 def _bools(values: Any, true: str, false: str) -> Any:
@@ -298,13 +318,12 @@ def _times(values: Any) -> Any:
 
 
 def _parsed(values: Any, format_: str) -> Any:
-    """Python's parser, once for each distinct value: Arrow's takes 30 February for a day in March."""
-    coded = values.dictionary_encode()
+    """Python's parser: Arrow's takes 30 February for a day in March."""
     try:
-        moments = [datetime.strptime(each.as_py(), format_) for each in coded.dictionary]
+        moments = [datetime.strptime(each.as_py(), format_) if each.is_valid else None for each in values]
     except Exception:  # noqa: BLE001 - a format that the user wrote fails as ValueError, re.error and more
         return None
-    return pa.array(moments, pa.timestamp("us", "UTC" if "%z" in format_ else None)).take(coded.indices)
+    return pa.array(moments, pa.timestamp("us", "UTC" if "%z" in format_ else None))
 
 
 def _declared_times(values: Any, kind: str, format_: str) -> Any:

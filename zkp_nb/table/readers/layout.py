@@ -68,9 +68,7 @@ def find_header(rows: Sequence[Row]) -> int:
             break
         apart = not filled[at - 1] or all(_is_comment(rows[each]) for each in starts if each < at)
         sparse = all(len(cells) <= max(1, len(filled[at]) // 2) for cells in filled[:at])
-        if (apart and not all(map(_is_value, filter(None, rows[at])))) or (
-            sparse and _heads_values(rows, at)
-        ):
+        if (apart and not all(map(is_value, filter(None, rows[at])))) or (sparse and _heads_values(rows, at)):
             return at
         break
     return starts[0] if starts else 0
@@ -129,7 +127,7 @@ def to_table(reading: Reading, grid: Grid) -> pa.Table:
     is_settled = len(rows) == reading.expected.n_rows
     if file.header_rows is None and not (is_settled and _is_expected(reading, header)):
         _check_header(reading, header, cells, grid.above)
-    names, levels = _names(reading, header, grid.above)
+    names, levels = _names(reading, header, _other_header(grid, kept))
     fields = [
         Fields(name, column, numbers, grid.kinds.get(at))
         for name, column, at in zip(names, cells, kept, strict=True)
@@ -148,12 +146,13 @@ def to_table(reading: Reading, grid: Grid) -> pa.Table:
     return pa.table([columns[at] for at in order], names=[names[at] for at in order])
 
 
-def _is_value(cell: str) -> bool:
+def is_value(cell: str) -> bool:
+    """Whether a cell looks like a number, date or time."""
     return _VALUE.fullmatch(cell) is not None
 
 
 def _is_label(cell: str) -> bool:
-    return cell.strip() not in NULL_WORDS and not _is_value(cell)
+    return cell.strip() not in NULL_WORDS and not is_value(cell)
 
 
 def _is_comment(row: Row) -> bool:
@@ -166,13 +165,13 @@ def _is_expected(reading: Reading, row: Row) -> bool:
 
 def _are_values(cells: Sequence[str]) -> bool:
     present = [cell for cell in cells if cell.strip() not in NULL_WORDS]
-    return bool(present) and all(map(_is_value, present))
+    return bool(present) and all(map(is_value, present))
 
 
 def _heads_values(rows: Sequence[Row], at: int) -> bool:
     """Whether a row holds only labels, one of them above a column of numbers or dates."""
     below = rows[at + 1 : at + 21]
-    return not any(map(_is_value, rows[at])) and any(
+    return not any(map(is_value, rows[at])) and any(
         _is_label(cell) and _are_values([row[place] for row in below if place < len(row) and extent(row) > 1])
         for place, cell in enumerate(rows[at])
     )
@@ -204,14 +203,14 @@ def _check_header(reading: Reading, header: Row, cells: list[Any], above: int) -
     file = reading.file
     heads = [column[:HEAD_ROWS].to_pylist() for column in cells]
     over_values = [name for name, head in zip(header, heads, strict=True) if name and _are_values(head)]
-    if over_values and all(map(_is_value, over_values)) and not _is_series(over_values):
+    if over_values and all(map(is_value, over_values)) and not _is_series(over_values):
         raise TableError(
             f"The file {file.name!r} seems to have no header.",
             why=f"Row {above + 1} has numbers or dates wherever the rows below it have them.",
             todo=f"Add {file.option('header_rows', 0)} if it is data, or "
             f"{file.option('header_rows', 1)} if it holds the column names.",
         )
-    if not heads or len(heads[0]) < 3 or any(_is_value(head[0]) for head in heads):
+    if not heads or len(heads[0]) < 3 or any(is_value(head[0]) for head in heads):
         return
     if any(_is_label(head[0]) and _are_values(head[1:]) for head in heads):
         raise TableError(
@@ -230,7 +229,13 @@ def _is_series(names: Row) -> bool:
     return periods and len(names) > 1 and all(len(a) == len(b) and a < b for a, b in pairwise(names))
 
 
-def _names(reading: Reading, header: Row, above: int) -> tuple[Row, int]:
+def _other_header(grid: Grid, kept: list[int]) -> int:
+    """Rows above the next best header: the first later row that is full of labels, or else the next row."""
+    rows = zip(*(grid.columns[at][1:20].to_pylist() for at in kept), strict=True)
+    return grid.above + next((at for at, row in enumerate(rows, 1) if all(map(_is_label, row))), 1)
+
+
+def _names(reading: Reading, header: Row, other: int) -> tuple[Row, int]:
     """The column names, and how many of the first columns are unnamed levels of an index."""
     file = reading.file
     if file.header_rows == 0:
@@ -248,7 +253,7 @@ def _names(reading: Reading, header: Row, above: int) -> tuple[Row, int]:
                     f"Column {at + 1} of {file.name!r} has {'the name of an earlier one' if name else 'no name'}.",
                     why="Claims refer to columns by name.",
                     todo=f"Add {file.option('header_rows', 1)} to have such columns numbered, or "
-                    f"{file.option('skip_rows', above + 1)} if the names are in the next row.",
+                    f"{file.option('skip_rows', other)} if the names are in row {other + 1}.",
                 )
             names[at] = f"{name or 'column'}_{at + 1}"
         seen.add(name)
@@ -259,22 +264,15 @@ def _check_footer(reading: Reading, fields: list[Fields], blank: list[Any], deli
     """Refuses last rows that look like totals or footnotes: summed with the data, they would be counted twice."""
     file, rows = reading.file, fields[0].rows
     filled = np.sum([~each for each in blank], axis=0)
-    end = len(rows)
-    while end > 1 and filled[end - 1] == 1 and not blank[0][end - 1] and len(fields) > 1:
-        end -= 1
-    why = ""
-    if end < len(rows) and filled[:end].min() > 1 and _is_label(last := fields[0].text[end].as_py()):
-        is_apart = rows[end] > rows[end - 1] + 1 or last.count(" ") > 2 or ": " in last
-        if is_apart or _are_values(fields[0].text[: min(end - 1, HEAD_ROWS)].to_pylist()):
-            why = "It has text in its first cell only, like a footnote."
-    end = end if why else len(rows)
+    end = len(rows) - _footnotes(fields, filled)
+    why = "From there on the rows hold only text, like footnotes." if end < len(rows) else ""
     labelled = np.zeros(len(rows), np.bool_)
     earlier_blank = np.ones(len(rows), np.bool_)
     for each, empty in zip(fields[:3], blank, strict=False):
         labelled |= earlier_blank & pc.match_substring_regex(each.text, _TOTAL).to_numpy(zero_copy_only=False)
         earlier_blank &= empty
     last_values = [each.text[end - 1].as_py() for each in fields]
-    if labelled[end - 1] and not labelled[: end - 1].all() and any(map(_is_value, last_values)):
+    if labelled[end - 1] and not labelled[: end - 1].all() and any(map(is_value, last_values)):
         end, why = end - 1, "It is labelled as a total."
     elif _is_sum(reading, fields, end - 1, delimiter):
         end, why = end - 1, "Its numbers are the sums of the rows above it."
@@ -291,12 +289,34 @@ def _check_footer(reading: Reading, fields: list[Fields], blank: list[Any], deli
         )
 
 
+def _footnotes(fields: list[Fields], filled: npt.NDArray[np.intp]) -> int:
+    """How many of the last rows are notes: sparse, without numbers, and set apart or standing below numbers."""
+    rows, end = fields[0].rows, len(filled)
+    notes: list[Row] = []
+    while end > 1 and len(notes) < 20 and 0 < filled[end - 1] < len(fields):
+        row = [each.text[end - 1].as_py() for each in fields]
+        if any(map(is_value, row)):
+            break
+        notes.append(row)
+        end -= 1
+    if not notes:
+        return 0
+    is_prose = any(cell.count(" ") > 2 or ": " in cell for cell in notes[-1])
+    if filled[end:].max() == 1 < filled[:end].min() and (is_prose or rows[end] > rows[end - 1] + 1):
+        return len(notes)
+    for at, each in enumerate(fields):
+        above = each.text[: min(max(end - 1, 1), HEAD_ROWS)].to_pylist()
+        if any(_is_label(row[at]) for row in notes) and _are_values(above):
+            return len(notes)
+    return 0
+
+
 def _is_sum(reading: Reading, fields: list[Fields], last: int, delimiter: str) -> bool:
     """Whether every number in a row is the sum of those above it, and the row has a gap or a label besides."""
     sums, others = 0, False
     for each in fields if last > 1 else ():
         cell = each.text[last].as_py()
-        if not _is_value(cell):
+        if not is_value(cell):
             above = each.text[: min(last, HEAD_ROWS)].to_pylist()
             others |= (not cell.strip() and all(above)) or (_is_label(cell) and _are_values(above))
             continue

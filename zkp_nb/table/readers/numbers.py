@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from decimal import Decimal
 from typing import Any, Final
 
 import pyarrow as pa
@@ -77,14 +78,10 @@ def to_numbers(plain: Any, kind: str | None) -> tuple[Any, bool]:
     long = pc.greater(pc.binary_length(plain), _FLOAT_DIGITS)
     if not pc.any(long).as_py() and kind != "decimal":
         return floats, True
-    # A value that is the shortest spelling of a float was a float. Others have digits that a float would drop.
-    # Scientific notation is how programs print floats, often with more digits than these have.
+    # Most floats are printed in their shortest spelling, which Arrow can check; the others are checked one by one.
     written, shortest = plain.filter(long), floats.filter(long).cast(pa.string())
-    digits = _significant(written)
-    same = pc.or_(
-        pc.equal(digits, _significant(shortest)), pc.match_substring(written, "e", ignore_case=True)
-    )
-    is_kept = pc.all(same, min_count=0).as_py()
+    others = written.filter(pc.not_equal(_significant(written), _significant(shortest)))
+    is_kept = all(_spells_a_float(each.as_py()) for each in others)
     scales = pc.min_max(_scales(plain)).as_py()
     is_money = scales["min"] == scales["max"] <= _MONEY_SCALE and kind != "float64"
     if (not is_kept or is_money or kind == "decimal") and (exact := to_decimals(plain)) is not None:
@@ -110,6 +107,13 @@ def _cast(plain: Any, type_: pa.DataType) -> Any:
         return plain.cast(type_)
     except pa.ArrowInvalid:
         return None
+
+
+def _spells_a_float(text: str) -> bool:
+    """Whether a number is a float printed to that many digits, as 0.10000000000000001 is 0.1."""
+    number = Decimal(text)
+    digits = len(bytes(number.as_tuple().digits).rstrip(b"\0"))
+    return Decimal(f"{float(text):.{digits - 1}e}") == number
 
 
 def _significant(plain: Any) -> Any:

@@ -54,6 +54,7 @@ class DataFile:
         header_rows: 0 if there is no header; more than 1 if rows such as units follow the names.
         skip_footer: rows below the data.
         blank_rows: `skip`, or `keep` them as rows of nulls.
+        short_rows: `refuse` lines that have fewer fields than the header, or `pad` them with nulls.
         flag_prefix: None if advice in messages is for Python. Else it is for the command line, and this precedes the
             value of each flag.
 
@@ -74,6 +75,7 @@ class DataFile:
     header_rows: int | None = None
     skip_footer: int | None = None
     blank_rows: str | None = None
+    short_rows: str | None = None
     flag_prefix: str | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
@@ -87,6 +89,7 @@ class DataFile:
             ("thousands", "[., ']?", "comma, point, space, apostrophe or none"),
             ("quote", "[\"']?", "double, apostrophe or none"),
             ("blank_rows", "skip|keep", "skip or keep"),
+            ("short_rows", "refuse|pad", "refuse or pad"),
         ):
             if (given := getattr(self, name)) is not None:
                 value = "\t" if given == r"\t" else CHARACTERS.get(given, given)

@@ -72,7 +72,9 @@ def _sheet(reading: Reading, book: CalamineWorkbook) -> CalamineSheet:
     sheets = [each for each in book.sheets_metadata if each.typ == SheetTypeEnum.WorkSheet]
     names = [each.name for each in sheets]
     if file.sheet is not None:
-        numbered = {str(at + 1): name for at, name in enumerate(names)} | {name: name for name in names}
+        numbered = {str(at + 1): name for at, name in enumerate(names)}
+        if isinstance(file.sheet, str):
+            numbered |= {name: name for name in names}
         if str(file.sheet) not in numbered:
             raise TableError(
                 f"The workbook {file.name!r} has no sheet {file.sheet!r}.",
