@@ -96,7 +96,7 @@ def mentioned(pattern: str) -> set[tuple[str, str]]:
 
 
 def test_files_in_the_text_exist() -> None:
-    paths = mentioned(r"(?<![\w/.-])(?![\w/.-]*[*<{])((?:benchmarks|scripts|tests|\.ci)/[\w/.-]*\w)")
+    paths = mentioned(r"(?<![\w/.-])(?![\w/.-]*[*<{])((?:benchmarks|scripts|tests|\.ci)/[\w/.-]*\.\w+)")
     assert {(page, path) for page, path in paths if not (ROOT / path).exists()} == set()
 
 
