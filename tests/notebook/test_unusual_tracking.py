@@ -1,0 +1,27 @@
+"""Tracking follows labelled indexes, Series, mixed columns and empty results."""
+
+from __future__ import annotations
+
+from zkp_nb.notebook import tracking
+
+CELLS = """
+import pandas as pd; src = pd.DataFrame({"n": range(30), "shop": [*"aab"] * 10, "note": [1.5, "n/a", 3] * 10})
+large = src[src.n > 10]
+none = src[src.n > 99]
+both = pd.concat([large, none, large])
+summary = src.describe()
+counts = src["shop"].value_counts()
+mask = src.n > 20; column = src.n * 2
+table = counts.reset_index()
+"""
+
+
+def test_they_stay_in_the_lineage(notebook):
+    for cell in ("%zkp_track on", *CELLS.strip().splitlines(), "%zkp_track wait"):
+        notebook.run(cell)
+    versions = {each.name: each for each in tracking.current().versions()}
+    assert [*versions] == ["src", "large", "none", "both", "summary", "counts", "table"]
+    for name in ("large", "none", "summary", "counts", "table"):
+        assert versions[name].parents == (versions["src"],)
+        assert versions[name].dataset is not None
+    assert {versions[name].state for name in ("large", "none", "both", "table")} == {"proven"}
