@@ -84,11 +84,31 @@ def read_table(
     )
 
 
+class _Bounded(io.RawIOBase):
+    """A stream that never allocates more than its length for one read, whatever size a message claims."""
+
+    def __init__(self, file: io.BufferedReader, length: int | None) -> None:
+        self._file = file
+        self._length = length
+
+    def readable(self) -> bool:
+        return True
+
+    def read(self, size: int = -1) -> bytes:
+        return self._file.read(size if self._length is None else min(size, self._length))
+
+    def close(self) -> None:
+        self._file.close()
+        super().close()
+
+
 def _read_cells(
     file: Path | io.BufferedReader, n_rows: int, names: Sequence[str], length: int | None
 ) -> list[Cells] | None:
     """Every vector of the stream; None where it is not of these names, types and rows."""
-    opened = pa.memory_map(str(file)) if isinstance(file, Path) else pa.PythonFile(file, "r")
+    opened = (
+        pa.memory_map(str(file)) if isinstance(file, Path) else pa.PythonFile(_Bounded(file, length), "r")
+    )
     with opened as source, pa.ipc.open_stream(source) as reader:
         schema = reader.schema
         if schema.names != list(names) or not all(

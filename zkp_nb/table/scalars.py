@@ -236,8 +236,10 @@ def _timestamp_ns(value: object, zone: str | None) -> tuple[int | None, bool]:
         return _numpy_ns(value), False
     if isinstance(value, datetime):
         zoned = value.tzinfo is not None
-        naive = value.astimezone(UTC).replace(tzinfo=None) if zoned else value
-        return (naive - _EPOCH) // timedelta(microseconds=1) * 1000, zoned
+        # Not by astimezone(), which overflows at the ends of the calendar.
+        return (value - _EPOCH.replace(tzinfo=UTC if zoned else None)) // timedelta(
+            microseconds=1
+        ) * 1000, zoned
     if isinstance(value, date):
         return (value - _EPOCH.date()).days * _DAY_NS, False
     return None, False

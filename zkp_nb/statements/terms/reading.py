@@ -40,6 +40,9 @@ from zkp_nb.statements.terms.formula import (
 
 MAX_TEXT: Final = 10_000
 
+_MAX_BITS: Final = 4096
+"""Far beyond any cell, and well below the integers that Python reads in hexadecimal but refuses to print."""
+
 _COMPARE: Final[dict[type[ast.cmpop], Comparison]] = {
     ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">=", ast.Eq: "==", ast.NotEq: "!=",
 }  # fmt: skip
@@ -99,6 +102,9 @@ class _Reader:
                 f"The expression {text[:80]!r} cannot be read.",
                 todo="Write it as in \"age >= 18 and state == 'CA'\", names with blanks in backticks.",
             ) from None
+        numbers = (each.value for each in ast.walk(self._root) if isinstance(each, ast.Constant))
+        if any(isinstance(each, int) and each.bit_length() > _MAX_BITS for each in numbers):
+            raise StatementError(f"The expression holds a number of more than {_MAX_BITS:,} bits.")
 
     def _stand_in(self, found: re.Match[str]) -> str:
         """For names in backticks, and for those that Python takes for others: it reads the micro sign as a mu."""

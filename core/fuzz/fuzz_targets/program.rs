@@ -1,0 +1,6 @@
+//! The JSON of a proof program.
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+    let _ = zkp_engine::Program::parse(bytes);
+});
