@@ -19,9 +19,11 @@ from typing import TYPE_CHECKING, Any
 from zkp_nb.notebook.accessors import of, register_accessors
 
 if TYPE_CHECKING:
+    from zkp_nb.disclosure.report import Disclosure
+    from zkp_nb.disclosure.source import RevealedSource
     from zkp_nb.errors import ZkpError
     from zkp_nb.notebook import load_ipython_extension
-    from zkp_nb.notebook.session import connect
+    from zkp_nb.notebook.session import connect, reveal, set_disclosure
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.project import Project
     from zkp_nb.provenance import Trace, trace
@@ -33,15 +35,19 @@ if TYPE_CHECKING:
 
 _HOMES = {
     "Dataset": "zkp_nb.receipt",
+    "Disclosure": "zkp_nb.disclosure.report",
     "Project": "zkp_nb.project",
     "Receipt": "zkp_nb.receipt",
+    "RevealedSource": "zkp_nb.disclosure.source",
     "Trace": "zkp_nb.provenance",
     "Verdict": "zkp_nb.verdict",
     "ZkpError": "zkp_nb.errors",
     "col": "zkp_nb.statements",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
+    "reveal": "zkp_nb.notebook.session",
     "sample_rows": "zkp_nb.statements.rows.sampling",
+    "set_disclosure": "zkp_nb.notebook.session",
     "sql": "zkp_nb.notebook.sql.running",
     "trace": "zkp_nb.provenance",
     "verify": "zkp_nb.verdict",
@@ -49,8 +55,10 @@ _HOMES = {
 
 __all__ = [
     "Dataset",
+    "Disclosure",
     "Project",
     "Receipt",
+    "RevealedSource",
     "Trace",
     "Verdict",
     "ZkpError",
@@ -58,7 +66,9 @@ __all__ = [
     "connect",
     "load_ipython_extension",
     "of",
+    "reveal",
     "sample_rows",
+    "set_disclosure",
     "sql",
     "trace",
     "verify",

@@ -33,6 +33,7 @@ from zkp_nb.srs import srs_id_of, table_depth
 from zkp_nb.table import ColumnType, Table, from_frame, vectors
 from zkp_nb.table.columns import Column
 from zkp_nb.table.frames import at_hand, may_be_mixed
+from zkp_nb.table.hidden_names import as_recorded
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
 from zkp_nb.table.rounding import as_floats
@@ -116,6 +117,16 @@ class CommittedTables:
         """The variables that held its content when it was committed in this session."""
         return self._variables.get(dataset_id, set())
 
+    def copy(
+        self, vault: Vault, ledger: Ledger, prover: Prover, append: Callable[[AnyEntry], int]
+    ) -> CommittedTables:
+        """The same tables at hand in another project, whose ledger must have their records."""
+        other = CommittedTables(vault, ledger, prover, append)
+        other._held.update((each, self._held[each]) for each in reversed([*self]))
+        other._named = {**self._named}
+        other._variables = {each: {*variables} for each, variables in self._variables.items()}
+        return other
+
     def make_room(self) -> None:
         """Lets go of the oldest tables. Only between the user's verbs: within one, every table may be needed."""
         sizes = {
@@ -180,7 +191,8 @@ class CommittedTables:
         if not known:
             return None
         record = known[0].record
-        typed = table.aligned({each.name: ColumnType.from_json(each.type) for each in record.columns})
+        types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
+        typed = as_recorded(table, [*types]).aligned(types)
         self._hold(Content(typed, known, table.digest), known[0])
         return record
 

@@ -185,6 +185,7 @@ def typed(frame: object, record: DatasetRecord) -> Table:
     from zkp_nb.statements.statement import listed, quoted
     from zkp_nb.table import from_frame
     from zkp_nb.table.files import read
+    from zkp_nb.table.hidden_names import as_recorded
     from zkp_nb.table.table import Table
 
     if isinstance(frame, (str, os.PathLike)):
@@ -192,7 +193,7 @@ def typed(frame: object, record: DatasetRecord) -> Table:
     names = [column.name for column in record.columns]
     different = f"Your table is not {_called(record)}."
     try:
-        found = frame if isinstance(frame, Table) else from_frame(frame)
+        found = as_recorded(frame if isinstance(frame, Table) else from_frame(frame), names)
         if found.n_rows != record.n_rows:
             raise ProofRejected(different, why=f"It has {found.n_rows:,} rows, and not {record.n_rows:,}.")
         if sorted(found.names) != sorted(names):

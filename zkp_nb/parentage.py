@@ -6,6 +6,7 @@ those that came from the frame itself: a table has the rows of its sorted copy, 
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -43,6 +44,12 @@ class Parentage:
         self.made_from: MadeFrom = lambda variables, among: {}
         self.chosen_from: MadeFrom = lambda variables, among: {}
         self.tracked: Callable[[str], Tracked] = lambda dataset_id: Tracked()
+
+    def among(self, tables: CommittedTables) -> Parentage:
+        """The same knowledge, about another set of tables at hand."""
+        other = copy.copy(self)
+        other._tables = tables
+        return other
 
     def said(self, variable: VariableAt | None) -> list[str]:
         """Ids of the tables that a variable's value was made from, the likeliest first; none where no code says so."""

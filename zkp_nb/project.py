@@ -8,21 +8,28 @@ the proof before anybody is told of it.
 from __future__ import annotations
 
 import base64
+import copy
 import os
 import time
-from collections.abc import Callable, Collection, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from importlib.metadata import version
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import TYPE_CHECKING, Any, Final, Literal, overload
 
 import numpy as np
 import numpy.typing as npt
 
 from zkp_nb._sqlite import make_private_folder
-from zkp_nb.committed import CommittedTables, VariableAt
+from zkp_nb.committed import CommittedTables, Content, VariableAt
+from zkp_nb.disclosure.gate import Gate
+from zkp_nb.disclosure.policy import Policy
+from zkp_nb.disclosure.report import Disclosure
+from zkp_nb.disclosure.source import RevealedSource
+from zkp_nb.disclosure.written import Written
+from zkp_nb.dry_run import DryProver, throwaway
 from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, VaultError, reporting_memory
 from zkp_nb.ledger import Ledger, LoggedEntry
 from zkp_nb.ledger.known import KnownLogs
@@ -39,12 +46,11 @@ from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.statements import Claim, Statement, Subject, conjunction, path
 from zkp_nb.statements.claims import conforms
 from zkp_nb.statements.exactness import weaknesses
-from zkp_nb.statements.inference.chance import origin
-from zkp_nb.statements.inference.empty import check_provable, empty_origin, with_rows
+from zkp_nb.statements.inference.empty import check_provable, with_rows
 from zkp_nb.statements.inference.precision import rounded_where_said
 from zkp_nb.statements.sentences import stated
 from zkp_nb.statements.subject import uncommitted
-from zkp_nb.table import Table
+from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.cells import float_values
 from zkp_nb.table.frames import at_hand
 from zkp_nb.table.index import omitted_index
@@ -101,6 +107,7 @@ class Project:
     Attributes:
         variable_of: the variable that holds a frame, None where that is not known. Records call a frame so that
             is committed without a name, such as a parent.
+        written_of: what the user wrote in the code that made a variable's value; nothing where no code is known.
         parentage: knows which tables a frame may have come from.
         published: models that claims told this ledger's readers since the project was opened.
 
@@ -112,10 +119,13 @@ class Project:
     def __init__(
         self, folder: str | Path, prover: Prover | None = None, ledger: Ledger | RemoteLedger | None = None
     ) -> None:
+        policy = Policy.from_environment()
         self.folder = folder = Path(folder)
         if not is_project(folder):
             _begin(folder)
         self._vault = Vault.open(folder / _VAULT)
+        self._gate = Gate(self._vault, policy, self._at_hand)
+        self._dry = False
         self._ledger = ledger or Ledger.open(folder / "ledger.sqlite")
         self._logs = KnownLogs.open()
         self._logs.observe(self._ledger)
@@ -123,6 +133,7 @@ class Project:
         self._types = TypeProver(self._prover, self._ledger.find)
         self._tables = CommittedTables(self._vault, self._ledger, self._prover, self._append)
         self.variable_of: Callable[[object], VariableAt | None] = lambda frame: None
+        self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
         self.parentage = Parentage(self._tables, self._ledger)
         self.published = set[str]()
 
@@ -179,6 +190,15 @@ class Project:
         """The project's ledger."""
         return self._ledger
 
+    @property
+    def policy(self) -> Policy:
+        """What may be published beyond the user's literals and claims; it can be replaced."""
+        return self._gate.policy
+
+    @policy.setter
+    def policy(self, policy: Policy) -> None:
+        self._gate.policy = policy
+
     def origin_of_setup(self, srs_id: str) -> Origin:
         """Who made a set-up; one of which nothing is known here is its maker's own."""
         key = self._key_of(srs_id)
@@ -208,6 +228,7 @@ class Project:
         *,
         scales: Mapping[str, int] | None = None,
         widths: Mapping[str, int | str] | None = None,
+        written: Written | None = None,
         progress: Progress | None = None,
     ) -> Dataset:
         """Commits a frame and logs its record. Content that is known already is not committed twice.
@@ -220,6 +241,7 @@ class Project:
                 of their column says; they have sums and means then.
             widths: bits of columns of numbers (8, 16, 32, or a name such as "uint16"); everybody may see them,
                 and narrower columns have smaller and faster proofs.
+            written: what the user wrote in the code that made the frame; by default what `written_of` says.
             progress: see `zkp_nb.progress`.
 
         Raises:
@@ -227,7 +249,7 @@ class Project:
             SetupError, VaultError, LedgerError: see there. Nothing is lost: run it again.
         """
         self._tables.make_room()
-        dataset = self._dataset(*self._commit(frame, name, scales, widths, progress))
+        dataset = self._dataset(*self._commit(frame, name, scales, widths, progress, written))
         return replace(dataset, omitted=omitted_index(frame))
 
     def _commit(
@@ -237,11 +259,48 @@ class Project:
         scales: Mapping[str, int] | None = None,
         widths: Mapping[str, int | str] | None = None,
         progress: Progress | None = None,
+        written: Written | None = None,
     ) -> tuple[DatasetRecord, float | None]:
         variable = self.variable_of(frame)
         sources = self.parentage.said(variable)
         content = self._tables.read(frame, scales, widths, sources, variable)
+        content = self._screened(content, sources, written or self._written(variable))
         return self._tables.commit(content, name, variable, progress)
+
+    def _written(self, variable: VariableAt | None) -> Written:
+        return Written() if variable is None else self.written_of(variable)
+
+    def _screened(
+        self,
+        content: Content,
+        sources: Sequence[str],
+        written: Written,
+        claims: Sequence[Claim] = (),
+        hints: Sequence[Claim] = (),
+    ) -> Content:
+        """The content under column names that may be public, and the datasets that have it under these."""
+        table, parents = content.table, [*map(self._subject_alone, sources)]
+        if content.known and "values" not in self.policy.publish:
+            naming = self._gate.naming_of(content.known[0].record.id)
+        else:
+            naming = self._gate.name_columns(table, written, parents, hints)
+        if claims and naming.hidden and (others := parents or self._at_hand()):
+            naming = self._gate.release_claimed(naming, table, lambda it: self._tried(it, others, claims))
+        public = self._gate.clear_columns(table, naming)
+        known = [
+            each for each in content.known if tuple(it.name for it in each.record.columns) == public.names
+        ]
+        # Types were matched by the real names, which these records do not have.
+        records = [*(each.record for each in parents), *(each.record for each in known[:1])]
+        hidden = [
+            each for record in records for each in record.columns if each.name in naming.hidden.values()
+        ]
+        public = (
+            public.aligned({each.name: ColumnType.from_json(each.type) for each in hidden})
+            if hidden
+            else public
+        )
+        return replace(content, table=public, known=known)
 
     def dataset(self, frame: object) -> Dataset | None:
         """The committed dataset with this frame's content, None where there is none; of several that of the variable
@@ -317,6 +376,16 @@ class Project:
 
     # -- proving ------------------------------------------------------------------------------
 
+    @overload
+    def prove(
+        self, frame: object, claims: Sequence[Claim] = (), *, dry_run: Literal[True], **options: Any
+    ) -> Disclosure: ...
+
+    @overload
+    def prove(
+        self, frame: object, claims: Sequence[Claim] = (), *, dry_run: Literal[False] = False, **options: Any
+    ) -> Receipt: ...
+
     @reporting_memory("prove this")
     def prove(
         self,
@@ -328,8 +397,10 @@ class Project:
         chosen: Collection[str] | None = None,
         hints: Sequence[Claim] = (),
         code: str = "",
+        written: Written | None = None,
+        dry_run: bool = False,
         progress: Progress | None = None,
-    ) -> Receipt:
+    ) -> Receipt | Disclosure:
         """Proves claims about a frame, or how it came to be.
 
         Args:
@@ -344,7 +415,10 @@ class Project:
                 or those that the code names so. Of any other parent a choice is proven only where the rows tell it:
                 few rows, or rows that repeat the same values, may be there by chance.
             hints: statements to try when the origin is looked for; each is checked against the data.
-            code: the code that made the frame, kept with an asserted change.
+            code: the code that made the frame. For an asserted change it goes to the vault, and its shape to the log.
+            written: what the user wrote in that code; other constants may be public only if they are labels or
+                aggregates. By default the constants of the hints.
+            dry_run: log and prove nothing, and return what the receipt would disclose.
             progress: see `zkp_nb.progress`.
 
         Raises:
@@ -352,6 +426,18 @@ class Project:
             StatementError: a claim cannot be made about this frame.
             TableError, SetupError, LedgerError: see there.
         """
+        if dry_run:
+            with self.dry_run() as dry:
+                return dry.prove(
+                    frame,
+                    claims,
+                    name=name,
+                    parents=parents,
+                    chosen=chosen,
+                    hints=hints,
+                    code=code,
+                    written=written,
+                ).disclosed
         for claim in claims:
             if not isinstance(claim, Claim):
                 raise StatementError(
@@ -372,6 +458,9 @@ class Project:
                 content.table, tuple(map(self._subject_alone, said)), claims, hints
             )
             content = replace(content, table=calculated)
+        if written is None:
+            written = Written.of_claims(each.text for each in hints) if hints else self._written(variable)
+        content = self._screened(content, said, written, claims, hints)
         record, _ = self._tables.commit(content, name, variable, progress)
         sources = named or self.parentage.tracked(record.id).parents or said
         origins = [each for each in sources if each != record.id]
@@ -383,7 +472,9 @@ class Project:
         )
         check_provable(subject, claims)
         if claims:
-            proven = self._prove_all([stated(claim, subject) for claim in claims], progress)
+            statements = [stated(claim, subject) for claim in claims]
+            self._gate.clear_claims(statements)
+            proven = self._prove_all(statements, progress)
             self.published |= {claim.publishes for claim in claims if claim.publishes}
             return proven
         unchanged = record.id in sources
@@ -395,14 +486,30 @@ class Project:
             return self._prove(conforms().state(subject), progress)
         if chosen is None and (named or variable):
             chosen = named or self.parentage.chosen(variable)
-        if record.n_rows and subject.parents:
-            found, why = origin(subject, hints, chosen, made_from=bool(origins))
-        else:
-            found, why = empty_origin(subject, hints)
-        receipt = self._prove_steps(found, progress) if found else None
+        found = self._gate.find_origin(
+            subject, written, self._subject_alone, hints, chosen, made_from=bool(origins)
+        )
+        receipt = self._prove_steps(found.steps, progress) if found.steps else None
         if receipt is None and unchanged:
             receipt = self._origin_logged(record.id, AssertedEntry)
-        return receipt or self._assert(record.id, origins, code, why)
+        return receipt or self._receipt(
+            self._append(self._gate.asserted(subject, origins, code, found, written, hints))
+        )
+
+    @contextmanager
+    def dry_run(self) -> Iterator[Project]:
+        """A throwaway copy of this project, to see what receipts would disclose. Nothing that it does is kept, and
+        its receipts have no valid proofs.
+        """
+        with throwaway(self._vault, self.folder) as (vault, ledger):
+            dry = copy.copy(self)
+            dry._dry, dry._vault, dry._ledger, dry._prover = True, vault, ledger, DryProver(self._prover)
+            dry._gate, dry.published = self._gate.copy(vault, dry._at_hand), {*self.published}
+            dry._tables = self._tables.copy(vault, ledger, dry._prover, dry._append)
+            dry.parentage = self.parentage.among(dry._tables)
+            records = [DatasetEntry(record=self._tables[each].record) for each in self._tables]
+            ledger.extend(records, verifier=dry._verify)
+            yield dry
 
     def _origin_logged(self, dataset_id: str, kind: type[ProofEntry | AssertedEntry]) -> Receipt | None:
         """The newest receipt of that kind that says where a dataset came from."""
@@ -415,19 +522,21 @@ class Project:
         self, table: Table, parents: tuple[Subject, ...], claims: Sequence[Claim], hints: Sequence[Claim]
     ) -> Table:
         """The table, with its new floats rounded where only that proves how they were calculated."""
+        return rounded_where_said(table, parents, lambda tried: self._tried(tried, parents, claims, hints))
 
-        def stated(table: Table) -> Sequence[Statement]:
-            alone = uncommitted(table, "tried", parents[0])
-            subject = replace(
-                alone,
-                parents=parents,
-                resolve=self._subject_of,
-                commit=lambda table, name: uncommitted(table, name, alone),
-            )
-            found = [claim.state(subject) for claim in claims] or path(subject, hints)
-            return [part for each in found for part in each.parts]
-
-        return rounded_where_said(table, parents, stated)
+    def _tried(
+        self, table: Table, parents: Sequence[Subject], claims: Sequence[Claim], hints: Sequence[Claim] = ()
+    ) -> Sequence[Statement]:
+        """The claims about a table that is not committed, or the steps that lead to it."""
+        alone = uncommitted(table, "tried", parents[0])
+        subject = replace(
+            alone,
+            parents=tuple(parents),
+            resolve=self._subject_of,
+            commit=lambda table, name: uncommitted(table, name, alone),
+        )
+        found = [claim.state(subject) for claim in claims] or path(subject, hints)
+        return [part for each in found for part in each.parts]
 
     def _subject(self, dataset_id: str, parents: Sequence[str], frame: object) -> Subject:
         held = self._tables[dataset_id]
@@ -444,6 +553,9 @@ class Project:
     def _subject_alone(self, dataset_id: str) -> Subject:
         held = self._tables[dataset_id]
         return Subject(dataset_id, held.record, held.table)
+
+    def _at_hand(self) -> list[Subject]:
+        return [*map(self._subject_alone, self._tables)]
 
     def _subject_of(self, frame: object) -> Subject:
         return with_rows(self._subject_alone(self._resolve(frame)))
@@ -500,7 +612,7 @@ class Project:
         task = Task(statement, self.ledger_id, tables)
         self._tables.check_receipt_size(tables)
         started = time.perf_counter()
-        type_proofs = self._types.proofs_for(task, progress)
+        type_proofs = () if self._dry else self._types.proofs_for(task, progress)
         proofs = self._prover.prove(task, progress)
         proven = time.perf_counter()
         entry = ProofEntry(
@@ -516,29 +628,19 @@ class Project:
         index = self._append(*(DatasetEntry(record=record) for record in records), entry)
         return self._receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
 
-    def _assert(self, dataset_id: str, parents: Sequence[str], code: str, reason: str) -> Receipt:
-        statement: dict[str, Any] = {
-            "version": 1,
-            "kind": "asserted",
-            "inputs": list(parents),
-            "outputs": [dataset_id],
-            "witnesses": [],
-            "parameters": {},
-            "results": {},
-        }
-        entry = AssertedEntry(statement=statement, code=code, reason=reason)
-        return self._receipt(self._append(entry))
-
     def _append(self, *entries: AnyEntry) -> int:
         """Logs them all, and gives the last one's index."""
         if not isinstance(last := entries[-1], DatasetEntry):
             self._tables.check_receipt_size(chain(*last.named().values()), last)
+        self._gate.admit(entries)
         *_, index = self._ledger.extend(entries, verifier=self._verify)
-        self._logs.observe(self._ledger)
+        if not self._dry:
+            self._logs.observe(self._ledger)
         return index
 
     def _verify(self, entry: ProofEntry, records: Mapping[str, DatasetRecord]) -> None:
-        verify_entry(entry, records, self._prover.verification_key(), self.ledger_id)
+        if not self._dry:
+            verify_entry(entry, records, self._prover.verification_key(), self.ledger_id)
 
     # -- looking back -------------------------------------------------------------------------
 
@@ -582,11 +684,28 @@ class Project:
         """
         return self._receipt(index)
 
+    def reveal(self, receipt: AnyReceipt) -> RevealedSource:
+        """The source code of an asserted step, with the salt that lets a reader check it against the receipt.
+
+        Raises:
+            ReceiptError: the receipt has no hidden source code.
+            VaultError: it was made in another project.
+        """
+        return self._gate.reveal(read_receipt(receipt).entry)
+
+    def source_of(self, receipt: Receipt) -> str | None:
+        """The source code of an asserted step; None for any other receipt, or one of another project."""
+        return self._gate.source_of(receipt.file.entry)
+
+    def hidden_columns(self, dataset: Dataset) -> dict[str, str]:
+        """The real names of a dataset's hidden columns, by the names in its record. They are private."""
+        return {alias: real for real, alias in self._gate.naming_of(dataset.id).hidden.items()}
+
     def _receipt(self, index: int, **seconds: float | None) -> Receipt:
         file = self._ledger.receipt(index)
         if file.verification_key is None and len(file.setups) == 1 and (key := self._key_of(*file.setups)):
             file = file.with_key(key)
-        return Receipt.of(file, Timings(**seconds))
+        return Receipt.of(file, Timings(**seconds), self._gate.notes(file))
 
 
 def _begin(folder: Path) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 import os
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -123,9 +123,15 @@ class Receipt:
             return write_page(Path(path), [(Path(path).stem + SUFFIX, self.to_bytes())])[0]
         return save(path, SUFFIX, self.to_bytes(), "The receipt")
 
-    def verify(self, *, verifier: Verifier = "auto", ledger_keys: Collection[str] = ()) -> Verdict:
+    def verify(
+        self,
+        *,
+        verifier: Verifier = "auto",
+        ledger_keys: Collection[str] = (),
+        pinned: Mapping[str, str] | None = None,
+    ) -> Verdict:
         """Checks everything again, as somebody else would; see `zkp_nb.verify`."""
-        return verify(self.file, verifier=verifier, ledger_keys=ledger_keys)
+        return verify(self.file, verifier=verifier, ledger_keys=ledger_keys, pinned=pinned)
 
 
 @dataclass(frozen=True)

@@ -278,7 +278,7 @@ def test_a_proof_counts_for_more_than_an_assertion(tmp_path: Path) -> None:
     project = zkp.Project(tmp_path / "project")
     loans, grades = project.commit(LOANS, "loans"), project.commit(GRADES, "grades")
     adults = LOANS[LOANS.age >= 18]
-    said = project._assert(project.commit(adults, "adults").id, [grades.id], "", "")
+    said = project.prove(adults, name="adults", parents=grades)
     trace = zkp.trace([said, project.prove(adults, [zkp.filter("age >= 18")], parents=loans)])
     assert trace.came_from("adults", "loans")
     assert not trace.came_from("adults", "grades")

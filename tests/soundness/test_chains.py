@@ -59,6 +59,7 @@ def cells(numbers: Sequence[int]) -> Cells:
 
 
 def proven(project: Project, *statements: Statement) -> Receipt:
+    project._gate.clear_claims(statements)
     receipt = project._prove(conjunction(statements), None)
     assert receipt.verify()
     return receipt

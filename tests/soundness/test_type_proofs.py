@@ -153,6 +153,7 @@ def test_the_forgeries_cannot_be_made_again(project):
         Means(inputs=(negative,), columns=(Average(column="x", sum="-3000", count=3),)),
         Share(inputs=(fractions,), predicate=Compare(op="==", column="x", value=2.5), count=0, rows=2),
     ):
+        project._gate.clear_claims([statement])
         with pytest.raises(StatementFalse):
             project._prove(statement, None)
 

@@ -211,6 +211,7 @@ def test_two_proofs_of_one_statement_share_no_element(tmp_path: Path, people: pd
     project.commit(people, "people")
     subject = project._subject(project.commit(people).id, (), people)
     statement = claims.between("age", 0, 99).state(subject)
+    project._gate.clear_claims([statement])
     elements = []
     for _ in range(2):
         proof = project._prove_anew(statement, None)

@@ -15,6 +15,7 @@ from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say
 from zkp_nb.cli.prove import prove
+from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
 from zkp_nb.cli.verify import page, trace, verify
 from zkp_nb.errors import ZkpError
@@ -132,6 +133,7 @@ commands: Final[list[click.Command]] = [
     run,
     commit,
     prove,
+    reveal,
     verify,
     trace,
     page,

@@ -26,8 +26,8 @@ def table_name(file: Path) -> str:
 
 def print_receipt(receipt: Receipt) -> None:
     tell(SHAPES["weak" if receipt.weaknesses else receipt.status], str(receipt))
-    for weakness in receipt.weaknesses:
-        say(f"  {weakness}")
+    for note in (*receipt.weaknesses, *receipt.disclosed.withheld, *receipt.disclosed.warnings):
+        say(f"  {note}")
     for label, value in (
         ("committed", receipt.timings.commit),
         ("proven", receipt.timings.prove),

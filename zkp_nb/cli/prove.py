@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
-from zkp_nb.cli.output import data_file, project_option, quiet_option, say
+from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
 from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import StatementError
 
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
     "--out", type=data_file, help="Where the receipt goes; by default CHILD_FILE's name with .zkp, here."
 )
 @file_options
+@click.option("--dry-run", is_flag=True, help="Log and save nothing; show what the receipt would disclose.")
 @project_option
 @quiet_option
 def prove(
@@ -38,6 +40,7 @@ def prove(
     wanted: Sequence[str],
     where: str | None,
     out: Path | None,
+    dry_run: bool,
     reading: FileOptions,
     folder: Path,
     quiet: bool,
@@ -60,10 +63,11 @@ def prove(
             todo="Leave out the claims to prove a split, or prove them one file at a time.",
         )
     first, *others = [reading.read(each, [*children, *parents]) for each in children]
-    project = open_project(folder)
-    with progress_bar(quiet) as progress:
+    opened = open_project(folder)
+    with opened.dry_run() if dry_run else nullcontext(opened) as project, progress_bar(quiet) as progress:
         sources = [
-            project.commit(reading.read(parent, [*children, *parents]), table_name(parent), progress=progress) for parent in parents
+            project.commit(reading.read(parent, [*children, *parents]), table_name(parent), progress=progress)
+            for parent in parents
         ]
         if others:
             rest = [
@@ -74,6 +78,9 @@ def prove(
         receipt = project.prove(
             first, claims, name=table_name(children[0]), parents=sources, progress=progress
         )
+    if dry_run:
+        tell("Dry run, nothing was logged.", f"The receipt would disclose:\n{receipt.disclosed}")
+        return
     # Before anything is printed: the reader of a pipe may be gone, and with it this process.
     path = receipt.save(out or _free_name(children[0], receipt))
     print_receipt(receipt)

@@ -10,7 +10,8 @@ from __future__ import annotations
 import sys
 import warnings
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, Literal, overload
 
 if TYPE_CHECKING:
     from importlib.machinery import ModuleSpec
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
     from pathlib import Path
     from types import ModuleType
 
+    from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.notebook.views.graphview import GraphView
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.statements import Claim
@@ -64,9 +66,20 @@ class ZkpAccessor:
             quiet=quiet,
         )
 
+    @overload
+    def prove(self, *claims: Claim, dry_run: Literal[True], **options: Any) -> Disclosure: ...
+
+    @overload
+    def prove(self, *claims: Claim, dry_run: Literal[False] = False, **options: Any) -> Receipt: ...
+
     def prove(
-        self, *claims: Claim, parents: object = (), name: str | None = None, quiet: bool = False
-    ) -> Receipt:
+        self,
+        *claims: Claim,
+        parents: object = (),
+        name: str | None = None,
+        quiet: bool = False,
+        dry_run: bool = False,
+    ) -> Receipt | Disclosure:
         """Proves claims about this frame, or, without any, how it came to be.
 
         Args:
@@ -75,6 +88,7 @@ class ZkpAccessor:
                 made it from, and where it names none that is committed, all that are.
             name: what its record calls it, where it is committed now.
             quiet: no progress bar.
+            dry_run: log and prove nothing, and return what the receipt would disclose.
 
         Raises:
             StatementFalse: a claim does not hold for the data.
@@ -83,9 +97,16 @@ class ZkpAccessor:
         from zkp_nb.notebook import session
 
         variable = session.variable_of(self._frame)
-        return session.prove(
-            self._frame, claims, parents=parents, name=name or variable, variable=variable, quiet=quiet
+        proving = partial(
+            session.prove,
+            self._frame,
+            claims,
+            parents=parents,
+            name=name or variable,
+            variable=variable,
+            quiet=quiet,
         )
+        return session.dry_run(proving) if dry_run else proving()
 
     def save_opening(self, path: str | PathLike[str], *, quiet: bool = False) -> Path:
         """Writes what lets whoever is given this table see that it is the committed one.

@@ -13,6 +13,7 @@ import ast
 import linecache
 import sys
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -20,6 +21,7 @@ from IPython.core.magic import Magics, cell_magic, line_magic, magics_class, no_
 from IPython.core.magic_arguments import argument, magic_arguments
 from IPython.display import display
 
+from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.claimtext import read_claim, read_scales, read_widths, split_words, unquoted
@@ -78,8 +80,9 @@ class ZkpMagics(Magics):
     @argument("--where", metavar='"PREDICATE"', help='short for filter("PREDICATE")')
     @argument("--name", help="what the frame's record calls it; by default the variable's name")
     @argument("-q", "--quiet", action="store_true", help="no progress bar")
+    @argument("--dry-run", action="store_true", help="log nothing, and show what the receipt would disclose")
     @line_magic
-    def zkp_prove(self, line: str) -> Receipt:
+    def zkp_prove(self, line: str) -> Receipt | Disclosure:
         """Prove how a frame came to be, or claims about it.
 
         `%zkp_prove adults` finds the parent and the strongest statement that holds. `%zkp_prove train test`
@@ -102,9 +105,10 @@ class ZkpMagics(Magics):
         called = unquoted(given.name) if given.name else None
         if len(frames) > 1:
             parts = dict(zip(names, frames, strict=True))
-            receipt = session.prove_split(parts, parents=parents, name=called, quiet=given.quiet)
+            proving = partial(session.prove_split, parts, parents=parents, name=called, quiet=given.quiet)
         else:
-            receipt = session.prove(
+            proving = partial(
+                session.prove,
                 frames[0],
                 wanted,
                 parents=parents,
@@ -112,7 +116,7 @@ class ZkpMagics(Magics):
                 variable=names[0],
                 quiet=given.quiet,
             )
-        return self._shown(receipt)
+        return self._shown(session.dry_run(proving) if given.dry_run else proving())
 
     @no_var_expand
     @magic_arguments()

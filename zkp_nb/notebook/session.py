@@ -12,17 +12,29 @@ import sys
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from functools import lru_cache, partial
 from pathlib import Path
 from types import FrameType, SimpleNamespace
 from typing import Any, Final, Literal
 
 from zkp_nb.committed import VariableAt
+from zkp_nb.disclosure.policy import Policy
+from zkp_nb.disclosure.report import Disclosure
+from zkp_nb.disclosure.source import RevealedSource
+from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import ParentMissing, ProvingInterrupted, StatementError, TableError
 from zkp_nb.notebook.accessors import register_accessors
 from zkp_nb.notebook.code.ancestry import Ancestry
 from zkp_nb.notebook.code.hints import Before, read_history
-from zkp_nb.notebook.code.lineage import globals_read, loop_variables, written_about
+from zkp_nb.notebook.code.lineage import (
+    globals_read,
+    loop_variables,
+    statements_of,
+    written_about,
+    written_by,
+)
+from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
 from zkp_nb.notebook.code.marimo import cells_of
 from zkp_nb.notebook.code.suggested import claims_of
 from zkp_nb.notebook.sql.calls import in_python
@@ -36,6 +48,7 @@ from zkp_nb.project import Project, is_project, project_folder
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.rows.subsets import MAX_SPLIT
+from zkp_nb.verdict import AnyReceipt
 
 _projects: dict[Path, Project] = {}
 _cells: list[str] = []
@@ -48,7 +61,12 @@ MAX_ELEMENTS: Final = 1_000
 _SPLITS: Final = ("train", "test", "validation")
 """Keys that libraries give to the parts of a dataset."""
 
+_MAKES_VARIABLES: Final = re.compile(r"\b(globals|locals|vars|exec|setattr)\(")
+
 _opening = threading.Lock()
+
+_dry: ContextVar[Project | None] = ContextVar("dry run", default=None)
+"""Stands for the project during a dry run, in the thread that makes it."""
 
 lock = threading.RLock()
 """Held by whoever works with the project: cells, and the thread that proves what tracking found."""
@@ -57,6 +75,8 @@ lock = threading.RLock()
 def project() -> Project:
     """The project of the working directory, opened once for each folder."""
     register_accessors()
+    if (dry := _dry.get()) is not None:
+        return dry
     folder = project_folder()
     # The thread of tracking and a page that looks may be the first to ask, both at once.
     with _opening:
@@ -83,14 +103,51 @@ def connect(
     with lock:
         before = _projects.pop(connected.folder, None)
         _projects[connected.folder] = connected
+        connected.policy = (before or connected).policy
     if before is not None:
         before.close()
     return connected
 
 
+def set_disclosure(*, label_rows: int = Policy.label_rows, publish: Collection[str] = ()) -> Policy:
+    """Sets what this session may publish from here on; without arguments, the defaults. See docs/disclosure.md.
+
+    Args:
+        label_rows: a value that at least this many rows share is a label, and may be shown.
+        publish: "code" logs the full source of asserted steps; "values" lets private cell values appear in
+            statements and names.
+    """
+    from zkp_nb.notebook.tracking import current
+
+    policy = Policy(label_rows, publish)
+    # Steps that tracking has found but not yet logged were run under the old settings.
+    if (tracking := current()) is not None:
+        tracking.wait()
+    with lock:
+        project().policy = policy
+    return policy
+
+
+def reveal(receipt: AnyReceipt) -> RevealedSource:
+    """The source code of an asserted step, from this session's vault; see `Project.reveal`."""
+    with lock:
+        return project().reveal(receipt)
+
+
+def dry_run(proving: Callable[[], Receipt]) -> Disclosure:
+    """What a receipt would disclose. Nothing is logged, committed or proven."""
+    with lock, project().dry_run() as dry:
+        token = _dry.set(dry)
+        try:
+            return proving().disclosed
+        finally:
+            _dry.reset(token)
+
+
 def _read_by_code(opened: Project) -> Project:
     """The project, which knows from here on what the notebook calls its frames and what it made them from."""
     opened.variable_of = _variable_now
+    opened.written_of = lambda variable: written_for(variable.name, project().parentage.variables())
     opened.parentage.made_from = _made_from
     opened.parentage.chosen_from = partial(_made_from, chosen=True)
     opened.parentage.tracked = _tracked
@@ -175,7 +232,7 @@ def prove(
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
         return prove_split(parts, parents=parents, quiet=quiet)
     with _watched(quiet) as progress:
-        hints = []
+        hints, written = [], None
         named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
         if not wanted and not named and (known := _proven_by_tracking(frame)):
             return known
@@ -192,13 +249,24 @@ def prove(
             hints = hints_for(
                 variable, made_from, lambda frame, column: project().values(committed.get(frame, ""), column)
             )
+            written = written_for(
+                variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
+            )
         if query is not None and not made_from:
             # No code tells of it, as in a script, or `zkp.sql(...).zkp.prove()`.
             hints, parents = _hints_of(query), [*query.tables.values()]
+            written = written if written and written.known else _written_query(query)
 
         def proven() -> Receipt:
             return project().prove(
-                frame, wanted, name=name, parents=parents, hints=hints, code=code, progress=progress
+                frame,
+                wanted,
+                name=name,
+                parents=parents,
+                hints=hints,
+                code=code,
+                written=written,
+                progress=progress,
             )
 
         try:
@@ -324,6 +392,20 @@ def hints_for(
     return claims_of(read, project().published)
 
 
+def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:
+    """What the user wrote in the code that made a variable from its parents; for None, in the running cell."""
+    if _shell() is None:
+        return Written()
+    earlier = [each for each in parents if each.name != variable or each < at_this_moment(each.name)]
+    return read_written(variable, cells(), variables(), earlier, sys.argv[1:] if _script else ())
+
+
+def _written_query(query: Queried) -> Written:
+    """What the user wrote of a query whose result no variable holds."""
+    written = written_for(None, [at_this_moment(each) for each in query.tables])
+    return written if written.known else query_literals(query.query, sys._getframe())
+
+
 def _hints_of(query: Queried) -> list[Claim]:
     """Claims that a query suggests about its result."""
     code = in_python([f"result = zkp.sql({query.query!r})"], query.tables)
@@ -387,12 +469,20 @@ def variable_of(frame: object) -> str | None:
     held = {
         name: value for name, value in list(variables().items()) if name != "Out" and not name.startswith("_")
     }
-    names = [name for name, value in held.items() if value is frame]
+    names = [name for name, value in held.items() if value is frame and is_written_name(name)]
     names += (f"{name}[{key!r}]" for name, value in held.items() for key in _places(frame, value))
     if len(names) > 1:
         looped = set[str]().union(*map(loop_variables, cells()))
         names.sort(key=looped.__contains__)
     return next(iter(names), None)
+
+
+def is_written_name(name: str) -> bool:
+    """Whether a variable may name a dataset: not if code made up its name, as in `globals()[f"df_{key}"] = part`."""
+    code = cells()
+    if not any(_MAKES_VARIABLES.search(each) for each in code):
+        return True
+    return any(name in written_by(node) for each in code for node in statements_of(each))
 
 
 def variables() -> Mapping[str, Any]:
@@ -407,8 +497,8 @@ def _places(frame: object, value: object) -> list[object]:
         return []
     if isinstance(value, dict):
         found = [key for key, each in value.items() if each is frame]
-        written = {*_SPLITS, *re.findall(r"\w+", "\n".join(cells()))} if found else set()
-        return [key for key in found if isinstance(key, (str, int)) and str(key) in written]
+        written = all_literals(cells()) if found else Written()
+        return [key for key in found if isinstance(key, (str, int)) and (key in _SPLITS or key in written)]
     return [place for place, each in enumerate(value) if each is frame]
 
 

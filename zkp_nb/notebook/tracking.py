@@ -25,6 +25,7 @@ from typing import Any, Final, Literal
 import numpy as np
 
 from zkp_nb.committed import VariableAt
+from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
@@ -108,6 +109,7 @@ class _Job:
     variable: VariableAt
     frame: object
     hints: tuple[Claim, ...]
+    written: Written
 
 
 class Tracker:
@@ -322,7 +324,9 @@ class Tracker:
             return sources
         version = self._versions.get(digest)
         if version is None or _says_more(made, sources, version):
-            version = self._versions.setdefault(digest, Version(name, digest))
+            version = self._versions.setdefault(
+                digest, Version(name if session.is_written_name(name) else "data", digest)
+            )
             self._ask(version, name, frame, sources, made)
         self._seen[name] = _Seen(weakref.ref(frame))
         # Code that reads a Series or an empty frame is proven from the frames behind it.
@@ -347,7 +351,9 @@ class Tracker:
 
         hints = tuple(session.hints_for(name, held, before)) if sources else ()
         version.frame = _copy(as_frame(frame))
-        self._put(_Job(version, session.at_this_moment(name), version.frame, hints))
+        self._put(
+            _Job(version, session.at_this_moment(name), version.frame, hints, session.written_for(name, held))
+        )
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""
@@ -421,10 +427,13 @@ class Tracker:
                     chosen=project.parentage.chosen(job.variable),
                     hints=(*job.hints, *([claims.split(*(each.dataset for each in parts))] if parts else [])),
                     code=version.code,
+                    written=job.written,
                     progress=self._progress,
                 )
             elif receipt is None:
-                receipt = project.commit(job.frame, name, progress=self._progress).receipt
+                receipt = project.commit(
+                    job.frame, name, written=job.written, progress=self._progress
+                ).receipt
             version.dataset = project.dataset(job.frame)
             version.receipt, version.state = receipt, receipt.status
             for part in parts:
@@ -513,7 +522,9 @@ def _with_ancestors(versions: Collection[Version]) -> set[Version]:
 def _tells(receipt: Receipt, dataset_id: str, code: str) -> bool:
     """Whether a receipt proves where a dataset came from, or says what this very code says."""
     entry = receipt.file.entry
-    return dataset_id in made_by(entry) and (not isinstance(entry, AssertedEntry) or entry.code == code)
+    return dataset_id in made_by(entry) and (
+        not isinstance(entry, AssertedEntry) or session.project().source_of(receipt) == code
+    )
 
 
 def _cell(version: Version) -> int | None:

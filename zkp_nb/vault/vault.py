@@ -3,7 +3,7 @@
 A commitment hides a table because its blinding is drawn from a 32-byte seed. The seed and the table
 together open it; the seed is kept here and nowhere else. Whoever has a seed can test guesses
 about the table against its public commitments, so the file is readable by its owner alone and git is
-told to leave it.
+told to leave it. It also keeps what the log must not have: the source code of asserted steps, and private names.
 """
 
 from __future__ import annotations
@@ -20,10 +20,17 @@ from zkp_nb.errors import VaultError
 SEED_SIZE: Final = 32
 """Bytes of the seed of a commitment's randomness."""
 
+_PRIVATE: Final = """
+    CREATE TABLE sources (hash TEXT PRIMARY KEY, dataset TEXT NOT NULL, salt BLOB NOT NULL, code TEXT NOT NULL);
+    CREATE INDEX sources_by_dataset ON sources (dataset);
+    CREATE TABLE notes (key TEXT PRIMARY KEY, dataset TEXT NOT NULL, note TEXT NOT NULL);
+"""
+"""The tables that version 2 adds."""
+
 _SCHEMA: Final = Schema(
     label="vault",
     application_id=0x7A6B7076,  # "zkpv"
-    version=1,
+    version=2,
     script="""
         CREATE TABLE openings (
             dataset TEXT PRIMARY KEY,
@@ -36,8 +43,10 @@ _SCHEMA: Final = Schema(
         CREATE INDEX openings_by_digest ON openings (digest);
         CREATE TABLE parents (dataset TEXT NOT NULL, place INTEGER NOT NULL, parent TEXT NOT NULL,
                               PRIMARY KEY (dataset, place));
-    """,
+    """
+    + _PRIVATE,
     error=VaultError,
+    changes=(_PRIVATE,),
 )
 
 
@@ -68,6 +77,15 @@ class Vault:
     def close(self) -> None:
         """Release the file."""
         self._database.close()
+
+    def copy(self, path: Path) -> Vault:
+        """A new vault in that file, with everything that this one has."""
+        copy = Vault.open(path)
+        with self._database.reading() as ours, copy._database.writing() as theirs:
+            for table in ("openings", "parents", "sources", "notes"):
+                for row in ours.execute(f"SELECT * FROM {table} ORDER BY rowid"):
+                    theirs.execute(f"INSERT INTO {table} VALUES ({', '.join('?' * len(row))})", row)
+        return copy
 
     def put_opening(
         self,
@@ -145,6 +163,36 @@ class Vault:
             ).fetchall()
         return [parent for (parent,) in rows]
 
+    def put_source(self, digest: str, dataset_id: str, salt: bytes, code: str) -> None:
+        """Keep the code that is said to have made a dataset, under its salted hash; durably before this returns."""
+        with self._database.writing() as connection:
+            row = (digest, dataset_id, salt, code)
+            connection.execute("INSERT INTO sources VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", row)
+
+    def source(self, digest: str) -> tuple[bytes, str] | None:
+        """The salt and the code with this hash; None where the vault does not have them."""
+        with self._database.reading() as connection:
+            row = connection.execute("SELECT salt, code FROM sources WHERE hash = ?", (digest,)).fetchone()
+        return None if row is None else (row[0], row[1])
+
+    def salt_of(self, dataset_id: str, code: str) -> bytes | None:
+        """The salt under which this code of this dataset is kept already."""
+        with self._database.reading() as connection:
+            query = "SELECT salt FROM sources WHERE dataset = ? AND code = ?"
+            row = connection.execute(query, (dataset_id, code)).fetchone()
+        return None if row is None else row[0]
+
+    def put_note(self, key: str, dataset_id: str, note: str) -> None:
+        """Keep a private note that belongs to a dataset, in place of any earlier one with that key."""
+        with self._database.writing() as connection:
+            connection.execute("INSERT OR REPLACE INTO notes VALUES (?, ?, ?)", (key, dataset_id, note))
+
+    def note(self, key: str) -> str | None:
+        """The note with that key; None where there is none."""
+        with self._database.reading() as connection:
+            row = connection.execute("SELECT note FROM notes WHERE key = ?", (key,)).fetchone()
+        return None if row is None else row[0]
+
     def forget(self, dataset_id: str) -> None:
         """Erase what is kept of a dataset, its seed also from the disk blocks of the file.
 
@@ -154,6 +202,6 @@ class Vault:
             VaultError: the file cannot be written.
         """
         with self._database.writing() as connection:
-            connection.execute("DELETE FROM openings WHERE dataset = ?", (dataset_id,))
-            connection.execute("DELETE FROM parents WHERE dataset = ?", (dataset_id,))
+            for table in ("openings", "parents", "sources", "notes"):
+                connection.execute(f"DELETE FROM {table} WHERE dataset = ?", (dataset_id,))
         self._database.erase_log()

@@ -53,7 +53,7 @@ def globals_read(variables: Mapping[str, Any], name: str) -> Collection[str]:
 
 def loop_variables(code: str) -> set[str]:
     """Names that the loops of a cell bind: each turn gives them another value, which may have a name of its own."""
-    return set[str]().union(*map(_looped, _statements(code)))
+    return set[str]().union(*map(_looped, statements_of(code)))
 
 
 def _looped(statement: ast.stmt) -> set[str]:
@@ -76,7 +76,7 @@ def read_cell(
             target, such as arguments that a function edits; they count as edited where they are mentioned.
         failed_at: line at which the cell raised; what stands below did not run.
     """
-    body = _statements(code)
+    body = statements_of(code)
     if failed_at is not None:
         body = [statement for statement in body if statement.lineno <= failed_at]
     return _Walk(body, globals_of, touched).made()
@@ -86,7 +86,7 @@ def read_statements(
     code: str, globals_of: Callable[[str], Collection[str]]
 ) -> Iterator[tuple[ast.stmt, Mapping[str, Made]]]:
     """Each statement of a cell, and what it made each variable from: values from before it."""
-    for statement in _statements(code):
+    for statement in statements_of(code):
         yield statement, _Walk([statement], globals_of, ()).made()
 
 
@@ -128,11 +128,11 @@ def _said(cell: str) -> tuple[_Said, ...]:
     return tuple(
         _Said(
             each.lineno,
-            frozenset({each.name} if isinstance(each, _DEFINITIONS) else _written(each)),
+            frozenset({each.name} if isinstance(each, _DEFINITIONS) else written_by(each)),
             frozenset(_named(each)),
             ast.unparse(each),
         )
-        for each in _statements(cell)
+        for each in statements_of(cell)
     )
 
 
@@ -146,7 +146,8 @@ def _named(statement: ast.stmt) -> Iterator[str]:
                 yield from re.findall(r"@(\w+)", text)
 
 
-def _statements(code: str) -> list[ast.stmt]:
+def statements_of(code: str) -> list[ast.stmt]:
+    """The statements of a cell; none if it cannot be parsed."""
     try:
         return ast.parse(code).body
     except (SyntaxError, ValueError, RecursionError):
@@ -161,7 +162,7 @@ class _Walk:
         self._globals_of = globals_of
         self._state: dict[str, frozenset[Ref]] = {}
         self._code: dict[str, tuple[str, ...]] = {}
-        written = [*map(_written, body)]
+        written = [*map(written_by, body)]
         self._touched = set(touched).difference(*written)
         self._writes = [
             set[str]() if isinstance(each, _DEFINITIONS) else names | (self._touched & set(_loaded(each)))
@@ -210,7 +211,7 @@ class _Walk:
             case ast.AnnAssign(target=target, value=value) if value is not None:
                 self._assign(target, value, statement)
             case ast.For(target=target, iter=over, body=body, orelse=orelse):
-                for name in _written(ast.Assign([target], over)):
+                for name in written_by(ast.Assign([target], over)):
                     self._write(name, self._read(over), statement)
                 # A second round lets what one round made flow into the next.
                 self._block([*body, *body, *orelse])
@@ -231,7 +232,7 @@ class _Walk:
             case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
                 return
             case _:
-                for name in _written(statement):
+                for name in written_by(statement):
                     edit = name in _edited(statement)
                     self._write(name, self._read(statement), statement, edit=edit)
         for name in self._touched & set(_loaded(statement)):
@@ -260,7 +261,7 @@ class _Walk:
                 values = value.elts
             sources = [self._read(each) for each in values]
             for each, source in zip(target.elts, sources, strict=True):
-                for name in _written(ast.Assign([each], value)):
+                for name in written_by(ast.Assign([each], value)):
                     self._write(name, source, statement)
             return
         if isinstance(target, ast.Starred):
@@ -277,7 +278,7 @@ _MUTATING = frozenset(
 )
 
 
-def _written(node: ast.AST) -> set[str]:
+def written_by(node: ast.AST) -> set[str]:
     """Names that a statement, or one inside it, assigns or edits."""
     found: set[str] = set()
     for each in _walk(node):

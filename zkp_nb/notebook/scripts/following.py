@@ -21,6 +21,7 @@ from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
+from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.code.looping import MAX_TURNS
 from zkp_nb.notebook.scripts.files import FUNCTIONS, FileCall, file_call, read_again
 from zkp_nb.notebook.scripts.runs import Run, own_names, shared_names
@@ -164,7 +165,14 @@ class Follower:
         for name, value in dict(run.frame.f_locals).items():
             called = run.called(name)
             if is_constant(value):
-                constants.append(f"{called} = {value!r}")
+                # Without an argument it is a default, which the function's own code has, or a library passed it.
+                given = arguments.get(name)
+                source = (
+                    f"{run.frame.f_code.co_name}()"
+                    if given is None
+                    else ast.unparse(expression(given, self._stack[-1].names, self._stack[-1].results))
+                )
+                constants.append(f"{called} = {value!r}{RUN_TIME}{source}")
             elif name in arguments:
                 above = self._stack[-1]
                 made[called] = ast.unparse(expression(arguments[name], above.names, above.results))

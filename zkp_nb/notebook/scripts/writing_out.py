@@ -11,6 +11,7 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final
 
+from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.code.replacing import copied
 
 _CONSTANT: Final = (bool, int, float, str, type(None))
@@ -53,7 +54,8 @@ def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values
             # Only this turn: the body follows in cells of its own.
             given = [each.id for each in ast.walk(target) if isinstance(each, ast.Name)]
             if all(is_constant(values.get(name)) for name in given):
-                return "\n".join(f"{names.get(name, name)} = {values.get(name)!r}" for name in given)
+                source = RUN_TIME + ast.unparse(expression(over, names, results))
+                return "\n".join(f"{names.get(name, name)} = {values.get(name)!r}{source}" for name in given)
             statement = ast.For(target, over, [ast.Pass()], [], lineno=0)
         case ast.With(items=items):
             statement = ast.With(items, [ast.Pass()], lineno=0)

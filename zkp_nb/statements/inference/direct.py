@@ -7,7 +7,9 @@ data: it would tell everybody a value of it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import partial
 
 from zkp_nb.errors import StatementError, TableError
@@ -117,9 +119,23 @@ def _holds(wrong: Callable[[], Mask]) -> bool:
         return False
 
 
-def tried(state: Callable[[], Statement]) -> Statement | None:
-    """The statement, None where it does not hold or cannot be made."""
+_veto: ContextVar[Callable[[Statement], bool]] = ContextVar("veto", default=lambda statement: False)
+
+
+@contextmanager
+def vetoing(is_vetoed: Callable[[Statement], bool]) -> Iterator[None]:
+    """Makes every search within the block pass over some statements, as if they did not hold."""
+    token = _veto.set(is_vetoed)
     try:
-        return state()
+        yield
+    finally:
+        _veto.reset(token)
+
+
+def tried(state: Callable[[], Statement]) -> Statement | None:
+    """The statement, None where it does not hold, cannot be made or is vetoed."""
+    try:
+        statement = state()
     except (StatementError, TableError):
         return None
+    return None if _veto.get()(statement) else statement

@@ -1,0 +1,113 @@
+"""What the user wrote in the code of one step. `zkp_nb.notebook.code.literals` reads it from a notebook."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from datetime import date, datetime, timedelta
+from decimal import Decimal
+from fractions import Fraction
+from typing import Final, Literal
+
+Spread = Literal["flags", "pivot", "transpose"]
+"""Operations that turn values into column names."""
+
+_NUMBER: Final = re.compile(r"-?(?:0|[1-9][0-9]{0,60})(?:\.[0-9]{1,60})?(?:e[-+]?[0-9]{1,3})?")
+
+EMBEDDED: Final = re.compile(
+    r"""'(?P<single>(?:[^'\\]|\\.|'')*)'|"(?P<double>(?:[^"\\]|\\.)*)"|`(?P<name>[^`]*)`"""
+    r"|(?<![\w.])(?P<number>(?:\d[\d_]*(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d{1,3})?)(?!\w)|(?P<word>\w+)",
+    re.DOTALL,
+)
+"""The tokens of a query or a predicate that is given as a string."""
+
+
+@dataclass(frozen=True)
+class Written:
+    """The literals in the code of a step, and how that code may get values out of the data.
+
+    Attributes:
+        values: `keys_of` each literal.
+        words: identifiers, and the words in strings.
+        known: there is code. Without it nothing is known about where a constant came from.
+        closed: the code calculates its numbers from literals alone.
+        picks: it takes single cells out of a frame.
+        extremes: columns whose minimum or maximum it takes; "" if it does not name them.
+        quantiles: it takes a median or another quantile.
+        spreads: it turns values into column names.
+        frames: those that it reads, by variable; they need not be committed.
+    """
+
+    values: frozenset[object] = field(default=frozenset(), repr=False)
+    words: frozenset[str] = field(default=frozenset(), repr=False)
+    known: bool = False
+    closed: bool = False
+    picks: bool = False
+    extremes: frozenset[str] = frozenset()
+    quantiles: bool = False
+    spreads: frozenset[Spread] = frozenset()
+    frames: tuple[object, ...] = field(default=(), repr=False, compare=False)
+
+    @classmethod
+    def of(cls, literals: Iterable[object]) -> Written:
+        """Literals that are known without their code, such as the text of a query."""
+        values: set[object] = set()
+        words: set[str] = set()
+        for each in literals:
+            values |= keys_of(each)
+            if isinstance(each, str):
+                values.update(key for inner in embedded(each) for key in keys_of(inner))
+                words.update(re.findall(r"\w+", each))
+        return cls(frozenset(values), frozenset(words))
+
+    @classmethod
+    def of_claims(cls, texts: Iterable[str]) -> Written:
+        """The arguments of claims, given as one would write them. The caller chose every constant in them."""
+        arguments = (argument for each in texts for argument in (each, *embedded(each)))
+        return replace(cls.of(arguments), closed=True)
+
+    def __contains__(self, value: object) -> bool:
+        return not self.values.isdisjoint(keys_of(value))
+
+
+def embedded(text: str) -> Iterator[object]:
+    """The literals inside a string that is a query or a predicate."""
+    for found in EMBEDDED.finditer(text):
+        if found["number"]:
+            yield Decimal(found["number"].replace("_", ""))
+        elif not found["word"]:
+            inner = found[0][1:-1]
+            yield inner
+            yield re.sub(r"\\(.)", r"\1", inner.replace("''", "'"))
+
+
+def keys_of(value: object) -> set[object]:
+    """Forms under which a value is compared: code and statements write the same number or time differently.
+
+    Numbers lose their sign, as code negates and subtracts them.
+    """
+    match value:
+        case bool() | None:
+            return {value}
+        case int() | float() | Decimal() | Fraction():
+            with suppress(ValueError, OverflowError):
+                return {abs(Fraction(repr(value) if isinstance(value, float) else value))}
+            return {str(abs(float(value)))}
+        case datetime():
+            return {value}
+        case date():
+            return {datetime(value.year, value.month, value.day)}
+        case timedelta():
+            return {abs(Fraction(value // timedelta(microseconds=1), 10**6))}
+        case bytes():
+            return {value.hex()}
+        case str():
+            number = value.removesuffix(" s")
+            if _NUMBER.fullmatch(number):
+                return {value, abs(Fraction(number))}
+            with suppress(ValueError):
+                return {value, datetime.fromisoformat(value)}
+            return {"inf" if value == "-inf" else value}
+    return set()
