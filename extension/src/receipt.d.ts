@@ -8,12 +8,17 @@ declare module '*/static/receipt.js' {
   export interface IReceiptView {
     readonly ok: boolean;
     readonly status: 'proven' | 'asserted' | 'committed' | 'refused';
+    readonly exact: boolean;
+    readonly grade: IReceiptView['status'] | 'weak' | 'unchecked';
     readonly shape: string;
+    readonly label: string;
     readonly sentence: string;
     readonly checked_by: string;
     readonly checks: readonly Row[];
+    readonly warnings: readonly string[];
     readonly trust: readonly string[];
     readonly facts?: readonly Row[];
+    readonly disclosed?: readonly Row[];
     readonly results?: readonly Row[];
     readonly datasets?: readonly {
       readonly name: string;

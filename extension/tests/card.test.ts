@@ -6,10 +6,14 @@ import { receiptCard, type IReceiptView, type Shown } from '../../zkp_nb/noteboo
 const view: IReceiptView = {
   ok: true,
   status: 'proven',
+  exact: true,
+  grade: 'proven',
   shape: '✓',
+  label: 'proven',
   sentence: '<img src=x onerror=alert(1)> is what it says.',
   checked_by: 'a test',
   checks: [],
+  warnings: [],
   trust: [],
   facts: [['Proof', '<b>640</b> bytes']]
 };
@@ -34,8 +38,17 @@ test('nothing is called proven before it is checked', () => {
   expect(unchecked.textContent).toContain('It claims, unchecked: x is y');
 });
 
+test('a weak proof does not get the badge of an exact one', () => {
+  const weak = { exact: false, grade: 'weak', label: 'proven, weak', warnings: ['Weak: any rows.'] } as const;
+  const card = drawn({ kind: 'checked', view: { ...view, ...weak } });
+  expect(card.querySelector('.zkp-proven')).toBeNull();
+  expect(card.querySelector('.zkp-weak')?.textContent).toContain('proven, weak');
+  expect(card.querySelector('.zkp-warning')?.textContent).toBe('Weak: any rows.');
+});
+
 test('of a refused receipt no fact is told', () => {
-  const card = drawn({ kind: 'checked', view: { ...view, ok: false, status: 'refused', shape: '✗' } });
+  const refused = { ok: false, status: 'refused', grade: 'refused', shape: '✗', label: 'refused' } as const;
+  const card = drawn({ kind: 'checked', view: { ...view, ...refused } });
   expect(card.querySelector('.zkp-refused')).not.toBeNull();
   expect(card.textContent).not.toContain('640');
 });

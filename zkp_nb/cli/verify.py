@@ -6,7 +6,7 @@ import json
 import shutil
 import sys
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
@@ -16,7 +16,7 @@ from zkp_nb._deferred import defer_data_libraries
 from zkp_nb.cli.output import data_file, say, tell
 from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import ReceiptError
-from zkp_nb.notebook.views.words import SHAPES
+from zkp_nb.notebook.views.words import SHAPES, grade_of_verdict, grade_words, limits
 
 if TYPE_CHECKING:
     from zkp_nb.provenance import Answer, Trace
@@ -34,6 +34,19 @@ def _read_keys(_: click.Context, option: click.Parameter, given: Sequence[str]) 
         return [str(VerifierKey.parse(key)) for key in given]
     except NoteError as error:
         raise click.BadParameter(str(error), param=option) from None
+
+
+def _read_pins(_: click.Context, option: click.Parameter, given: Sequence[str]) -> Mapping[str, str]:
+    from zkp_nb.pins import malformed
+
+    pins: dict[str, str] = {}
+    for each in given:
+        name, _equals, dataset = each.rpartition("=")
+        if wrong := malformed(name, dataset):
+            raise click.BadParameter(f"{wrong} Write NAME=ID.", param=option)
+        if pins.setdefault(name, dataset.lower()) != dataset.lower():
+            raise click.BadParameter("One name is pinned to two ids.", param=option)
+    return pins
 
 
 _verifier = click.option(
@@ -74,6 +87,14 @@ _allow_asserted = click.option(
     help="The .opening file that came with it; by default FILE.opening.",
 )
 @file_options
+@click.option(
+    "--pin",
+    "pins",
+    multiple=True,
+    metavar="NAME=ID",
+    callback=_read_pins,
+    help="The table of this name must have this id, which you noted earlier; may be repeated.",
+)
 @_allow_asserted
 @click.option("--json", "as_json", is_flag=True, help="One JSON array on stdout.")
 def verify(
@@ -83,6 +104,7 @@ def verify(
     table: Path | None,
     opening: Path | None,
     reading: FileOptions,
+    pins: Mapping[str, str],
     allow_asserted: bool,
     as_json: bool,
 ) -> int:
@@ -95,7 +117,7 @@ def verify(
     from zkp_nb.openings import SUFFIX
     from zkp_nb.provenance.reading import receipt_files
     from zkp_nb.statements.naming import fenced
-    from zkp_nb.verdict import called_alike, verify_together
+    from zkp_nb.verdict import called_alike, verify_together, with_pins
 
     if table is not None and opening is None and (beside := Path(f"{table}{SUFFIX}")).exists():
         opening = beside
@@ -106,7 +128,7 @@ def verify(
     held = None if table is None else reading.file(table)
     files = [file for path in paths for file in receipt_files(path)]
     found = verify_together(files, verifier=verifier, ledger_keys=keys, table=held, opening=opening)
-    verdicts = list(zip(files, found, strict=True))
+    verdicts = list(zip(files, with_pins(found, pins), strict=True))
     if as_json:
         click.echo(json.dumps([_verdict_document(file, verdict) for file, verdict in verdicts], indent=2))
     else:
@@ -214,12 +236,15 @@ def _say_within(indent: int, text: str) -> None:
 def _print_verdict(file: Path, verdict: Verdict) -> None:
     from zkp_nb.statements.naming import fenced
 
+    grade = grade_of_verdict(verdict)
     if not verdict.ok or not verdict.status:
-        say(f"{SHAPES['refused']} {file}: REFUSED")  # why is said on stderr
+        say(f"{SHAPES[grade]} {file}: {grade_words(grade).upper()}")  # why is said on stderr
         return
-    tell(f"{SHAPES[verdict.status]} {file}:", str(verdict))
+    tell(f"{SHAPES[grade]} {file}:", str(verdict))
+    for line in limits(verdict.weaknesses, verdict.assumptions):
+        say(f"    {line}")
     for check in verdict.checks:
-        if check.name == "table":
+        if check.name in ("table", "pin"):
             say(f"    {check.detail}")
     for name, dataset in verdict.tables.items():
         say(f"    table  {dataset} is {fenced(name)}")
@@ -236,7 +261,9 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
     from zkp_nb.provenance.words import answers, remarks
 
     def written(said: Said) -> dict[str, Any]:
-        return {name: value for name, value in vars(said).items() if name != "statement"}
+        return {name: value for name, value in vars(said).items() if name != "statement"} | {
+            "exact": said.exact
+        }
 
     tables = [
         {
@@ -252,7 +279,7 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
     return {
         "ok": ok,
         "answers": [
-            {"ok": each.ok, "sentence": each.sentence}
+            {"ok": each.ok, "exact": each.exact, "assumptions": each.assumptions, "sentence": each.sentence}
             for each in (answers(trace) if answer is None else [answer])
         ],
         "tables": tables,
@@ -266,6 +293,10 @@ def _verdict_document(file: Path, verdict: Verdict) -> dict[str, Any]:
         "file": str(file),
         "ok": verdict.ok,
         "status": verdict.status,
+        "unsupported": verdict.unsupported,
+        "exact": verdict.exact,
+        "weaknesses": verdict.weaknesses,
+        "assumptions": verdict.assumptions,
         "sentence": verdict.sentence,
         "failure": verdict.failure,
         "origin": verdict.origin,

@@ -5,6 +5,9 @@ const module = (source) => URL.createObjectURL(new Blob([source], { type: "text/
 const { add, receiptCard } = await import(module(text("receipt.js")));
 const { showGraph } = await import(module(text("graph.js")));
 
+// A file name may hold control characters that reorder or hide its text.
+const printable = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (each) => `\\u{${each.codePointAt(0).toString(16)}}`);
+
 const ENOUGH = 2 ** 23; // bytes of a file: the verifier refuses longer receipts than that
 
 const state = document.getElementById("state");
@@ -51,7 +54,7 @@ async function take(files) {
     const content = new TextDecoder().decode(data);
     if (receipts.has(content)) continue;
     const section = add(document.getElementById("receipts"), "section");
-    const title = add(section, "h2", file.name);
+    const title = add(section, "h2", printable(file.name));
     if (own.has(file)) save(title, file);
     receipts.set(content, { name: file.name, data, place: add(section, "div") });
     check(receipts.get(content));

@@ -83,6 +83,7 @@ class Answer:
         tables: those on the way, each after those that it came from.
         begins: ids of those that were named, of which it does not matter where they came from.
         exact: it is ok, and every step is proven and exact: none left the prover a choice of rows or values.
+        assumptions: column types that the receipts of these steps rely on without proving them; see `Verdict`.
     """
 
     ok: bool
@@ -90,6 +91,7 @@ class Answer:
     tables: tuple[Table, ...] = field(repr=False)
     begins: tuple[str, ...] = field(default=(), repr=False)
     exact: bool = False
+    assumptions: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         return self.ok
@@ -201,7 +203,17 @@ class Trace:
         ok = ok and bool(steps) and not doubts
         sentence = words.answer(self, wanted, began, steps) + words.weak(steps)
         sentence += words.further(self, grown) + words.but(doubts)
-        return Answer(ok, sentence, tables, named, exact=ok and all(each.exact for each in steps))
+        exact = ok and all(each.exact for each in steps)
+        return Answer(ok, sentence, tables, named, exact, self._assumed(steps))
+
+    def _assumed(self, steps: Iterable[Said]) -> tuple[str, ...]:
+        """What the receipts of some steps assume; of several receipts of one step, that which assumes least."""
+        least = (min((self._assumptions[name] for name in each.receipts), key=len) for each in steps)
+        return tuple(dict.fromkeys(each for assumptions in least for each in assumptions))
+
+    @cached_property
+    def _assumptions(self) -> Mapping[str, tuple[str, ...]]:
+        return {each.name: each.verdict.assumptions for each in self.receipts}
 
     def above(self, table: str) -> tuple[str, ...]:
         """Ids of a table and all that it came from."""

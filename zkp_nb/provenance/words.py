@@ -40,6 +40,8 @@ def lines(trace: Trace, about: Answer | None = None) -> Iterator[Line]:
         yield Line(0, "")
     for each_answer in answers(trace) if about is None else [about]:
         yield Line(0, each_answer.sentence)
+        for assumption in each_answer.assumptions:
+            yield Line(_INDENT, printable(f"Assumed, not proven: {assumption}"))
     for remark in remarks(trace):
         yield Line(0, remark)
 
@@ -147,9 +149,14 @@ def remarks(trace: Trace) -> Iterator[str]:
         verb = "speaks" if len(alone) == 1 else "speak"
         yield printable(f"{listed(alone)} {verb} of no table that another receipt names.")
     for each in trace.receipts:
-        if not each.verdict.ok:
+        if each.verdict.unsupported:
+            yield printable(f"? {each.name} is not checked, and links nothing: {each.verdict.failure}")
+        elif not each.verdict.ok:
             yield printable(f"✗ {each.name} does not verify, and links nothing: {each.verdict.failure}")
     held = [each for each in trace.receipts if each.file]
+    if assuming := [each.name for each in held if each.verdict.assumptions]:
+        which = listed(assuming) if len(assuming) <= _SHOWN else f"{len(assuming)} receipts"
+        yield printable(f"Column types are assumed, not proven, in {which}: zkp verify lists them.")
     origins = {each.verdict.origin for each in held if each.verdict.status == "proven"}
     if "dev" in origins:
         yield "Proofs are of a development set-up: whoever made it could forge them."
@@ -163,13 +170,15 @@ def remarks(trace: Trace) -> Iterator[str]:
 def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
     """Why not all of it is proven; empty where it is."""
     said = [*trace.order.changes, *trace.order.facts]
-    refused = sum(not each.verdict.ok for each in trace.receipts)
+    newer = sum(each.verdict.unsupported for each in trace.receipts)
+    refused = sum(not each.verdict.ok for each in trace.receipts) - newer
     asserted = 0 if allow_asserted else sum(each.status == "asserted" for each in said)
     doubtful = sum(bool(each.doubt) for each in said)
     found = [
         f"{count_of(number, noun)} {one if number == 1 else many}"
         for number, noun, one, many in (
             (refused, "receipt", "does not verify", "do not verify"),
+            (newer, "receipt", "is of a newer format", "are of a newer format"),
             (asserted, "statement", "is only asserted", "are only asserted"),
             (doubtful, "statement", "is in doubt", "are in doubt"),
         )

@@ -21,9 +21,21 @@ from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry
-from zkp_nb.notebook.views.words import SHAPES, origin_words, seconds, type_words
+from zkp_nb.notebook.views.words import (
+    SHAPES,
+    grade_of,
+    grade_of_line,
+    grade_of_verdict,
+    grade_words,
+    limits,
+    origin_words,
+    privacy_notes,
+    seconds,
+    type_words,
+)
 from zkp_nb.receipt import Dataset, Receipt, Timings
-from zkp_nb.verdict import Verdict, shape_of
+from zkp_nb.statements.naming import printable
+from zkp_nb.verdict import Verdict, assumes_types, shape_of
 
 if TYPE_CHECKING:
     from zkp_nb.project import LogLine
@@ -54,16 +66,17 @@ class LogView:
             return "The log is empty."
         width = len(f"{max(line.index for line in self.lines):,}")
         return "\n".join(
-            f"{line.index:>{width},}  {SHAPES[line.status]} {line.sentence} [{line.status}]"
-            for line in self.lines
+            f"{line.index:>{width},}  {SHAPES[grade]} {line.sentence} [{grade_words(grade)}]"
+            for line, grade in zip(self.lines, map(grade_of_line, self.lines), strict=True)
         )
 
 
 def receipt_bundle(receipt: Receipt) -> Bundle:
     """A receipt's card."""
     html = card(
-        sentence_head(receipt.status, receipt.sentence),
+        sentence_head(grade_of(receipt), receipt.sentence),
         _notes(receipt),
+        _disclosed(receipt),
         _folded(_facts("Receipt", receipt_facts(receipt))),
     )
     return {"text/plain": str(receipt), "text/html": html, RECEIPT_TYPE: json.loads(receipt.to_bytes())}
@@ -112,6 +125,8 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
     html = card(
         sentence_head(receipt.status, receipt.sentence),
         _notes(receipt),
+        warnings_html([dataset.omitted] if dataset.omitted else []),
+        _disclosed(receipt),
         _folded(
             _facts("Commitment", rows)
             + grid("Columns, as everybody may see them", ("Column", "Type"), columns)
@@ -122,11 +137,11 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
 
 def verdict_bundle(verdict: Verdict) -> Bundle:
     """What a verifier says, check by check."""
-    status = verdict.status if verdict.ok and verdict.status else "refused"
-    sentence = verdict.sentence if verdict.ok else verdict.failure
+    sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
     checks = [(check.name, "✓ holds" if check.ok else "✗ fails", check.detail) for check in verdict.checks]
     html = card(
-        sentence_head(status, sentence),
+        sentence_head(grade_of_verdict(verdict), sentence),
+        warnings_html(limits(verdict.weaknesses, verdict.assumptions) if verdict.ok else ()),
         grid("Checks", ("Check", "Result", "What was seen"), checks),
         *([grid("Tables", ("Name", "Id"), [*verdict.tables.items()])] if verdict.tables else []),
     )
@@ -136,8 +151,8 @@ def verdict_bundle(verdict: Verdict) -> Bundle:
 def log_bundle(view: LogView) -> Bundle:
     """The log as a table."""
     rows = [
-        (f"{line.index:,}", line.when, f"{SHAPES[line.status]} {line.status}", line.sentence)
-        for line in view.lines
+        (f"{line.index:,}", line.when, f"{SHAPES[grade]} {grade_words(grade)}", line.sentence)
+        for line, grade in zip(view.lines, map(grade_of_line, view.lines), strict=True)
     ]
     table = grid("Log, newest entries", ("Entry", "When", "Status", "What it says"), rows)
     html = card(f'<div class="zkp-log">{table}</div>')
@@ -195,24 +210,48 @@ def card(*parts: str) -> str:
 def sentence_head(status: str, sentence: str) -> str:
     """A sentence after its status, as HTML."""
     shape = f'<span aria-hidden="true">{SHAPES[status]}</span>'
-    return (
-        f'<p><span class="zkp-badge zkp-{status}">{shape} {status}</span><span>{escape(sentence)}</span></p>'
-    )
+    badge = f'<span class="zkp-badge zkp-{status}">{shape} {grade_words(status)}</span>'
+    return f"<p>{badge}<span>{_lines(sentence)}</span></p>"
+
+
+def _lines(text: str) -> str:
+    return "\n".join(map(as_html, text.split("\n")))
+
+
+def as_html(text: str) -> str:
+    """A line of text in which a stranger may have chosen names: control characters become escapes."""
+    return escape(printable(text))
+
+
+def warnings_html(lines: Sequence[str]) -> str:
+    """Sentences that a reader must not miss."""
+    return "".join(f'<p class="zkp-warning">{as_html(each)}</p>' for each in lines)
 
 
 def _notes(receipt: Receipt) -> str:
     origin = "" if receipt.status == "asserted" else receipt.origin
     notes = caveats(receipt.file.entry, origin)
-    return "".join(f'<p class="zkp-quiet">{escape(each)}</p>' for each in notes)
+    quiet = "".join(f'<p class="zkp-quiet">{as_html(each)}</p>' for each in notes)
+    assumptions = receipt.verify().assumptions if assumes_types(receipt.file) else ()
+    return warnings_html(limits(receipt.weaknesses, assumptions) + privacy_notes(receipt.disclosed)) + quiet
 
 
-def _folded(body: str) -> str:
-    return f"<details><summary>Details</summary>{body}</details>"
+def _disclosed(receipt: Receipt) -> str:
+    rows = "".join(
+        f'<tr><th scope="row">{label}</th><td class="zkp-lines">{_lines(text)}</td></tr>'
+        for label, text in receipt.disclosed.rows()
+        if label != "withheld"  # stands above, unfolded
+    )
+    return _folded(_table("Public", f"<tbody>{rows}</tbody>"), "What this receipt discloses")
+
+
+def _folded(body: str, summary: str = "Details") -> str:
+    return f"<details><summary>{summary}</summary>{body}</details>"
 
 
 def _facts(caption: str, rows: Sequence[tuple[str, str]]) -> str:
     body = "".join(
-        f'<tr><th scope="row">{escape(label)}</th><td>{escape(value)}</td></tr>' for label, value in rows
+        f'<tr><th scope="row">{as_html(label)}</th><td>{as_html(value)}</td></tr>' for label, value in rows
     )
     return _table(caption, f"<tbody>{body}</tbody>")
 
@@ -222,8 +261,8 @@ def grid(caption: str, heads: Sequence[str], rows: Sequence[Sequence[str]]) -> s
     head = "".join(f'<th scope="col">{escape(each)}</th>' for each in heads)
     body = ""
     for first, *others in rows:
-        cells = "".join(f"<td>{escape(each)}</td>" for each in others)
-        body += f'<tr><th scope="row">{escape(first)}</th>{cells}</tr>'
+        cells = "".join(f"<td>{as_html(each)}</td>" for each in others)
+        body += f'<tr><th scope="row">{as_html(first)}</th>{cells}</tr>'
     return _table(caption, f"<thead><tr>{head}</tr></thead><tbody>{body}</tbody>")
 
 

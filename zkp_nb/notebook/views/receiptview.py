@@ -7,15 +7,24 @@ as `zkp verify`. Of a receipt that is refused nothing is told but why.
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from importlib.metadata import version
 from typing import Any, Final
 
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.notebook.views.cards import MAX_COLUMNS, caveats, receipt_facts
-from zkp_nb.notebook.views.words import SHAPES, seconds, type_words
+from zkp_nb.notebook.views.words import (
+    SHAPES,
+    grade_of_verdict,
+    grade_words,
+    limits,
+    privacy_notes,
+    seconds,
+    type_words,
+)
 from zkp_nb.receipt import Receipt
+from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import quoted
 from zkp_nb.verdict import verify
 
@@ -34,40 +43,58 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         ledger_keys: as for `zkp_nb.verify`.
 
     Returns:
-        JSON: `ok`; `status`, one of "proven", "asserted", "committed", "refused"; its `shape`; `sentence`, or why
-        it is refused; `checked_by`; `checks` as rows of name, result, detail; `trust`, sentences; and, unless it is
-        refused, `facts` and `results` as rows, and `datasets` with name, rows, id, columns, and how many `more`
-        columns there are.
+        JSON: `ok`; `status`, one of "proven", "asserted", "committed", "refused"; `exact`; `grade`, which is
+        "weak" where it is proven and not exact, "unchecked" where its format is too new, else the status; its `shape`
+        and `label`; `sentence`, or why it is refused;
+        `checked_by`; `checks` as rows of name, result, detail; `warnings` and `trust`, sentences; and, unless
+        it is refused, `facts`, `results` and `disclosed` as rows, and `datasets` with name, rows, id, columns, and how
+        many `more` columns there are.
     """
     began = time.perf_counter()
     verdict = verify(data, ledger_keys=ledger_keys)
     spent = time.perf_counter() - began
     status = verdict.status if verdict.ok and verdict.status else "refused"
+    grade = grade_of_verdict(verdict)
     view: View = {
         "ok": verdict.ok,
         "status": status,
-        "shape": SHAPES[status],
-        "sentence": verdict.sentence if verdict.ok else verdict.failure,
+        "exact": verdict.exact,
+        "grade": grade,
+        "shape": SHAPES[grade],
+        "label": grade_words(grade),
+        "sentence": verdict.sentence if verdict.ok else printable(verdict.failure),
         "checked_by": f"zkp-nb {version('zkp-nb')} {where}, offline, in {seconds(spent)}",
-        "checks": [[each.name, "✓ holds" if each.ok else "✗ fails", each.detail] for each in verdict.checks],
+        "checks": _rows(
+            (each.name, "✓ holds" if each.ok else "✗ fails", each.detail) for each in verdict.checks
+        ),
+        "warnings": [],
         "trust": [],
     }
     if not verdict.ok:
         return view
     file = ReceiptFile.parse(data)
     receipt = Receipt.of(file)
-    view["trust"] = caveats(file.entry, verdict.origin)
+    view["warnings"] = [
+        *map(printable, limits(verdict.weaknesses, verdict.assumptions) + privacy_notes(receipt.disclosed))
+    ]
+    view["disclosed"] = _rows(receipt.disclosed.rows())
+    view["trust"] = [*map(printable, caveats(file.entry, verdict.origin))]
     if not verdict.log_known:
         view["trust"].append("The key of the log is not known to you: ask its owner whether it is theirs.")
-    view["facts"] = [list(row) for row in receipt_facts(receipt)]
+    view["facts"] = _rows(receipt_facts(receipt))
     view["results"] = _results(file)
     view["datasets"] = [_dataset(record) for record in receipt.datasets]
     return view
 
 
+def _rows(rows: Iterable[Iterable[str]]) -> list[list[str]]:
+    """Rows of a table, with escapes for control characters."""
+    return [[*map(printable, row)] for row in rows]
+
+
 def _results(file: ReceiptFile) -> list[list[str]]:
     proven = (entry for entry in file.entries if isinstance(entry, ProofEntry))
-    rows = [list(row) for entry in proven for row in _result_rows(entry.statement)]
+    rows = _rows(row for entry in proven for row in _result_rows(entry.statement))
     more = len(rows) - MAX_RESULTS
     return rows if more <= 0 else [*rows[:MAX_RESULTS], ["…", f"and {more:,} more"]]
 
@@ -101,6 +128,6 @@ def _dataset(record: DatasetRecord) -> dict[str, Any]:
         "name": quoted(record.name),  # it stands among words
         "rows": f"{record.n_rows:,}",
         "id": record.id,
-        "columns": [[column.name, type_words(column.type, column.nullable)] for column in shown],
+        "columns": _rows((column.name, type_words(column.type, column.nullable)) for column in shown),
         "more": len(record.columns) - len(shown),
     }

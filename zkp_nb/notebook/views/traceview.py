@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from html import escape
-
-from zkp_nb.notebook.views.cards import Bundle, card, sentence_head
-from zkp_nb.notebook.views.graph import Graph, Node, State
+from zkp_nb.notebook.views.cards import Bundle, as_html, card, sentence_head, warnings_html
+from zkp_nb.notebook.views.graph import Graph, Node, columns_of
 from zkp_nb.notebook.views.graphview import graph_parts
 from zkp_nb.notebook.views.picture import graph_svg
-from zkp_nb.notebook.views.words import type_words
-from zkp_nb.provenance import Table, Trace
+from zkp_nb.notebook.views.words import limits
+from zkp_nb.provenance import Answer, Table, Trace
 from zkp_nb.provenance.words import answers, remarks, told
+from zkp_nb.statements.naming import printable
 from zkp_nb.trust import FORGEABLE
 
 
@@ -21,8 +20,11 @@ def trace_bundle(trace: Trace) -> Bundle:
         picture = graph_svg(graph) if graph.nodes else ""
     except ImportError:
         picture = ""
-    heads = [sentence_head("proven" if each.ok else "asserted", each.sentence) for each in answers(trace)]
-    rest = [f"<p>{escape(each)}</p>" for each in remarks(trace)]
+    heads = [
+        sentence_head(_grade(each), each.sentence) + warnings_html(limits((), each.assumptions))
+        for each in answers(trace)
+    ]
+    rest = [f"<p>{as_html(each)}</p>" for each in remarks(trace)]
     return {"text/plain": str(trace), "text/html": card(*heads, *graph_parts(graph, picture), *rest)}
 
 
@@ -33,19 +35,21 @@ def trace_graph(trace: Trace) -> Graph:
     return Graph(tuple(_node(table, table.record.srs_id in forgeable) for table in trace.tables))
 
 
+def _grade(answer: Answer) -> str:
+    return "proven" if answer.exact else "weak" if answer.ok else "asserted"
+
+
 def _node(table: Table, forgeable: bool) -> Node:
-    proven = all(each.proven for each in table.steps)
-    state: State = "committed" if not table.steps else "proven" if proven else "asserted"
     return Node(
         id=table.id,
-        name=table.name,
+        name=printable(table.name),
         rows=table.rows,
-        columns=tuple((each.name, type_words(each.type, each.nullable)) for each in table.record.columns),
-        state=state,
+        columns=columns_of(table.record),
+        state=table.grade,
         sentence=" ".join(map(told, table.steps)) or "Nothing is said about its origin.",
         parents=table.parents,
         facts=tuple(map(told, table.facts)),
-        dev=state == "proven" and forgeable,
+        dev=table.grade in ("proven", "weak") and forgeable,
         kind=table.steps[0].kind
         if len(table.steps) == 1
         else f"{len(table.steps)} steps"

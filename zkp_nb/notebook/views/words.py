@@ -22,13 +22,21 @@ SHAPES: Final = {
     "pending": "…",
     "failed": "✗",
     "unreadable": "?",
+    "unchecked": "?",
 }
 """The shape that goes with each status, so that it is not told by colour alone. "weak" is proven, but not exact."""
 
 
-def grade_of(said: Receipt | Verdict) -> str:
-    """The key of `SHAPES` for a receipt, or for a verdict that accepts one."""
-    return "weak" if said.weaknesses else said.status
+def grade_of(receipt: Receipt) -> str:
+    """The key of `SHAPES` for a receipt."""
+    return "weak" if receipt.weaknesses else receipt.status
+
+
+def grade_of_verdict(verdict: Verdict) -> str:
+    """The key of `SHAPES` for a verdict; "unchecked" for a receipt of a newer format."""
+    if not verdict.ok or not verdict.status:
+        return "unchecked" if verdict.unsupported else "refused"
+    return "weak" if verdict.weaknesses else verdict.status
 
 
 def grade_of_line(line: LogLine) -> str:
@@ -38,7 +46,7 @@ def grade_of_line(line: LogLine) -> str:
 
 def grade_words(grade: str) -> str:
     """What people read beside a shape."""
-    return "proven, weak" if grade == "weak" else grade
+    return {"weak": "proven, weak", "unchecked": "not checked"}.get(grade, grade)
 
 
 def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[str]:

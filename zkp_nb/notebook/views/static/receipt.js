@@ -42,10 +42,11 @@ function head(parent, shown) {
     if (shown.claim !== "") add(card, "p", `It claims, unchecked: ${shown.claim}`);
     add(card, "p", "Check it with “zkp verify FILE” on a machine with zkp-nb.", "zkp-quiet");
   } else {
-    const { status, shape, sentence, checked_by: by } = shown.view;
-    badge(line, status, shape, status);
+    const { grade, shape, label, sentence, warnings, checked_by: by } = shown.view;
+    badge(line, grade, shape, label);
     add(line, "span", sentence);
-    add(card, "p", `Checked just now by ${by}.`, "zkp-quiet");
+    for (const warning of warnings) add(card, "p", warning, "zkp-warning");
+    if (grade !== "unchecked") add(card, "p", `Checked just now by ${by}.`, "zkp-quiet");
   }
   return card;
 }
@@ -71,12 +72,13 @@ export function receiptCard(parent, shown, whole = false) {
 /** All that a receipt says, and what was checked. */
 function details(card, view) {
   if (view.ok) {
-    const { results = [], datasets = [], facts = [] } = view;
+    const { results = [], datasets = [], disclosed = [], facts = [] } = view;
     if (results.length > 0) table(card, "Results, proven", results, ["Statement", "Values"]);
     for (const dataset of datasets) {
       table(card, `Table ${dataset.name}, ${dataset.rows} rows`, columnRows(dataset), ["Column", "Type"]);
       add(card, "p", `Dataset id ${dataset.id}`, "zkp-quiet");
     }
+    if (disclosed.length > 0) table(card, "What this receipt discloses", disclosed);
     table(card, "Receipt and log", facts);
   }
   table(card, "Checks", view.checks, ["Check", "Result", "What was seen"]);
