@@ -26,6 +26,9 @@ if TYPE_CHECKING:
 _NARROWEST: Final = 40
 """Columns of a terminal, at least."""
 
+_SAID: Final = ("status", "kind", "inputs", "outputs", "sentence", "receipts", "doubt", "exact", "weakness")
+"""What the JSON of a trace has of each step and fact."""
+
 
 def _read_keys(_: click.Context, option: click.Parameter, given: Sequence[str]) -> Sequence[str]:
     from zkp_nb.ledger.note import NoteError, VerifierKey
@@ -261,9 +264,7 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
     from zkp_nb.provenance.words import answers, remarks
 
     def written(said: Said) -> dict[str, Any]:
-        return {name: value for name, value in vars(said).items() if name != "statement"} | {
-            "exact": said.exact
-        }
+        return {name: getattr(said, name) for name in _SAID}
 
     tables = [
         {
