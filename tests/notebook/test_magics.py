@@ -175,5 +175,5 @@ def test_what_is_no_frame_gets_a_sentence(notebook: Notebook, value: object) -> 
 
 def test_braces_and_dollars_in_a_line_are_left_alone(ready: Notebook) -> None:
     ready.run('dear = loans[loans.grade == "{grade} $age"]\ngrade = 1')
-    with pytest.raises(ZkpError, match=r"no rows|empty"):
-        ready.run("%zkp_prove dear --where \"grade == '{grade} $age'\"")
+    receipt = ready.run("%zkp_prove dear --where \"grade == '{grade} $age'\"")
+    assert "with grade == '{grade} $age'" in receipt.sentence

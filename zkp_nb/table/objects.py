@@ -86,7 +86,7 @@ def committed_values(objects: Iterable[Any]) -> list[Any]:
 
 def _of_one_kind(name: Any, values: list[Any], kinds: set[str]) -> pa.ChunkedArray[Any] | None:
     """None where no one type holds all values exactly."""
-    if kinds <= {"int"}:
+    if kinds <= {"int"} or (kinds <= {"int", "duration"} and all(map(_is_count, values))):
         return _integers(name, values)
     if kinds == {"decimal"} or kinds == {"decimal", "int"}:
         return _decimals(name, values)
@@ -127,6 +127,11 @@ def _group(name: Any, values: list[Any], kind: str, zoned: bool) -> pa.ChunkedAr
     if data is None:
         raise unsupported(name, kind)
     return data
+
+
+def _is_count(value: object) -> bool:
+    """Whether numpy takes it for an integer, as it does nanosecond timedeltas. Stored digests depend on that."""
+    return isinstance(value.item() if isinstance(value, np.generic) else value, (int, type(None)))
 
 
 def _is_zoned(value: object) -> bool:
