@@ -4,7 +4,8 @@ A proven step is *exact* if it accounts for every row and value of its outputs. 
 choose which rows or values end up there: "every row of `b` is a row of `a`" is true of any selection.
 
 Three choices do not make a step weak, because the operations themselves leave them open: the order of the output,
-ties (in a sort or an as-of join; also the numbers that `codes` assigns), and which part of a split a row is in.
+ties (in a sort, a rank or an as-of join; also the numbers that `codes` assigns), and which part of a split a row is
+in.
 But a step that goes by row position, such as "the first 5 rows", is weak after a step that leaves the order open.
 
 Facts about a table are always exact. Everything here reads statement documents that were verified.
@@ -128,11 +129,7 @@ class Chain:
             return [each for each in unordered if self._records[each].made_for_a_proof]
         if kind == "side-by-side" and len({self._open.get(each) for each in inputs}) == 1:
             return []  # All are in the same order, whichever it is.
-        reads = ORDER_OF.get(kind) is Order.READ or (kind, step["parameters"].get("method")) == (
-            "rank",
-            "first",
-        )
-        return unordered if reads else []
+        return unordered if ORDER_OF.get(kind) is Order.READ else []
 
     def _opened(self, step: Document, output: str) -> str | None:
         """The first table that was in the unproven order of an output; None if its order is determined."""
