@@ -140,6 +140,7 @@ def test_what_is_left_out_or_assumed_is_said(content: str | bytes, note: str) ->
         ("a.txt", '"a b"  n\nx  1\n', "--delimiter space", {"a b": ["x"], "n": [1]}),
         ("a.csv", "a,n,m\nx,1,2\n,see,above\n", "--skip-footer 1", {"a": ["x"], "n": [1], "m": [2]}),
         ("a.csv", "My,,\nown,,notes\na,n,m\nx,1,2\n", "--skip-rows 2", {"a": ["x"], "n": [1], "m": [2]}),
+        ("a.csv", "a,n\n", "--header-rows 1", {"a": [], "n": []}),
         ("a.csv", "a,n\n,kg\nx,1\ny,2\n", "--header-rows 2", {"a": ["x", "y"], "n": [1, 2]}),
         ("a.csv", "x,1.5\ny,2\n", "--header-rows 0", {"column_1": ["x", "y"], "column_2": [1.5, 2]}),
         ("a.csv", "a,2024\ny,2\n", "--header-rows 1", {"a": ["y"], "2024": [2]}),

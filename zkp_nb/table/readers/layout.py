@@ -125,6 +125,11 @@ def to_table(reading: Reading, grid: Grid) -> pa.Table:
     cells = [grid.columns[at][start:] if whole else grid.columns[at].take(rows) for at in kept]
     numbers = rows + grid.above + 1
     is_settled = len(rows) == reading.expected.n_rows
+    if not len(rows) and file.header_rows is None and not is_settled:
+        raise TableError(
+            f"The file {file.name!r} has no rows below its header.",
+            todo=f"Check that it is complete. If the table is empty, add {file.option('header_rows', 1)}.",
+        )
     if file.header_rows is None and not (is_settled and _is_expected(reading, header)):
         _check_header(reading, header, cells, grid.above)
     names, levels = _names(reading, header, _other_header(grid, kept))
