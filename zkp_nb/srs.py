@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final
 
 import platformdirs
 
+from zkp_nb._encoding import decode_text
 from zkp_nb._files import data_folder, save
 from zkp_nb.errors import ProvingInterrupted, SetupError
 
@@ -99,7 +100,7 @@ def chosen() -> str | None:
         SetupError: it is not installed.
     """
     try:
-        wanted = os.environ.get("ZKP_NB_SETUP") or _choice().read_text("utf-8").strip()
+        wanted = os.environ.get("ZKP_NB_SETUP") or decode_text(_choice().read_bytes()).strip()
     except FileNotFoundError:
         return None
     except (OSError, UnicodeDecodeError) as error:

@@ -116,7 +116,7 @@ def known_contributions() -> dict[str, str]:
         SetupError: it cannot be read.
     """
     try:
-        lines = _list().read_text("utf-8").splitlines()
+        lines = _list().read_text("utf-8-sig").splitlines()
     except FileNotFoundError:
         return {}
     except (OSError, UnicodeDecodeError) as error:
