@@ -5,11 +5,14 @@ from __future__ import annotations
 from typing import Literal
 
 import pytest
+from click.testing import CliRunner
 
 from tests.ledger.conftest import accept, make_record
+from zkp_nb.cli.commands import log
 from zkp_nb.errors import LedgerError, StatementError
 from zkp_nb.ledger import DatasetEntry, Ledger, LoggedEntry, UnreadableEntry
 from zkp_nb.ledger.listing import Unreadable, listing
+from zkp_nb.project import Project
 
 
 class NewerEntry(DatasetEntry):
@@ -41,3 +44,12 @@ def test_unreadable_entries_keep_their_places(filled: Ledger) -> None:
 def test_other_errors_end_a_listing(filled: Ledger) -> None:
     with pytest.raises(LedgerError, match="not in this log"):
         listing(filled, 0, 100, lambda _: filled.dataset("00" * 32))
+
+
+def test_zkp_log_shows_an_unreadable_entry(project: Project) -> None:
+    entries = [DatasetEntry(record=make_record("old")), NewerEntry(record=make_record("new"))]
+    project.ledger.extend(entries, verifier=accept)
+    shown = CliRunner().invoke(log, ["--project", str(project.folder)], catch_exceptions=False)
+    newest, oldest = shown.output.splitlines()[2:]
+    assert "? unreadable" in newest
+    assert "`old` is committed" in oldest

@@ -19,7 +19,7 @@ from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
 from zkp_nb.cli.verify import page, trace, verify
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.views.words import SHAPES, origin_words
+from zkp_nb.notebook.views.words import SHAPES, grade_of_line, origin_words
 
 
 @click.command()
@@ -45,7 +45,8 @@ def log(limit: int, as_json: bool, folder: Path) -> None:
     say(f"ledger {project.ledger_id}, {project.ledger.size:,} entries")
     say(f"key    {project.ledger.key}")
     for line in lines:
-        say(f"{line.index:>6,}  {line.when}  {SHAPES[line.status]} {line.status:<9}  {line.sentence}")
+        grade = grade_of_line(line)
+        say(f"{line.index:>6,}  {line.when:<20}  {SHAPES[grade]} {grade:<9}  {line.sentence}")
 
 
 @click.command()
