@@ -24,7 +24,7 @@ def test_known_contributions(tmp_path: Path) -> None:
 
 def test_the_chosen_setup() -> None:
     srs._choice().parent.mkdir(parents=True, exist_ok=True)
-    srs._choice().write_text("\r\n", encoding="utf-16")
+    srs._choice().write_text("dev\r\n", encoding="utf-16")
     assert srs.chosen() is None
 
 
