@@ -67,6 +67,7 @@ nav:
       - Models: models.md
       - JupyterLab: jupyterlab.md
       - Trusted setup: ceremony.md
+  - What a receipt discloses: disclosure.md
   - For auditors:
       - Receipts: receipt.md
       - The ledger: ledger.md
@@ -75,6 +76,7 @@ nav:
       - Statement catalogue: catalogue.md
       - Claims: reference/claims.md
       - Tables and types: tables.md
+      - Reading files: files.md
       - Python API: reference/python.md
       - Command line: command-line.md
   - Deployment:
@@ -87,9 +89,11 @@ nav:
       - specification/encodings.md
       - specification/programs.md
       - specification/statements.md
+      - specification/type-safety.md
       - specification/openings.md
       - specification/ceremonies.md
       - specification/soundness.md
+      - Compatibility: compatibility.md
   - Development:
       - Architecture: architecture.md
       - Contributing: contributing.md

@@ -19,6 +19,8 @@ def test_each_command_and_option_is_documented(command: click.Command) -> None:
     text = (DOCS / "command-line.md").read_text("utf-8")
     section = text.partition(f"## zkp {command.name}\n")[2].partition("\n## ")[0]
     assert section
+    if "[READING OPTIONS]" in section:
+        section += (DOCS / "files.md").read_text("utf-8")
     commands = command.commands.values() if isinstance(command, click.Group) else [command]
     for parameter in (each for command in commands for each in command.params):
         if isinstance(parameter, click.Option):
