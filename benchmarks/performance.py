@@ -113,8 +113,9 @@ def table(lines: Sequence[Line]) -> str:
         return "" if seconds is None else f"{seconds / unit:.{digits}f}"
 
     rows = [
-        "| Statement | Rows | Commit (s) | Prove (s) | Verify (ms) | Proofs | Proof bytes | Peak memory (MiB) |",
-        "|---|---:|---:|---:|---:|---:|---:|---:|",
+        "| Statement | Rows | Commit (s) | Prove (s) | Type proofs (s) | Verify (ms) | Proofs | Proof bytes "
+        "| Peak memory (MiB) |",
+        "|---|---:|---:|---:|---:|---:|---:|---:|---:|",
     ]
     for line in lines:
         cells = (
@@ -122,6 +123,7 @@ def table(lines: Sequence[Line]) -> str:
             f"{line['rows']:,}",
             figure(line["commit_s"], 1, 2),
             figure(line["prove_s"], 1, 2),
+            figure(line["types_s"] if line["typed_columns"] else None, 1, 2),
             figure(line["verify_s"], 1e-3, 1),
             str(line["proofs"] or ""),
             f"{line['proof_bytes']:,}" if line["proofs"] else "",
