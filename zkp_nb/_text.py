@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import html
 import re
 from typing import Final
 
@@ -23,10 +22,3 @@ def printable(text: str) -> str:
     a\x1b[31m\n
     """
     return UNPRINTABLE.sub(lambda found: ascii(found[0])[1:-1], text)
-
-
-def escape_html(text: str) -> str:
-    """`html.escape`, with Python escapes for unprintable characters other than line breaks and tabs."""
-    return html.escape(
-        UNPRINTABLE.sub(lambda each: each[0] if each[0] in "\n\t" else printable(each[0]), text)
-    )

@@ -13,7 +13,7 @@ import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb._text import escape_html, printable
+from zkp_nb._text import printable
 from zkp_nb.errors import OutOfMemory, ReceiptError, StatementError, TableError, reporting_memory
 from zkp_nb.ledger import sizes
 from zkp_nb.project import Project
@@ -114,10 +114,9 @@ def test_the_suggested_name_of_a_tuple_column_works(project):
     assert " is 3" in project.prove(groups, [zkp.sum(name)]).sentence
 
 
-def test_errors_and_html_escape_control_characters():
+def test_errors_escape_control_characters():
     error = TableError("a\x1b[31m", why="b\u202e", todo="c\nError: d")
     assert str(error) == r"a\x1b[31m b\u202e c\nError: d"
-    assert escape_html("<\x1b\u202e\n") == "&lt;\\x1b\\u202e\n"
 
 
 def test_escapes_do_not_depend_on_what_this_interpreter_has_assigned():
