@@ -39,9 +39,7 @@ def on_page_markdown(markdown: str, *, page: Any, **_: Any) -> str:
     for source, target in {**PAGES, "README.md": "index.md"}.items():
         markdown = re.sub(rf"\]\((?:\.\./)*{re.escape(source)}", f"]({up}{target}", markdown)
     # Folders of the repository are no pages.
-    return re.sub(
-        r"\[([^\]]*)\]\((?:\.\./)*(?:notebooks|config|benchmarks)/?\)", r"\1", markdown
-    )
+    return re.sub(r"\[([^\]]*)\]\((?:\.\./)*(?:notebooks|config|benchmarks)/?\)", r"\1", markdown)
 
 
 def _tutorial(path: Path) -> str:
