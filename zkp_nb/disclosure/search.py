@@ -133,7 +133,9 @@ class Search:
         """The statement, or its substitute; empty if neither may be public."""
         if self._names_private_columns(statement):
             return ()
-        judged = self._judge(statement)
+        # What an earlier step wrote into a table is public already, however few rows hold it.
+        made = {repr(use.value): basis for _, uses in found.judged for use, basis in uses if use.role is Role.OUTPUT}
+        judged = [(use, basis or made.get(repr(use.value))) for use, basis in self._judge(statement)]
         private = [use for use, basis in judged if basis is None]
         if not private:
             found.judged.append((statement, judged))

@@ -430,6 +430,10 @@ class _Reader:
         used = {getattr(each, "attr", None) or _called(each) for each in nodes}
         return any(map(self._is_frame, names)) and not used & (_AGGREGATES | _EXTREMES)
 
+    def _is_one_number(self, node: ast.expr) -> bool:
+        held = self._variables.get(node.id) if isinstance(node, ast.Name) else getattr(node, "value", None)
+        return isinstance(plain(held), int)
+
     def _extremes(self, used: Collection[str]) -> Iterator[str]:
         """Columns whose minimum or maximum over all rows is taken; "" for those that a statement computes with."""
         if not _SCALED_BY_EXTREMES.isdisjoint(used):
@@ -439,7 +443,7 @@ class _Reader:
         }
         for call in (each for each in self._nodes if isinstance(each, ast.Call) and id(each) not in grouped):
             bins = [*call.args[1:2], *(each.value for each in call.keywords if each.arg == "bins")]
-            if _called(call) == "cut" and bins and len(_calculated(bins[0], self._pure)) == 1:
+            if _called(call) == "cut" and bins and self._is_one_number(bins[0]):
                 yield ""  # bins of equal width start at the minimum and end at the maximum
             if _called(call) not in _EXTREMES or len(call.args) > 1 or call.keywords:
                 continue
