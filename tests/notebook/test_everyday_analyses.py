@@ -37,6 +37,9 @@ asked = pd.DataFrame({
 logs = pl.DataFrame({"host": [("web-1", "web-2", "api-1")[i * 5 // 3 % 3] for i in range(n)], "ms": range(n)})
 """
 
+PUBLISH_VALUES = "import zkp_nb\nzkp_nb.set_disclosure(publish='values')\n"
+"""For steps whose statement has the value of a single row."""
+
 
 @pytest.fixture
 def frames(notebook: Notebook) -> Notebook:
@@ -87,7 +90,10 @@ def frames(notebook: Notebook) -> Notebook:
             "out = prices.diff().dropna()",
             ["gold = gold minus gold of 1 row before", "tin = tin minus", "none of gold and tin is null"],
         ),
-        ("out = prices / prices.iloc[0]", ["tin = tin / 100 rounded", "gold = gold / 1000 rounded"]),
+        (
+            PUBLISH_VALUES + "out = prices / prices.iloc[0]",
+            ["tin = tin / 100 rounded", "gold = gold / 1000 rounded"],
+        ),
         (
             "out = prices.div(prices.sum(axis=1), axis=0).round(3)",
             [
@@ -122,7 +128,7 @@ def frames(notebook: Notebook) -> Notebook:
         # Recoding.
         (
             "out = asked.assign(sex=asked.sex.str.upper().replace('U', np.nan))",
-            ["sex replaced: 'f' by 'F' and 'U' by null, other values kept"],
+            ["sex replaced: 'U' by null and 'f' by 'F', other values kept"],
         ),
         (
             "asked.loc[~asked.tools.str.contains('SQL'), 'tools'] = None; out = asked",
@@ -176,7 +182,7 @@ def frames(notebook: Notebook) -> Notebook:
         ),
         (
             "out = logs.with_columns(role=pl.col('host').str.split('-').list.first())",
-            ["role = host", "role replaced: 'web-1' by 'web', 'web-2' by 'web' and 'api-1' by 'api'"],
+            ["role = host", "role replaced: 'api-1' by 'api', 'web-1' by 'web' and 'web-2' by 'web'"],
         ),
     ],
 )

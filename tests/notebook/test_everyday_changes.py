@@ -11,6 +11,9 @@ from zkp_nb.ledger.records import AssertedEntry
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
 
+PUBLISH_VALUES = "import zkp_nb\nzkp_nb.set_disclosure(publish='values')\n"
+"""For steps whose statement has the value of a single row."""
+
 
 def sentences(notebook: Notebook, cell: str) -> list[str]:
     """What is proven of the steps that a cell took; nothing where the change is only asserted."""
@@ -71,7 +74,8 @@ def assert_said(notebook: Notebook, cell: str, said: list[str]) -> None:
         ("out = sales.assign(price=sales.price.apply(int))", ["price = price rounded down"]),
         # What is taken of a column that the code then changes is taken of what it was.
         (
-            "out = sales.copy()\nout['price'] = (out['price'] - out['price'].min()) / out['price'].max()",
+            PUBLISH_VALUES
+            + "out = sales.copy()\nout['price'] = (out['price'] - out['price'].min()) / out['price'].max()",
             ["price = (price - 1.25) / 23.08 rounded to the nearest multiple of 0.0000001"],
         ),
         # A product that has no more digits is what rounding leaves.
@@ -102,7 +106,7 @@ def assert_said(notebook: Notebook, cell: str, said: list[str]) -> None:
             "out = sales.assign(band=pd.cut(sales.age, [25, 40, 60], labels=['young', 'old']))",
             [
                 "band the bin of age: 'too low' up to 25, young for",
-                "'too low' by null and 'too high' by null",
+                "'too high' by null and 'too low' by null",
             ],
         ),
         ("out = sales.assign(year=sales.day.dt.year)", ["year = the year of day"]),
@@ -290,7 +294,7 @@ def assert_said(notebook: Notebook, cell: str, said: list[str]) -> None:
             ],
         ),
         (
-            "from sklearn.preprocessing import MinMaxScaler\n"
+            PUBLISH_VALUES + "from sklearn.preprocessing import MinMaxScaler\n"
             "out = sales.assign(scaled=MinMaxScaler().fit_transform(sales[['count']]))",
             ["scaled = (count - 1) / 6 rounded"],
         ),
@@ -623,11 +627,13 @@ def assert_said(notebook: Notebook, cell: str, said: list[str]) -> None:
         ("out = sales.assign(middle=sales.price.median())", ["middle = 12.165"]),
         ("out = sales.assign(price=round(sales.price.mean(), 1))", ["price = 12.2"]),
         (
-            "out = sales.assign(third=sales.id / 3, spread=sales.price.max() - sales.price.min())",
+            PUBLISH_VALUES
+            + "out = sales.assign(third=sales.id / 3, spread=sales.price.max() - sales.price.min())",
             ["third = id / 3 rounded", "spread = 21.83"],
         ),
         (
-            "out = sales.assign(price=np.where(sales.id > 9, sales.price.max(), sales.price))",
+            PUBLISH_VALUES
+            + "out = sales.assign(price=np.where(sales.id > 9, sales.price.max(), sales.price))",
             ["price = 23.08 where id > 9, else price"],
         ),
         (

@@ -33,6 +33,9 @@ answers = pd.DataFrame({
 questions = ["q1", "q2", "q3"]
 """
 
+PUBLISH_VALUES = "import zkp_nb\nzkp_nb.set_disclosure(publish='values')\n"
+"""For steps whose statement has the value of a single row."""
+
 
 @pytest.fixture
 def frames(notebook: Notebook) -> Notebook:
@@ -139,7 +142,7 @@ def frames(notebook: Notebook) -> Notebook:
             ["with at >= '2024-01-20T00:00:00' and at < '2024-02-01T00:00:00'"],
         ),
         (
-            "out = orders[orders['at'] >= orders['at'].max() - pd.DateOffset(months=1)]",
+            PUBLISH_VALUES + "out = orders[orders['at'] >= orders['at'].max() - pd.DateOffset(months=1)]",
             ["with at >= '2024-01-17T"],
         ),
         (

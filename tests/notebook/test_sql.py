@@ -11,6 +11,7 @@ import pyarrow as pa
 import pytest
 
 from zkp_nb.errors import StatementError
+from zkp_nb.notebook.session import reveal
 from zkp_nb.notebook.sql.calls import in_python
 from zkp_nb.notebook.tracking import tracker
 
@@ -434,7 +435,8 @@ def test_queries_are_followed_from_cell_to_cell(shop: Notebook) -> None:
     assert "price > 100" in versions["dear"].receipt.sentence
     assert [each.name for each in versions["logs"].parents] == ["dear"]
     # What is kept with an asserted change is what the user wrote.
-    assert "SELECT id, LN(price)" in versions["logs"].receipt.file.entry.code
+    assert "SELECT id, LN(price)" in reveal(versions["logs"].receipt).code
+    assert "SELECT id, ...(price) AS l FROM dear" in versions["logs"].receipt.file.entry.code
 
 
 def test_lines_keep_their_numbers() -> None:

@@ -32,6 +32,8 @@ LIBRARY_WORDS: Final = frozenset(
 """What pandas, polars and SQL put into column names by themselves."""
 
 _COMPUTED_BIN: Final = re.compile(r"\((-?\d+\.\d+), (-?\d+\.\d+)\]")
+_COUNTING: Final = ("codes", "rank", "time-part")
+_FORMULAS: Final = ("choice", "derive", "scaled")
 _NULL_MARKERS: Final = ("", "na", "n/a", "nan", "null", "none", "nil", "unknown", "missing")
 
 
@@ -59,6 +61,9 @@ class Screen:
         self.hidden = {*hidden}
         self.public = {name for table in parents for name in table.names}
         self._at_hand, self._claimed = at_hand, claimed
+        self._counted: set[str] = (
+            set()
+        )  # columns that the steps so far have filled with places or parts of dates
         self._strings: dict[Column, counting.Strings] = {}
 
     @cached_property
@@ -85,6 +90,8 @@ class Screen:
             inputs: its first input, and then its others and the intermediate tables that lead to them.
         """
         found = [(use, self._basis(use, statement, inputs, outputs)) for use in constants_of(statement)]
+        if statement.kind in _COUNTING or getattr(statement, "function", "") == "running-count":
+            self._counted.add(getattr(statement, "into", ""))
         if isinstance(statement, Replace) and self._numbers_by_appearance(statement, inputs[0]):
             found = [(use, None if use.role is Role.OUTPUT else basis) for use, basis in found]
         if "values" in self.policy.publish:
@@ -106,6 +113,13 @@ class Screen:
             return "aggregate"
         if isinstance(value, bool):
             return "label"
+        if type(value) is int and not self.written.picks:
+            # What the reading of code adds by itself: a row's place, a month's number, a term of 0 or 1.
+            counted = (
+                bool(use.columns) and use.role is not Role.OUTPUT and self._counted.issuperset(use.columns)
+            )
+            if counted or (use.role is Role.NUMBER and abs(value) <= 1 and statement.kind in _FORMULAS):
+                return "literal" if self.written.closed else "aggregate"
         if use.role is Role.LABEL:
             marker = statement.kind == "parsed" and value.strip().casefold() in _NULL_MARKERS
             return "label" if marker or self._is_label(value, related) else None

@@ -134,7 +134,12 @@ class Search:
         if self._names_private_columns(statement):
             return ()
         # What an earlier step wrote into a table is public already, however few rows hold it.
-        made = {repr(use.value): basis for _, uses in found.judged for use, basis in uses if use.role is Role.OUTPUT}
+        made = {
+            repr(use.value): basis
+            for _, uses in found.judged
+            for use, basis in uses
+            if use.role is Role.OUTPUT
+        }
         judged = [(use, basis or made.get(repr(use.value))) for use, basis in self._judge(statement)]
         private = [use for use, basis in judged if basis is None]
         if not private:
@@ -227,7 +232,9 @@ def _sorted(model: Any, screen: Screen) -> Any:
             continue
         elif (value := _UNORDERED.get(f"{type(model).__name__}.{name}")) is None:
             new = tuple(_sorted(each, screen) if isinstance(each, BaseModel) else each for each in held)
-        elif screen.written.closed and all(value(each) in screen.written for each in held):
+        elif all(isinstance(value(each), bool) for each in held) or (
+            screen.written.closed and all(value(each) in screen.written for each in held)
+        ):
             continue
         else:
             new = tuple(

@@ -35,7 +35,7 @@ class Written:
         closed: the code calculates its numbers from literals alone.
         picks: it takes single cells out of a frame.
         extremes: columns whose minimum or maximum it takes; "" if it does not name them.
-        quantiles: it takes a median or another quantile.
+        quantiles: it takes a median or another quantile, or fits a scaler or an imputer to some rows.
         spreads: it turns values into column names.
         frames: those that it reads, by variable; they need not be committed.
     """
@@ -59,7 +59,7 @@ class Written:
             values |= keys_of(each)
             if isinstance(each, str):
                 values.update(key for inner in embedded(each) for key in keys_of(inner))
-                words.update(re.findall(r"\w+", each))
+                words.update(re.findall(r"\w+", each), re.findall(r"[^\W_]+", each))
         return cls(frozenset(values), frozenset(words))
 
     @classmethod

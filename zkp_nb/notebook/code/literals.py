@@ -203,6 +203,10 @@ def _statement(node: ast.stmt, line: str) -> _Statement:
         each.id for each in ast.walk(node) if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Load)
     }
     reads -= _bound(node)
+    if isinstance(node, ast.For):
+        reads -= written_by(node.target) - {
+            each.id for each in ast.walk(node.iter) if isinstance(each, ast.Name)
+        }
     for text in _strings(node):
         reads.update(re.findall(r"@(\w+)", text))
         if _QUERY.search(text):
@@ -342,7 +346,7 @@ class _Reader:
             closed=not (computed or extremes or reads_data),
             picks=any(map(self._is_picked, computed)),
             extremes=extremes,
-            quantiles=bool(used & _QUANTILES) or ("SimpleImputer" in used and "median" in literals),
+            quantiles=bool(used & _QUANTILES) or bool(used & {"SimpleImputer", "StandardScaler"}),
             spreads=frozenset(kind for kind, names in _SPREADS.items() if used & names),
             frames=tuple(
                 self._variables[name] for name in sorted(self._names - {variable}) if self._is_source(name)
