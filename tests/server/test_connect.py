@@ -58,6 +58,7 @@ def test_the_environment_connects(
         with pytest.raises(LedgerError, match="no prover 'cloud'"):
             Project.open(tmp_path / "project")
     monkeypatch.setenv("ZKP_NB_PROVER", "local")
+    monkeypatch.setenv("ZKP_NB_SERVER", url.replace("http:", "https:"))
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "nothing.pem"))
     with pytest.raises(LedgerError, match="SSL_CERT_FILE"):
         Project.open(tmp_path / "project")

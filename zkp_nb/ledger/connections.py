@@ -25,10 +25,12 @@ def client_for(url: str, tls: ssl.SSLContext | None = None, **options: Any) -> h
     Raises:
         LedgerError: the environment names a proxy or certificates that cannot be used.
     """
-    verify = trusted_certificates() if tls is None else tls
+    if tls is None:
+        # Loading the authorities takes 0.1 s. An empty context trusts nobody.
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if url.startswith("http://") else trusted_certificates()
     # httpx's own reading of the environment sends loopback requests to the proxy, bearer token included, and fails
     # on any proxy variable that it cannot use, even one for other addresses.
-    return httpx.Client(verify=verify, proxy=proxy_for(url), trust_env=False, **options)
+    return httpx.Client(verify=tls, proxy=proxy_for(url), trust_env=False, **options)
 
 
 def proxy_for(url: str) -> httpx.Proxy | None:
