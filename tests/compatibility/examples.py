@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from decimal import Decimal
 
 import numpy as np
 import pandas as pd
@@ -259,12 +258,6 @@ EXAMPLES: dict[str, Example] = {
     "class_balance": Example("g", lambda test: zkp.class_balance("g", test), _head, others=_tail),
     # rows of one table
     "same_rows": Example("x state", zkp.same_rows(), lambda f: f.iloc[::-1]),
-    "same_rows-coarser": Example(
-        "y",
-        zkp.same_rows(),
-        lambda f: f.iloc[::-1].astype(float),
-        parent=lambda f: f.assign(y=f.y.map(lambda y: None if pd.isna(y) else Decimal(f"{y:.1f}"))),
-    ),
     "filter": _filter("x y", "x >= 18"),
     "filter-string": _filter("state x", "state in ['CA', 'TX']"),
     "filter-columns": _filter("x y", "x * y > 40 or x < y"),

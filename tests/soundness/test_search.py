@@ -1,0 +1,156 @@
+"""No false statement that the search finds satisfies its programs and type proofs; and the search finds planted ones.
+
+`ZKP_NB_SEARCH=deep` makes twenty times the attempts, and `ZKP_NB_SEARCH_SEED` chooses other ones.
+"""
+
+from __future__ import annotations
+
+import os
+import random
+from decimal import Decimal
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from tests.compatibility.examples import EXAMPLES, VARIANTS
+from tests.soundness.search.circuit import Circuit
+from tests.soundness.search.forger import Search
+from tests.soundness.search.mutations import Mutations
+from tests.soundness.search.system import RANGE_TABLE
+from tests.soundness.search.target import Target, TypeTarget
+from tests.soundness.search.weakening import weakenings
+from tests.statements import model
+from zkp_nb.srs import MIN_DEPTH
+from zkp_nb.statements import statement
+from zkp_nb.statements.kinds import MODULE_OF
+from zkp_nb.statements.programs import builder
+from zkp_nb.table import Table, from_frame
+
+DEEP = os.environ.get("ZKP_NB_SEARCH") == "deep"
+SEED = os.environ.get("ZKP_NB_SEARCH_SEED", "0")
+ATTEMPTS, STEPS = (800, 24) if DEEP else (40, 12)
+
+TYPED = {
+    "uint8": ([0, 255, 7], {"widths": {"x": "uint8"}}),
+    "int16": ([-32768, 32767, 7], {"widths": {"x": "int16"}}),
+    "int64": ([-(2**63), 2**63 - 1, 7], {}),
+    "uint64": ([0, 2**64 - 1, 7], {}),
+    "int128": ([Decimal(-(10**37)), Decimal(10**37), Decimal(7)], {}),
+    "bool": ([True, False, True], {}),
+    "float64": ([-np.inf, -1 / 3, 0.0, 1e-300, np.pi, np.inf], {}),
+    "timestamp": (list(pd.to_datetime(["1900-01-01", "2031-07-04"])), {}),
+    "string": (["CA", "", "NY"], {}),
+}
+"""Values of each branch of a type proof, and what is declared of them."""
+
+
+def typed_table(name: str, *, nullable: bool) -> Table:
+    values, declared = TYPED[name]
+    return from_frame(pd.DataFrame({"x": pd.array([*values, *[None] * nullable])}), **declared)
+
+
+def target_of(name: str, variant: str) -> Target:
+    return Target(EXAMPLES[name].frames(variant))
+
+
+def assert_no_forgery(target: Target, name: str) -> None:
+    search = Search(f"{SEED}/{name}", ATTEMPTS, steps=STEPS)
+    forgery = search.run(target)
+    assert forgery is None, f"A false statement satisfies its programs (seed {SEED}): {forgery}"
+    assert search.outcomes["refused"] + search.outcomes["refused by a type proof"] > 0
+
+
+@pytest.mark.parametrize("variant", VARIANTS)
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_no_statement_is_forged(
+    name: str, variant: str, compiled_anew: None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    if variant == "plain":  # With the limbs and constraints of large tables.
+        monkeypatch.setattr(statement, "limb_widths", lambda rows: [16])
+        monkeypatch.setattr(builder, "LARGEST", MIN_DEPTH)
+    assert_no_forgery(target_of(name, variant), f"{name}/{variant}")
+
+
+@pytest.mark.parametrize(
+    ("name", "nullable"),
+    [(name, each) for name in TYPED for each in (False, True) if each or name != "string"],
+)
+def test_no_type_proof_is_forged(name: str, nullable: bool) -> None:
+    assert_no_forgery(TypeTarget(typed_table(name, nullable=nullable)), f"{name}/{nullable}")
+
+
+def test_no_proof_of_null_flags_is_forged() -> None:
+    assert_no_forgery(TypeTarget(typed_table("int64", nullable=True), flags_only=True), "flags")
+
+
+def test_every_kind_is_searched() -> None:
+    """A new kind needs an example in tests/compatibility/examples.py."""
+    targets = [
+        TypeTarget(typed_table("bool", nullable=False)),
+        *(target_of(name, "narrow") for name in EXAMPLES),
+    ]
+    assert {each.statement.kind for each in targets} == set(MODULE_OF)
+
+
+@pytest.mark.parametrize(
+    ("name", "variant", "hole"),
+    [
+        ("mean", "narrow", "outside its type"),
+        ("mean", "nullable", "behind a null"),
+        ("same_rows", "plain", "fraction"),
+    ],
+)
+def test_without_type_proofs_the_known_forgeries_are_found(name: str, variant: str, hole: str) -> None:
+    """Those of tests/compatibility/forged: the same seeds find them without type proofs, and nothing with them."""
+    target = target_of(name, variant)
+    for seed in map(str, range(100)):
+        forgery = Search(seed, 40, type_proofs=False).run(target)
+        if forgery and forgery.holes == {hole}:
+            search = Search(seed, 40)
+            assert search.run(target) is None
+            assert search.outcomes["refused by a type proof"] > 0
+            return
+    pytest.fail(f"No forgery with a value {hole} was found.")
+
+
+@pytest.mark.parametrize("name", ["filter", "scaled", "slice", "between"])
+def test_a_missing_constraint_is_found(name: str) -> None:
+    """Each constraint, lookup and equation of these programs is needed, so the search must notice its absence."""
+    target = target_of(name, "narrow")
+    weakened = weakenings(target.statement.programs(target.records))
+    assert weakened
+    missed = [what for what, weaken in weakened.items() if not Search(what, 2000, weaken=weaken).run(target)]
+    assert missed == []
+
+
+@pytest.mark.parametrize("name", ["filter", "group_by", "unique", "unstack", "slice", "rank", "left_join"])
+def test_the_system_agrees_with_the_model(name: str) -> None:
+    """The model evaluates every helper and constraint as the specification says, and shares no code with the search."""
+    target, rng = target_of(name, "narrow"), random.Random(name)
+    circuit = Circuit(target, target.statement, rng)
+    system, mutations, seen = circuit.system, Mutations(target, circuit, rng), set()
+    for turn in range(12):
+        system.reset()
+        circuit.write(mutations.draw() if turn else {})
+        circuit.repair([key for key in system.cells if turn % 2 or key in circuit.aux], (), 12)
+        rows = {
+            key: circuit.aux[key].extent.rows if key in circuit.aux else len(target.honest[key])
+            for key in system.cells
+        }
+        circuit.write(
+            {(key, row): 0 for key in rows for row in range(rows[key], system.height)}
+        )  # The model has none.
+        refused = []
+        for at, (program, equations) in enumerate(zip(circuit.programs, system.programs, strict=True)):
+            aux = [system.cells[key][: rows[key]] for key in equations.aux]
+            if program.aux and program.aux[-1].label == RANGE_TABLE:
+                aux.append([0] * program.aux[-1].extent.rows)
+                for row in system.rows[at]:
+                    for each in equations.lookups:
+                        if equations.in_table(row.denominators[each]):
+                            aux[-1][equations.looked_up(row.denominators[each])] += row.numerators[each]
+            refused += model.check(program, target.tables(system.cells), aux)
+        assert bool(refused) == bool(system.violations)
+        seen.add(bool(refused))
+    assert seen == {True, False}
