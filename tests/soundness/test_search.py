@@ -15,6 +15,7 @@ import pytest
 
 from tests.compatibility.examples import EXAMPLES, VARIANTS
 from tests.soundness.search.circuit import Circuit
+from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
 from tests.soundness.search.mutations import Mutations
 from tests.soundness.search.system import RANGE_TABLE
@@ -51,7 +52,13 @@ def typed_table(name: str, *, nullable: bool) -> Table:
 
 
 def target_of(name: str, variant: str) -> Target:
-    return Target(EXAMPLES[name].frames(variant))
+    target = Target(EXAMPLES[name].frames(variant))
+    if name not in ("nulls", "not_null"):
+        return target
+    # These read nothing but null flags, and a frame without nulls is committed without any.
+    ((dataset, subject),) = target.subjects.items()
+    columns = [each if each.nullable else with_null_flags(each) for each in subject.table.columns]
+    return target.with_table(dataset, Table(subject.table.n_rows, tuple(columns)))
 
 
 def assert_no_forgery(target: Target, name: str) -> None:

@@ -25,15 +25,21 @@ def redeclared(target: Target, rng: random.Random) -> Target:
             name, table.take(rng.choice([rows[1:], rows[:-1], [*rows, rng.choice(rows)]]))
         )
     columns, at = list(table.columns), rng.randrange(len(table.columns))
-    columns[at] = rng.choice(_variants(columns[at], table.n_rows))
+    columns[at] = rng.choice(_variants(columns[at]))
     return target.with_table(name, Table(table.n_rows, tuple(columns)))
 
 
-def _variants(column: Column, rows: int) -> list[Column]:
+def with_null_flags(column: Column) -> Column:
+    """The same values in a nullable column."""
+    return Column.of(
+        column.name, column.type, column.data, np.zeros(len(column.data[0]), np.bool_), column.texts
+    )
+
+
+def _variants(column: Column) -> list[Column]:
     """With or without null flags, in another width, and in a finer or coarser unit."""
     type_ = column.type
-    null = None if column.nullable else np.zeros(rows, np.bool_)
-    found = [Column.of(column.name, type_, column.data, null, column.texts)]
+    found = [column.never_null() if column.nullable else with_null_flags(column)]
     if type_.kind in ("int", "decimal", "bool"):
         scale = type_.scale or 0
         found += [

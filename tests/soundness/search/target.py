@@ -140,7 +140,8 @@ class Target:
                         column.name, type_, [np.array(to_ints(column.data[0]))], column.null
                     )
                     target = target.with_table(name, Table(table.n_rows, tuple(columns)))
-        return target
+        # A widened column may in turn hold a number that another is too narrow for.
+        return target._with_room_for_copies(cells) if target.records != self.records else self
 
     def _first_false(self, statement: Statement, cells: Cells) -> str:
         for reading in self._readings(cells):
@@ -282,4 +283,17 @@ def vector(cells: list[int], like: np.ndarray) -> np.ndarray:
 def _meaning(statement: Statement) -> list[dict[str, Any]]:
     """What a statement says of the visible tables."""
     documents = [part.document() for part in statement.parts]
-    return [{name: each[name] for name in ("kind", "parameters", "results")} for each in documents]
+    return [
+        {"kind": each["kind"], "parameters": each["parameters"], "results": _unordered(each["results"])}
+        for each in documents
+    ]
+
+
+def _unordered(results: dict[str, Any]) -> dict[str, Any]:
+    """Groups say the same in any order."""
+    return {
+        name: sorted(value, key=repr)
+        if isinstance(value, list) and all(isinstance(each, dict) for each in value)
+        else value
+        for name, value in results.items()
+    }
