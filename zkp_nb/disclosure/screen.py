@@ -118,6 +118,8 @@ class Screen:
             counted = (
                 bool(use.columns) and use.role is not Role.OUTPUT and self._counted.issuperset(use.columns)
             )
+            # A window of "6 PRECEDING" has 7 rows.
+            counted |= bool(use.columns) and self.public.isdisjoint(use.columns) and value - 1 in self.written
             if counted or (use.role is Role.NUMBER and abs(value) <= 1 and statement.kind in _FORMULAS):
                 return "literal" if self.written.closed else "aggregate"
         if use.role is Role.LABEL:
