@@ -36,7 +36,7 @@ def project(tmp_path):
     [
         lambda: reduce(operator.add, [X] * 1000) > 3,
         lambda: reduce(lambda term, _: ~term, range(1000), X > 3),
-        lambda: reduce(lambda term, n: (term & (X > n)) | (X < n), range(1000), X > 3),
+        lambda: reduce(lambda term, _: (term & (X > 1)) | (X < 0), range(1000), X > 3),
         lambda: "+".join("x" * 200) + "> 3",
         lambda: "+".join("x" * 4000) + "> 3",
         lambda: "(" * 300 + "x > 3" + ")" * 300,
@@ -89,11 +89,15 @@ def test_a_failed_allocation_is_called_that():
 
 
 def test_the_data_is_not_blamed_for_a_failed_allocation():
-    with pytest.raises(OutOfMemory), reporting_memory("read"):
+    @reporting_memory("read")
+    def read():
         try:
             pa.allocate_buffer(2**60)
         except pa.ArrowException:
             raise TableError("The column cannot be committed.") from None
+
+    with pytest.raises(OutOfMemory):
+        read()
 
 
 @pytest.mark.parametrize("name", ["q", 'say "q"\\\x1b'])
