@@ -75,5 +75,5 @@ class Circuit:
             for program, columns in enumerate(witness):
                 for at, column in enumerate(columns):
                     if (key := ("aux", program, at)) in self.aux:
-                        found[key] = [cell % R for cell in to_ints(column)]
+                        found[key] = [cell % R for cell in to_ints(column)[: self.aux[key].extent.rows]]
         return found

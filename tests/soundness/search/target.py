@@ -154,6 +154,9 @@ class Target:
             except StatementError as error:
                 # The prover refuses some declared types without looking at the cells, which says nothing of them.
                 return error.what if isinstance(error, StatementFalse) or not self._redeclared else ""
+            parameters = [[part["parameters"] for part in _meaning(each)] for each in (truth, statement)]
+            if self._redeclared and parameters[0] != parameters[1]:
+                return ""  # The prover took them from the other types, so it judged another statement.
             if _meaning(truth) != _meaning(statement):
                 return f"The true statement is {_meaning(truth)}, not {_meaning(statement)}."
         return ""
