@@ -81,7 +81,8 @@ def program_digests(receipt: bytes) -> list[str]:
     return [
         program_digest(program)
         for entry in file.entries
-        for program in parse(entry.statement).programs(file.records(), entry.layouts)
+        for each in (entry, *getattr(entry, "type_proofs", ()))  # The build of version 1 knows none.
+        for program in parse(each.statement).programs(file.records(), each.layouts)
     ]
 
 
