@@ -24,6 +24,7 @@ from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, Pr
 from zkp_nb.pins import pin_checks
 from zkp_nb.srs import srs_id_of
 from zkp_nb.statements.exactness import weaknesses
+from zkp_nb.statements.overflow import check_no_overflow
 from zkp_nb.statements.programs.usage import Properties
 from zkp_nb.statements.sentences import sentence_with_notes
 from zkp_nb.statements.statement import (
@@ -209,6 +210,8 @@ def _verify_entry(
         )
     if assumed:
         check_results(statement, records)
+    else:
+        check_no_overflow(statement, records)
     return sentence_with_notes(statement, records), assumed
 
 

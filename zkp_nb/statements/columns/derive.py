@@ -112,7 +112,9 @@ class Derive(Statement):
                 rest = rest + power * product
         for column, each in zip(output.columns, self.columns, strict=True):
             inputs = [source.column(name) for name in references(each.formula)]
-            if not isinstance(each.formula, Reference) or inputs[0].unit != column.unit:
+            if isinstance(each.formula, Reference):
+                builder.usage.link([*inputs, column])
+            else:
                 for computed in (*inputs, column):
                     computed.rely()
         with builder.copying([cell.of for cell in linear]):

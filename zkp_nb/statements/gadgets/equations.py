@@ -73,11 +73,11 @@ class Equations:
     def equal(self, ours: SourceColumn, theirs: SourceColumn) -> None:
         """A column of the output is one of the input, nulls included."""
         left, right = common_units([ours, theirs])
-        add = self._add if left == right else self.add
+        self._builder.usage.link([ours, theirs])
         for part in ours.parts:
-            add([(left, ours.cell(part)), (-right, theirs.cell(part))])
+            self._add([(left, ours.cell(part)), (-right, theirs.cell(part))])
         if terms := _null_difference(ours, theirs):
-            add(terms)
+            self._add(terms)
 
     def same_nulls(self, ours: SourceColumn, theirs: SourceColumn) -> None:
         """A column of the output is null where one of the input is."""

@@ -151,11 +151,12 @@ class Builder(Draft):
     def copying(self, *tables: Sequence[SourceColumn]) -> Iterator[None]:
         """Operands made in this block only move cells between these columns, so their types are not relied on.
 
-        The sequences correspond position by position. Columns whose units differ are multiplied, and so relied on.
+        The sequences correspond position by position. Columns of different types are relied on all the same.
         """
-        groups = (group for group in zip(*tables, strict=True) if len({each.unit for each in group}) == 1)
+        for group in zip(*tables, strict=True):
+            self.usage.link(group)
         before = self._copied
-        self._copied = before.union(*groups)
+        self._copied = before.union(*tables)
         try:
             yield
         finally:
@@ -223,6 +224,8 @@ class Builder(Draft):
 
     def copies(self, tables: Sequence[Sequence[SourceColumn]], alpha: Expr, keys: int = 0) -> list[Expr]:
         """`fingerprints` of rows that are copied from one table to another; only the first `keys` are compared."""
+        for key in (each for columns in tables for each in columns[:keys]):
+            key.rely()  # also where the same column is among those that are copied
         with self.copying(*(columns[keys:] for columns in tables)):
             return self.fingerprints(tables, alpha)
 

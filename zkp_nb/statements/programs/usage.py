@@ -7,11 +7,14 @@ costs a range proof, never soundness.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from enum import Flag, auto
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.table import ColumnType
+
+if TYPE_CHECKING:
+    from zkp_nb.statements.programs.sources import SourceColumn
 
 INFINITY_BITS: Final = 0x7FF << 52
 """IEEE 754 bits of positive infinity; larger magnitudes are NaN."""
@@ -83,3 +86,20 @@ class TypeUsage:
     def __init__(self) -> None:
         self.relied = Properties()
         self.proven = Properties()
+        self._copies: dict[SourceColumn, dict[SourceColumn, None]] = {}
+
+    def link(self, columns: Sequence[SourceColumn]) -> None:
+        """Records that cells are copied between these columns.
+
+        A copy between different types is a conversion, which could turn an ill-typed cell into a well-typed one. Then
+        all columns on the way are relied on, also those that only reach each other through a witness table.
+        """
+        linked = self._copies.setdefault(columns[0], {columns[0]: None})
+        new = [
+            each for column in columns if column not in linked for each in self._copies.get(column, (column,))
+        ]
+        linked.update(dict.fromkeys(new))
+        self._copies.update(dict.fromkeys(new, linked))
+        if new and len({each.type for each in linked}) > 1:
+            for each in linked:
+                each.rely()
