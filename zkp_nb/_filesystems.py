@@ -14,7 +14,10 @@ _LOCAL: Final = frozenset({
 
 def is_local(path: Path) -> bool:
     """Whether `path` is on a file system that is known to be local; False if in doubt."""
-    import psutil
+    try:
+        import psutil
+    except ImportError:  # in the browser page
+        return False
 
     real = path.resolve()
     try:

@@ -21,7 +21,7 @@ from zkp_nb.page import inside
 inside.without_data_libraries()
 from zkp_nb.verdict import verify
 
-sys.modules |= {"numpy._core": None, "pyarrow.lib": None}  # as where they are not installed
+sys.modules |= {"numpy._core": None, "pyarrow.lib": None, "psutil": None}  # as where they are not installed
 for file in sorted(Path(sys.argv[1]).iterdir()):
     verdict = verify(file.read_bytes(), verifier="reference")
     print(file.stem, verdict.status if verdict.ok else verdict.failure)
