@@ -12,6 +12,7 @@ from contextlib import suppress
 from decimal import Decimal
 from functools import cached_property
 from itertools import chain
+from string import punctuation
 from typing import Final
 
 from zkp_nb.disclosure import counting
@@ -123,7 +124,9 @@ class Screen:
             if counted or (use.role is Role.NUMBER and abs(value) <= 1 and statement.kind in _FORMULAS):
                 return "literal" if self.written.closed else "aggregate"
         if use.role is Role.LABEL:
-            marker = statement.kind == "parsed" and value.strip().casefold() in _NULL_MARKERS
+            marker = (
+                statement.kind == "parsed" and value.strip(" \t" + punctuation).casefold() in _NULL_MARKERS
+            )
             return "label" if marker or self._is_label(value, related) else None
         if (isinstance(value, str) and len(keys_of(value)) == 1) or _only_strings(value, outputs):
             return self._string(value, statement, related, outputs)
