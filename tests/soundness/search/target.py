@@ -21,7 +21,7 @@ from tests.statements.frames import committed
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import Statement, Subject, conjunction
 from zkp_nb.statements.facts.types import ColumnTypes
-from zkp_nb.table import Column, Table, to_ints
+from zkp_nb.table import Column, ColumnType, Table, to_ints
 from zkp_nb.table.cells import float_codes, float_values, signed, wide_from_ints
 
 from .sentences import WEAKER_THAN_CLAIMED
@@ -135,10 +135,15 @@ class Target:
                     read(cells, other, number, theirs, each) for each in range(self.records[other].n_rows)
                 )
                 if column.type.bits and theirs.type.bits and is_well_typed(theirs, value) and value in values:
-                    type_ = column.type.with_bits(64, signed=True)
-                    columns[at] = Column.of(
-                        column.name, type_, [np.array(to_ints(column.data[0]))], column.null
+                    bits = 128 if column.type.wide or theirs.type.wide else 64
+                    numbers = to_ints(column.data[0])
+                    data = wide_from_ints(numbers) if bits == 128 else np.array(numbers)
+                    type_ = (
+                        ColumnType.decimal(column.type.scale or 0, bits)
+                        if bits == 128
+                        else column.type.with_bits(64, signed=True)
                     )
+                    columns[at] = Column.of(column.name, type_, [data], column.null)
                     target = target.with_table(name, Table(table.n_rows, tuple(columns)))
         # A widened column may in turn hold a number that another is too narrow for.
         return target._with_room_for_copies(cells) if target.records != self.records else self
