@@ -192,7 +192,7 @@ def test_tracking(notebook):
         status = notebook.run("%zkp_track wait")
     finally:
         notebook.run("%zkp_track off")
-    assert status.counts["asserted"] == 2
+    assert (status.counts["proven"], status.counts["asserted"]) == (2, 2), status
     assert "semi-join" in whole_log()
     assert not status.counts["failed"]
     assert not re.search(ALWAYS_PRIVATE, whole_log())
