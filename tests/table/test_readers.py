@@ -324,6 +324,15 @@ def test_workbooks() -> None:
     assert "'old', 'new'" in refusal("a.xlsx", "--sheet 3")
 
 
+def test_numbers_stored_as_text_beside_others() -> None:
+    name = workbook(data=[["a", "n"], ["x", "1.200"], ["y", 950]])
+    assert "--thousands point" in refusal(name)
+    assert told(name, "--thousands point")[0]["n"] == [1200, 950]
+    name = workbook(data=[["a", "n"], ["x", "1.200"], ["y", 2.125]])
+    assert "--decimal point" in refusal(name) == refusal(name, "--thousands point")
+    assert told(name, "--decimal point")[0]["n"] == [1.2, 2.125]
+
+
 def test_cells_of_a_workbook() -> None:
     moment = datetime(2024, 1, 2, 3, 4, 5)
     columns = {

@@ -150,8 +150,10 @@ def _parquet_rows(reading: Reading, path: Path) -> pa.Table:
         if field.name not in int96:
             continue
         fine: Any = read("ns", [field.name]).column(0)
-        rest = pc.subtract(fine.cast(pa.int64()), pc.multiply(table.column(at).cast(pa.int64()), 1000))
-        if pc.any(pc.not_equal(rest, 0)).as_py():  # both sides wrap around alike
+        rest = pc.subtract(
+            fine.cast(pa.int64()), pc.multiply(table.column(at).cast(pa.int64()), pa.scalar(1000))
+        )
+        if pc.any(pc.not_equal(rest, pa.scalar(0))).as_py():  # both sides wrap around alike
             if (pc.max(pc.abs(table.column(at).cast(pa.int64()))).as_py() + 1) * 1000 < 2**63:
                 table = table.set_column(at, field.with_type(fine.type), fine)
             else:

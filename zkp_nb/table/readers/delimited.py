@@ -210,7 +210,7 @@ def _split(reading: Reading, data: bytes, dialect: _Dialect, width: int, skipped
         names = [str(at) for at in range(width)]
         with suppress(pa.ArrowInvalid):
             table = pyarrow.csv.read_csv(
-                pa.BufferReader(data),
+                pa.BufferReader(data),  # type: ignore[arg-type]
                 pyarrow.csv.ReadOptions(column_names=names, block_size=1 << 24),
                 pyarrow.csv.ParseOptions(
                     delimiter=dialect.delimiter,

@@ -96,7 +96,7 @@ def _decompressed(reading: Reading) -> bytes:
     path = Path(reading.file)
     suffix = path.suffix.lower()[1:]
     if suffix in _ARROW_CODECS:
-        with pa.input_stream(path, compression=_ARROW_CODECS[suffix]) as stream:  # type: ignore[call-overload]
+        with pa.input_stream(path, compression=_ARROW_CODECS[suffix]) as stream:  # type: ignore[arg-type]
             return bytes(stream.read())
     if suffix == "xz":
         return lzma.decompress(path.read_bytes())

@@ -31,7 +31,7 @@ _CODE: Final = r"^[+-]?0\d|^\+\d{9,}$"
 
 _TIMES: Final = (
     pa.date32(),
-    *(pa.timestamp(unit, zone) for zone in (None, "UTC") for unit in ("us", "ns")),  # type: ignore[call-overload]
+    *(pa.timestamp(unit, zone) for zone in (None, "UTC") for unit in ("us", "ns")),
 )
 _DATE_FORMATS: Final = (
     *("%d/%m/%Y", "%m/%d/%Y", "%d.%m.%Y", "%d-%m-%Y", "%m-%d-%Y", "%Y/%m/%d", "%Y.%m.%d", "%Y-%m-%d"),

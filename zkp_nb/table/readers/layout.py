@@ -39,7 +39,7 @@ class Grid:
     Attributes:
         above: rows of the file above these.
         delimiter: empty for a worksheet.
-        kinds: by position, for columns in which a worksheet stores numbers (`number`) or durations (`duration`).
+        kinds: by position, for columns in which a worksheet stores fractions (`number`) or durations (`duration`).
     """
 
     columns: list[Any]
@@ -114,7 +114,7 @@ def to_table(reading: Reading, grid: Grid) -> pa.Table:
     """
     file = reading.file
     blank = [
-        pc.equal(pc.utf8_trim_whitespace(column), "").to_numpy(zero_copy_only=False)
+        pc.equal(pc.utf8_trim_whitespace(column), pa.scalar("")).to_numpy(zero_copy_only=False)
         for column in grid.columns
     ]
     start = 1 if file.header_rows is None else file.header_rows
@@ -334,5 +334,5 @@ def _is_sum(reading: Reading, fields: list[Fields], last: int, delimiter: str) -
         with np.errstate(all="ignore"):
             if not np.isclose(values[:-1].sum(), values[-1], rtol=1e-9, atol=0):
                 return False
-        sums += np.count_nonzero(values[:-1]) > 1
+        sums += int(np.count_nonzero(values[:-1]) > 1)
     return bool(sums > 1 and last > 2) or bool(sums and others)

@@ -72,17 +72,17 @@ def to_numbers(plain: Any, kind: str | None) -> tuple[Any, bool]:
         found = _cast(plain, pa.decimal128(MAX_DIGITS, 0)) if found is None else found
         return found, True
     floats = plain.cast(pa.float64())
-    beyond = pc.or_(pc.is_inf(floats), pc.equal(floats, 0))
+    beyond = pc.or_(pc.is_inf(floats), pc.equal(floats, pa.scalar(0.0)))
     if any_match(plain.filter(beyond), r"^[^eE]*[1-9]"):  # such as the code 12E345
         return None, True
-    long = pc.greater(pc.binary_length(plain), _FLOAT_DIGITS)
+    long = pc.greater(pc.binary_length(plain), pa.scalar(_FLOAT_DIGITS))
     if not pc.any(long).as_py() and kind != "decimal":
         return floats, True
     # Most floats are printed in their shortest spelling, which Arrow can check; the others are checked one by one.
     written, shortest = plain.filter(long), floats.filter(long).cast(pa.string())
     others = written.filter(pc.not_equal(_significant(written), _significant(shortest)))
     is_kept = all(_spells_a_float(each.as_py()) for each in others)
-    scales = pc.min_max(_scales(plain)).as_py()
+    scales: Any = pc.min_max(_scales(plain)).as_py()
     is_money = scales["min"] == scales["max"] <= _MONEY_SCALE and kind != "float64"
     if (not is_kept or is_money or kind == "decimal") and (exact := to_decimals(plain)) is not None:
         return exact, True

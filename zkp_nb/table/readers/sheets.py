@@ -53,8 +53,10 @@ def read_workbook(reading: Reading) -> pa.Table:
     kinds = {}
     for at, column in enumerate(zip(*values[top + 1 :], strict=True)):
         stored = {type(value) for value in column if value != ""}
-        if stored & {int, float}:
+        # Whole numbers read alike under any separators, so text beside them is read as in a CSV file.
+        if any(isinstance(value, float) and not value.is_integer() for value in column):
             kinds[at] = "number"
+            _check_typed_numbers(reading, column, top + 2)
         elif stored and stored <= {dt.time, dt.timedelta}:
             kinds[at] = "duration"
     if any(start[0] > top for start, _ in sheet.merged_cell_ranges or ()):
@@ -99,6 +101,18 @@ def _sheet(reading: Reading, book: CalamineWorkbook) -> CalamineSheet:
     if others:
         reading.omitted.append(f"Read sheet {chosen.name!r}. Left out: {', '.join(map(repr, others))}.")
     return chosen
+
+
+def _check_typed_numbers(reading: Reading, column: tuple[Any, ...], first_row: int) -> None:
+    """Refuses text such as 1.200 among stored fractions, where it would be taken for 1.2."""
+    file = reading.file
+    for row, value in enumerate(column if file.known_decimal != "." else (), first_row):
+        if isinstance(value, str) and re.fullmatch(r"\s*[-+−]?[1-9]\d{0,2}\.\d{3}\s*", value):
+            raise TableError(
+                f"A number in row {row:,} of {file.name!r} is stored as text, and is ambiguous.",
+                why="Its point may separate thousands or decimals.",
+                todo=f"Store it as a number, or add {file.option('decimal', 'point')}.",
+            )
 
 
 def _spelled(value: object) -> str:
