@@ -3,7 +3,9 @@
 `commit` is of the parent table, reading the frame included. `prove` is the user's whole call: reading the frame
 again, the check that the claim holds, witnesses, tables that are committed for the proof alone, the proofs, their
 verification and the ledger. `types` is what the first statement about these columns takes in addition, for the
-proofs of their types; it is not part of `prove`, but verifying those proofs is. A line's peak memory is the resident size of its process, with the table in it; `base`
+proofs of their types; it is not part of `prove`, but verifying those proofs is.
+
+A line's peak memory is the resident size of its process, with the table in it; `base`
 is what the process held before the first commitment, so the difference is the work's. The set-up is made
 beforehand and loaded, and is no part of any time.
 """
