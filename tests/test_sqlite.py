@@ -13,10 +13,10 @@ from types import SimpleNamespace
 import psutil
 import pytest
 
-from zkp_nb._filesystems import is_local
-from zkp_nb._sqlite import JOURNAL_VARIABLE
 from zkp_nb.errors import VaultError
 from zkp_nb.ledger import KnownLogs, Ledger
+from zkp_nb.storage.sqlite import JOURNAL_VARIABLE
+from zkp_nb.util.filesystems import is_local
 from zkp_nb.vault import Vault
 
 Mount = Callable[..., None]

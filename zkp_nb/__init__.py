@@ -16,6 +16,7 @@ from importlib import import_module
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from zkp_nb._moved import keep_old_paths
 from zkp_nb.notebook.accessors import of, register_accessors
 
 if TYPE_CHECKING:
@@ -93,6 +94,8 @@ def __dir__() -> list[str]:
 def _claims() -> ModuleType:
     return import_module("zkp_nb.statements.claims")
 
+
+keep_old_paths()
 
 # `df.zkp` is there as soon as the package is, for whichever of pandas and polars is loaded.
 register_accessors()

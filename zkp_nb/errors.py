@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from zkp_nb._text import printable
+from zkp_nb.util.text import printable
 
 
 class ZkpError(Exception):

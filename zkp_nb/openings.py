@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Annotated, Final, Literal, TypeAlias
 import numpy as np
 from pydantic import Field, ValidationError
 
-from zkp_nb._files import beginning, save
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, TableError
 from zkp_nb.ledger.records import (
     ColumnRecord,
@@ -27,6 +26,7 @@ from zkp_nb.ledger.records import (
     first_complaint,
     sha256_hex,
 )
+from zkp_nb.util.files import beginning, save
 from zkp_nb.verifying import OpenedTable, Verifier, check_table
 
 if TYPE_CHECKING:

@@ -22,7 +22,6 @@ from typing import TYPE_CHECKING, Any, Final, Literal, overload
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb._sqlite import make_private_folder
 from zkp_nb.committed import CommittedTables, Content, VariableAt
 from zkp_nb.disclosure.gate import Gate
 from zkp_nb.disclosure.policy import Policy
@@ -50,6 +49,7 @@ from zkp_nb.statements.inference.empty import check_provable, with_rows
 from zkp_nb.statements.inference.precision import rounded_where_said
 from zkp_nb.statements.sentences import stated
 from zkp_nb.statements.subject import uncommitted
+from zkp_nb.storage.sqlite import make_private_folder
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.cells import float_values
 from zkp_nb.table.frames import at_hand

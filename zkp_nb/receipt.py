@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
-from zkp_nb._files import save
 from zkp_nb.disclosure.report import Disclosure, Notes
 from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.trust import Origin, origin_of
+from zkp_nb.util.files import save
 from zkp_nb.verdict import Status, Verdict, Verifier, sentence_of, status_of, verify
 
 

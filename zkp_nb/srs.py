@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Final
 
 import platformdirs
 
-from zkp_nb._encoding import decode_text
-from zkp_nb._files import data_folder, save
 from zkp_nb.errors import ProvingInterrupted, SetupError
+from zkp_nb.util.encoding import decode_text
+from zkp_nb.util.files import data_folder, save
 
 if TYPE_CHECKING:
     from zkp_nb._core import Srs

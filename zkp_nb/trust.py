@@ -12,9 +12,9 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Final, Literal
 
-from zkp_nb._files import data_folder
 from zkp_nb.errors import SetupError, ZkpError
 from zkp_nb.statements.naming import printable
+from zkp_nb.util.files import data_folder
 from zkp_nb.verifying import Verifier, ceremony_members
 
 Origin = Literal["dev", "strangers", "ceremony", "ptau"]

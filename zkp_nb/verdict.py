@@ -14,7 +14,6 @@ from os.path import isdir
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Literal, Protocol, TypeAlias
 
-from zkp_nb._files import beginning
 from zkp_nb.edges import asserted_sentence, ordered, read
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, SetupError, StatementError, ZkpError
 from zkp_nb.ledger.known import Head, KnownLogs, forked
@@ -39,6 +38,7 @@ from zkp_nb.statements.statement import (
 )
 from zkp_nb.statements.type_safety import assumption_text, check_results, coverage, type_statement
 from zkp_nb.trust import FORGEABLE, Origin, origin_of, trust_in
+from zkp_nb.util.files import beginning
 from zkp_nb.verifying import Claim, verify_all
 
 if TYPE_CHECKING:

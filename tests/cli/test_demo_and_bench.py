@@ -59,7 +59,12 @@ def lines(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Line]:
 
 def test_the_bench_has_a_line_for_every_kind_of_statement(lines: dict[str, Line]) -> None:
     assert {line.kind for line in lines.values()} - {""} == set(kinds()) - {"column-types"}
-    assert [lines[name].typed_columns for name in ("same_rows", "between", "filter", "derive")] == [0, 0, 1, 3]
+    assert [lines[name].typed_columns for name in ("same_rows", "between", "filter", "derive")] == [
+        0,
+        0,
+        1,
+        3,
+    ]
 
 
 def test_every_line_of_the_bench_is_proven(lines: dict[str, Line]) -> None:

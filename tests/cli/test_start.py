@@ -64,7 +64,7 @@ def test_a_command_reads_no_more_than_it_needs(folder: Path, command: str, witho
 
 KINDS = """
 import sys
-from zkp_nb._deferred import defer_data_libraries
+from zkp_nb.util.lazy_imports import defer_data_libraries
 
 sys.modules |= {"numpy._core": None, "pyarrow.lib": None}  # as where they are not installed
 defer_data_libraries()

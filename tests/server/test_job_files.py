@@ -14,8 +14,6 @@ import pytest
 
 from tests.server.conftest import Sections
 from tests.server.work import commit_request, loans
-from zkp_nb._sql import Database, Schema
-from zkp_nb._sqlite import Database as SqliteDatabase
 from zkp_nb.errors import LedgerError
 from zkp_nb.server import Settings
 from zkp_nb.server.cluster.postgres import PostgresDatabase, open_pool
@@ -25,6 +23,8 @@ from zkp_nb.server.jobs.store import SCHEMA
 from zkp_nb.server.jobs.uploads import FolderUploads
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.storage import open_storage
+from zkp_nb.storage.sql import Database, Schema
+from zkp_nb.storage.sqlite import Database as SqliteDatabase
 
 JOB = "a" * 36
 

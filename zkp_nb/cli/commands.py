@@ -9,7 +9,6 @@ from typing import Final
 
 import click
 
-from zkp_nb._deferred import defer_data_libraries
 from zkp_nb.cli.ceremony import ceremony
 from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.common import open_project
@@ -20,6 +19,7 @@ from zkp_nb.cli.running import run
 from zkp_nb.cli.verify import page, trace, verify
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.views.words import SHAPES, grade_of_line, origin_words
+from zkp_nb.util.lazy_imports import defer_data_libraries
 
 
 @click.command()

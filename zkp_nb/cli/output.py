@@ -9,7 +9,7 @@ from typing import Final, TextIO
 
 import click
 
-from zkp_nb._text import printable
+from zkp_nb.util.text import printable
 
 _PLAIN: Final = {"✓": "+", "✗": "x", "●": "o", "…": "..."}
 

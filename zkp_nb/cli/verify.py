@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from zkp_nb._deferred import defer_data_libraries
 from zkp_nb.cli.output import data_file, say, tell
 from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import ReceiptError
 from zkp_nb.notebook.views.words import SHAPES, grade_of_verdict, grade_words, limits
+from zkp_nb.util.lazy_imports import defer_data_libraries
 
 if TYPE_CHECKING:
     from zkp_nb.provenance import Answer, Trace

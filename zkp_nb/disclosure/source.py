@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Annotated, Final, Literal
 
 from pydantic import Field, ValidationError
 
-from zkp_nb._files import beginning, save
 from zkp_nb.disclosure.written import EMBEDDED
 from zkp_nb.errors import LedgerError, ReceiptError
 from zkp_nb.ledger.records import AssertedEntry, Document, first_complaint
+from zkp_nb.util.files import beginning, save
 
 if TYPE_CHECKING:
     from zkp_nb.verdict import AnyReceipt

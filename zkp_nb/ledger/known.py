@@ -14,14 +14,14 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final, Protocol
 
-from zkp_nb._files import data_folder
-from zkp_nb._sql import Schema
-from zkp_nb._sqlite import BUSY_TIMEOUT, Database
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger.identity import check_local_name
 from zkp_nb.ledger.merkle import MerkleProofError, verify_consistency
 from zkp_nb.ledger.note import Checkpoint, VerifierKey
 from zkp_nb.ledger.records import utc_now
+from zkp_nb.storage.sql import Schema
+from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
+from zkp_nb.util.files import data_folder
 
 _SCHEMA: Final = Schema(
     label="list of known ledgers",

@@ -17,7 +17,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import TracebackType
 
-from zkp_nb._sqlite import BUSY_TIMEOUT
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.fsck import CheckReport, check_log
@@ -35,6 +34,7 @@ from zkp_nb.ledger.records import (
 )
 from zkp_nb.ledger.sqlite import SqliteStore
 from zkp_nb.ledger.store import LogReader, LogStore, StoredLeaf
+from zkp_nb.storage.sqlite import BUSY_TIMEOUT
 
 AnyEntry = DatasetEntry | ProofEntry | AssertedEntry
 

@@ -28,9 +28,9 @@ from pydantic import (
     model_validator,
 )
 
-from zkp_nb._text import UNPRINTABLE
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.note import NoteError, decode_base64
+from zkp_nb.util.text import UNPRINTABLE
 
 MAX_LEAF_BYTES: Final = 65_535
 """Longest leaf: the length prefix of a leaf in c2sp.org/tlog-tiles has 16 bits."""

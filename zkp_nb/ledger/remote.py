@@ -20,8 +20,6 @@ from typing import Any, Final
 from pydantic import TypeAdapter
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
-from zkp_nb._encoding import decode_text
-from zkp_nb._files import data_folder
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ReceiptError
 from zkp_nb.ledger.http import Http, nonsense, safe_url
 from zkp_nb.ledger.known import KnownLogs
@@ -38,6 +36,8 @@ from zkp_nb.ledger.records import (
     canonical_json,
     parsing_entry,
 )
+from zkp_nb.util.encoding import decode_text
+from zkp_nb.util.files import data_folder
 
 PATIENCE: Final = 60.0
 """Seconds for which a request is tried again while the server cannot be reached or is too busy."""

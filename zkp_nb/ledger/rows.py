@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
-from zkp_nb._sql import Connection, Schema
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger.merkle import EMPTY_ROOT
 from zkp_nb.ledger.note import Checkpoint, Signer
 from zkp_nb.ledger.store import StoredLeaf
 from zkp_nb.ledger.tree import stored_count
+from zkp_nb.storage.sql import Connection, Schema
 
 SCHEMA: Final = Schema(
     label="ledger",

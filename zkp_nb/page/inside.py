@@ -14,7 +14,7 @@ from tempfile import mkdtemp
 from types import ModuleType
 from typing import Any
 
-from zkp_nb._deferred import defer_data_libraries
+from zkp_nb.util.lazy_imports import defer_data_libraries
 
 
 def without_data_libraries() -> None:

@@ -17,9 +17,9 @@ from zipfile import ZipFile, ZipInfo
 from pydantic import BaseModel, TypeAdapter
 
 import zkp_nb
-from zkp_nb._files import save
 from zkp_nb.errors import ZkpError
 from zkp_nb.srs import cache_folder
+from zkp_nb.util.files import save
 
 _NOT_INSIDE: Final = ("cli", "server", "sql")
 """Folders of this package that a verifier has no use for."""

@@ -20,11 +20,11 @@ from joserfc.errors import JoseError
 from joserfc.jwk import KeySet, OctKey
 from joserfc.jws import JWSRegistry
 
-from zkp_nb._encoding import decode_text
 from zkp_nb.ledger.records import utc_now
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.settings import SecretsSection, SecuritySection, SettingsError
 from zkp_nb.server.state import ApiKey, NodeState
+from zkp_nb.util.encoding import decode_text
 
 Role = Literal["reader", "submitter", "prover", "auditor", "admin"]
 """reader: read the log; submitter: append entries; prover: run proving jobs; auditor: read the audit log and

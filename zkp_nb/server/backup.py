@@ -10,9 +10,9 @@ from contextlib import closing
 from pathlib import Path
 from typing import Final
 
-from zkp_nb._sqlite import make_private_file, make_private_folder
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger import Ledger
+from zkp_nb.storage.sqlite import make_private_file, make_private_folder
 
 _DATABASES: Final = ("node.sqlite", "ledger.sqlite")
 """What is kept, and in which order: an entry without its audit event is what a crash leaves, too.

@@ -16,8 +16,8 @@ from typing import Annotated, Any, Final, Literal
 from pydantic import BaseModel, ConfigDict, Field, IPvAnyNetwork, SecretStr, ValidationError, field_validator
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
-from zkp_nb._encoding import decode_text
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.encoding import decode_text
 
 PREFIX: Final = "ZKP_LEDGER_"
 """Beginning of the name of every variable that sets a key of a section."""

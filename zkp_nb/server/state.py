@@ -12,9 +12,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
-from zkp_nb._sql import Database, Schema
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.records import canonical_json, utc_now
+from zkp_nb.storage.sql import Database, Schema
 
 IDEMPOTENCY_SECONDS: Final = 24 * 3600
 """How long an idempotency key is remembered."""

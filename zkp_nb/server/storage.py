@@ -9,8 +9,6 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Protocol
 
-from zkp_nb._sql import Schema
-from zkp_nb._sqlite import Database
 from zkp_nb.ledger.known import KnownLogs, LogView
 from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.ledger.sqlite import SqliteStore
@@ -22,6 +20,8 @@ from zkp_nb.server.jobs.uploads import FolderUploads
 from zkp_nb.server.settings import Settings
 from zkp_nb.server.state import SCHEMA as STATE
 from zkp_nb.server.state import SqlState
+from zkp_nb.storage.sql import Schema
+from zkp_nb.storage.sqlite import Database
 
 if TYPE_CHECKING:
     from zkp_nb.server.cluster.coordination import Coordination

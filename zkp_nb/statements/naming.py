@@ -6,7 +6,7 @@ import re
 import unicodedata
 from typing import Final
 
-from zkp_nb._text import printable as printable
+from zkp_nb.util.text import printable as printable
 
 _WORDS: Final = """
 an the this that these those such same other others another each every either neither all any some both no

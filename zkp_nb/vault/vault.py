@@ -13,9 +13,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
 
-from zkp_nb._sql import Schema
-from zkp_nb._sqlite import BUSY_TIMEOUT, Database
 from zkp_nb.errors import VaultError
+from zkp_nb.storage.sql import Schema
+from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
 
 SEED_SIZE: Final = 32
 """Bytes of the seed of a commitment's randomness."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from zkp_nb._sql import Connection, Database
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.note import Signer, VerifierKey
 from zkp_nb.ledger.rows import LogRows, begin_log, damaged
 from zkp_nb.ledger.store import LogReader, LogWriter
+from zkp_nb.storage.sql import Connection, Database
 
 
 class ClusterStore:

@@ -1,4 +1,4 @@
-"""PostgreSQL as `zkp_nb._sql.Database`: one pool of connections to whichever server may write now.
+"""PostgreSQL as `zkp_nb.storage.sql.Database`: one pool of connections to whichever server may write now.
 
 Failover is PostgreSQL's and its manager's. A commit returns once the synchronous standby has it; where that was not
 waited for, the commit counts as failed, and whoever asked repeats it.
@@ -22,8 +22,8 @@ from psycopg import errors
 from psycopg.conninfo import make_conninfo
 from psycopg_pool import ConnectionPool, PoolTimeout
 
-from zkp_nb._sql import Schema
 from zkp_nb.server.settings import Settings
+from zkp_nb.storage.sql import Schema
 
 Pool = ConnectionPool[psycopg.Connection[tuple[Any, ...]]]
 
@@ -286,7 +286,7 @@ class PostgresDatabase:
 
 
 class _Connection:
-    """A transaction that understands the SQL of `zkp_nb._sql`."""
+    """A transaction that understands the SQL of `zkp_nb.storage.sql`."""
 
     def __init__(
         self, connection: psycopg.Connection[tuple[Any, ...]], pipeline: psycopg.Pipeline | None = None

@@ -10,7 +10,6 @@ from typing import Any, Final
 
 from pydantic import TypeAdapter
 
-from zkp_nb._sql import Connection, Database, Schema
 from zkp_nb.errors import LedgerError
 from zkp_nb.server.jobs.model import (
     MAX_ATTEMPTS,
@@ -27,6 +26,7 @@ from zkp_nb.server.jobs.model import (
 from zkp_nb.server.jobs.uploads import REQUEST, UploadLost, Uploads
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.spans import parent
+from zkp_nb.storage.sql import Connection, Database, Schema
 
 SCHEMA: Final = Schema(
     label="list of jobs",

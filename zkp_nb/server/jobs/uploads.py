@@ -9,8 +9,8 @@ import shutil
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Protocol
 
-from zkp_nb._sqlite import make_private_file
 from zkp_nb.errors import LedgerError
+from zkp_nb.storage.sqlite import make_private_file
 
 if TYPE_CHECKING:
     from _typeshed import WriteableBuffer

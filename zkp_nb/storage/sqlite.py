@@ -22,8 +22,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from zkp_nb._filesystems import is_local
-from zkp_nb._sql import Schema
+from zkp_nb.storage.sql import Schema
+from zkp_nb.util.filesystems import is_local
 
 BUSY_TIMEOUT: Final = 30.0
 """Seconds to wait for another process that is writing to the same file."""

@@ -1,0 +1,44 @@
+"""Module paths of earlier releases. Importing one gives the module under its current name."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from importlib import import_module
+from importlib.abc import Loader, MetaPathFinder
+from importlib.machinery import ModuleSpec
+from types import ModuleType
+from typing import Final
+
+MOVED: Final = {
+    "_deferred": "util.lazy_imports",
+    "_files": "util.files",
+    "_sql": "storage.sql",
+    "_sqlite": "storage.sqlite",
+}
+"""Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
+
+
+def current_name(module: str) -> str:
+    """The name that a module of an earlier release has now."""
+    for old, new in MOVED.items():
+        if f"{module}.".startswith(f"zkp_nb.{old}."):
+            module = f"zkp_nb.{new}{module.removeprefix(f'zkp_nb.{old}')}"
+    return module
+
+
+class _Aliases(MetaPathFinder, Loader):
+    def find_spec(
+        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        is_moved = name.startswith("zkp_nb.") and current_name(name) != name
+        return ModuleSpec(name, self) if is_moved else None
+
+    def exec_module(self, module: ModuleType) -> None:
+        # The import system returns what it finds here afterwards, so both names share one module.
+        sys.modules[module.__name__] = import_module(current_name(module.__name__))
+
+
+def keep_old_paths() -> None:
+    """Makes the old paths importable. It goes first, or a module of a moved package would be loaded twice."""
+    sys.meta_path.insert(0, _Aliases())

@@ -1,0 +1,1 @@
+"""SQL databases, as the vault, the ledger and the server use them."""

@@ -1,0 +1,1 @@
+"""Helpers that know nothing of tables or proofs: files, text, lazy imports."""
