@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb import srs, trust
+from zkp_nb import srs
 from zkp_nb.errors import LedgerInconsistent
 from zkp_nb.ledger.remote import _pin
+from zkp_nb.verification import trust
 
 
 @pytest.fixture(autouse=True)

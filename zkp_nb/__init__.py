@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from zkp_nb.statements import col
     from zkp_nb.statements.claims import *  # noqa: F403
     from zkp_nb.statements.rows.sampling import sample_rows
-    from zkp_nb.verdict import Verdict, verify
+    from zkp_nb.verification.verdict import Verdict, verify
 
 _HOMES = {
     "Dataset": "zkp_nb.receipt",
@@ -41,7 +41,7 @@ _HOMES = {
     "Receipt": "zkp_nb.receipt",
     "RevealedSource": "zkp_nb.disclosure.source",
     "Trace": "zkp_nb.provenance",
-    "Verdict": "zkp_nb.verdict",
+    "Verdict": "zkp_nb.verification.verdict",
     "ZkpError": "zkp_nb.errors",
     "col": "zkp_nb.statements",
     "connect": "zkp_nb.notebook.session",
@@ -51,7 +51,7 @@ _HOMES = {
     "set_disclosure": "zkp_nb.notebook.session",
     "sql": "zkp_nb.notebook.sql.running",
     "trace": "zkp_nb.provenance",
-    "verify": "zkp_nb.verdict",
+    "verify": "zkp_nb.verification.verdict",
 }
 
 __all__ = [

@@ -15,6 +15,12 @@ MOVED: Final = {
     "_files": "util.files",
     "_sql": "storage.sql",
     "_sqlite": "storage.sqlite",
+    "verifying": "verifiers",
+    "verdict": "verification.verdict",
+    "openings": "verification.openings",
+    "trust": "verification.trust",
+    "ceremony": "proving.ceremony",
+    "provenance.said": "verification.edges",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

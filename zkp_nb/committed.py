@@ -26,7 +26,6 @@ from zkp_nb.ledger.records import (
     utc_now,
 )
 from zkp_nb.ledger.sizes import check_receipt_size
-from zkp_nb.openings import typed
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.srs import srs_id_of, table_depth
@@ -38,6 +37,7 @@ from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
+from zkp_nb.verification.openings import typed
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger

@@ -35,7 +35,6 @@ from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
-from zkp_nb.openings import AnyOpening, Opening
 from zkp_nb.parentage import Parentage
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Prover, Task
@@ -55,9 +54,10 @@ from zkp_nb.table.cells import float_values
 from zkp_nb.table.frames import at_hand
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
-from zkp_nb.trust import Origin, origin_of
 from zkp_nb.vault import Vault
-from zkp_nb.verdict import (
+from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.trust import Origin, origin_of
+from zkp_nb.verification.verdict import (
     AnyReceipt,
     Status,
     assumes_types,

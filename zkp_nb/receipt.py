@@ -13,9 +13,9 @@ from zkp_nb.disclosure.report import Disclosure, Notes
 from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.statements.exactness import weaknesses
-from zkp_nb.trust import Origin, origin_of
 from zkp_nb.util.files import save
-from zkp_nb.verdict import Status, Verdict, Verifier, sentence_of, status_of, verify
+from zkp_nb.verification.trust import Origin, origin_of
+from zkp_nb.verification.verdict import Status, Verdict, Verifier, sentence_of, status_of, verify
 
 
 @dataclass(frozen=True)
@@ -99,7 +99,7 @@ class Receipt:
 
     @property
     def origin(self) -> Origin:
-        """Who made the set-up, see `zkp_nb.trust.Origin`; "dev" means that its maker could forge."""
+        """Who made the set-up, see `zkp_nb.verification.trust.Origin`; "dev" means that its maker could forge."""
         key = self.file.verification_key
         return "dev" if key is None else origin_of(base64.b64decode(key))
 

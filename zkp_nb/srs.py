@@ -1,6 +1,6 @@
 """Set-ups: how large they are, where they are kept, and which one is in use.
 
-How far each is to be trusted is another question: see `zkp_nb.trust`.
+How far each is to be trusted is another question: see `zkp_nb.verification.trust`.
 """
 
 from __future__ import annotations

@@ -16,7 +16,7 @@ from zkp_nb.cli.demo import run_demo
 from zkp_nb.notebook.code.claimtext import claim_names
 from zkp_nb.project import Project
 from zkp_nb.statements.statement import kinds
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 
 def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(

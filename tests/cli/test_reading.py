@@ -12,10 +12,10 @@ import pandas as pd
 import pytest
 
 from zkp_nb.cli import run
-from zkp_nb.openings import READ_AS_BEFORE, Opening
 from zkp_nb.project import Project
 from zkp_nb.table.readers.legacy import read_as_first_release
-from zkp_nb.verdict import verify
+from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
+from zkp_nb.verification.verdict import verify
 
 FIRST_RELEASE = Path(__file__).parents[1] / "table" / "first_release"
 OLD_FILES = sorted(

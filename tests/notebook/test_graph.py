@@ -16,7 +16,7 @@ from zkp_nb.notebook.views.graphview import GRAPH_TYPE, WIDGET_TYPE, graph_bundl
 from zkp_nb.notebook.views.graphwidget import GraphWidget
 from zkp_nb.notebook.views.layout import laid_out
 from zkp_nb.notebook.views.picture import graph_svg
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

@@ -15,10 +15,11 @@ import numpy as np
 import pytest
 
 from tests.statements.model import check
-from zkp_nb import _core, verdict
+from zkp_nb import _core
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Task
-from zkp_nb.verifying import Claim, verify_all
+from zkp_nb.verification import verdict
+from zkp_nb.verifiers import Claim, verify_all
 
 _PROVE = LocalProver.prove
 

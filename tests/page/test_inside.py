@@ -19,7 +19,7 @@ from pathlib import Path
 from zkp_nb.page import inside
 
 inside.without_data_libraries()
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 sys.modules |= {"numpy._core": None, "pyarrow.lib": None, "psutil": None}  # as where they are not installed
 for file in sorted(Path(sys.argv[1]).iterdir()):

@@ -29,7 +29,7 @@ from zkp_nb.server.jobs.uploads import FolderUploads
 from zkp_nb.srs import MIN_DEPTH, table_depth
 from zkp_nb.statements import claims
 from zkp_nb.table import from_frame
-from zkp_nb.verdict import verify_entry
+from zkp_nb.verification.verdict import verify_entry
 
 Start = Callable[..., RunningNode]
 

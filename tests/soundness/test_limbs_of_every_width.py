@@ -10,7 +10,7 @@ import pytest
 
 from zkp_nb.statements import Subject, claims, statement
 from zkp_nb.statements.programs.ranges import MAX_WIDTH, limb_widths
-from zkp_nb.verifying.reference.field import ORDER, inverse
+from zkp_nb.verifiers.reference.field import ORDER, inverse
 
 from ..statements import model
 from ..statements.frames import Case, committed, edited

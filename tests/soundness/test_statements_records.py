@@ -11,7 +11,7 @@ import pytest
 from zkp_nb.errors import ProofRejected, SetupError, StatementError, ZkpError
 from zkp_nb.ledger.records import DatasetRecord, Layout, ProofEntry, canonical_json
 from zkp_nb.srs import MIN_DEPTH
-from zkp_nb.verdict import verify_entry
+from zkp_nb.verification.verdict import verify_entry
 
 KEY = b"a verification key"
 SRS = hashlib.sha256(KEY).hexdigest()

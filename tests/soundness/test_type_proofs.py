@@ -23,7 +23,7 @@ from zkp_nb.statements.programs.usage import FLOAT_CODES
 from zkp_nb.statements.terms.formula import Compare
 from zkp_nb.table import Column, ColumnType, Part, Table
 from zkp_nb.table.cells import FIELD_MODULUS, float_codes, wide_from_ints
-from zkp_nb.verdict import verify_entry
+from zkp_nb.verification.verdict import verify_entry
 
 FORGED = Path(__file__).parents[1] / "compatibility" / "forged"
 HALF = pow(2, -1, FIELD_MODULUS)

@@ -19,7 +19,7 @@ from zkp_nb.notebook.views.traceview import trace_bundle
 from zkp_nb.statements.exactness import ORDER_OF
 from zkp_nb.statements.statement import kinds
 from zkp_nb.statements.terms.named import Fact
-from zkp_nb.verdict import read_receipt
+from zkp_nb.verification.verdict import read_receipt
 
 PEOPLE = pd.DataFrame({"id": range(30), "age": [7 * each % 50 for each in range(30)], "k": [0, 1, 2] * 10})
 ADULTS = PEOPLE[PEOPLE.age >= 18]

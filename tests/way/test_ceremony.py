@@ -12,16 +12,17 @@ from types import SimpleNamespace
 import pandas as pd
 import pytest
 
-from zkp_nb import ceremony, srs
+from zkp_nb import srs
 from zkp_nb.cli import run
 from zkp_nb.errors import SetupError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.page import inside
 from zkp_nb.project import Project
+from zkp_nb.proving import ceremony
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements import claims
-from zkp_nb.trust import Contribution, Trust, know
-from zkp_nb.verdict import verify
+from zkp_nb.verification.trust import Contribution, Trust, know
+from zkp_nb.verification.verdict import verify
 
 ROWS = 30_000
 

@@ -14,14 +14,14 @@ import pytest
 
 from zkp_nb.errors import ProofRejected
 from zkp_nb.ledger.records import MADE_FOR_A_PROOF, DatasetEntry, DatasetRecord
-from zkp_nb.openings import Opening
 from zkp_nb.project import Project
 from zkp_nb.proving import LocalProver
 from zkp_nb.statements import claims
 from zkp_nb.table import from_frame
-from zkp_nb.verdict import verify
-from zkp_nb.verifying import OpenedTable, check_table
-from zkp_nb.verifying.reference import opened
+from zkp_nb.verification.openings import Opening
+from zkp_nb.verification.verdict import verify
+from zkp_nb.verifiers import OpenedTable, check_table
+from zkp_nb.verifiers.reference import opened
 
 KINDS = pd.DataFrame(
     {

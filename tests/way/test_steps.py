@@ -15,7 +15,7 @@ from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements import claims
-from zkp_nb.verdict import called_alike, verify
+from zkp_nb.verification.verdict import called_alike, verify
 
 ORDERS = pd.DataFrame(
     {"id": range(60), "shop": [*"abcd"] * 15, "price": [10 + 7 * at % 90 for at in range(60)]}

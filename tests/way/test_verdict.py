@@ -15,14 +15,14 @@ import pandas as pd
 import pytest
 
 import zkp_nb
-from zkp_nb.edges import MAX_NAMED, asserted_sentence
 from zkp_nb.errors import ReceiptError, StatementError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements import claims
-from zkp_nb.verdict import Check, verify, verify_entry
+from zkp_nb.verification.edges import MAX_NAMED, asserted_sentence
+from zkp_nb.verification.verdict import Check, verify, verify_entry
 
 MALFORMED = "It is malformed in a way that no check has words for."
 PACKAGE = Path(zkp_nb.__file__).parent
@@ -149,7 +149,7 @@ def test_a_receipt_that_takes_all_memory(receipt: Receipt, monkeypatch: pytest.M
     def verify_all(*_: object, **__: object) -> None:
         raise MemoryError
 
-    monkeypatch.setattr("zkp_nb.verdict.verify_all", verify_all)
+    monkeypatch.setattr("zkp_nb.verification.verdict.verify_all", verify_all)
     assert verify(receipt.to_bytes()).checks[-1] == Check("proof", False, MALFORMED)
 
 

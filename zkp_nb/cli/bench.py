@@ -42,7 +42,7 @@ from zkp_nb.statements.facts.types import ColumnTypes
 from zkp_nb.statements.programs.program import Extent
 from zkp_nb.statements.programs.witness import LIMB_BITS
 from zkp_nb.statements.statement import compiled
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 VERIFY_RUNS: Final = 5
 

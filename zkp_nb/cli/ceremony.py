@@ -37,8 +37,8 @@ def ceremony() -> None:
 @quiet_option
 def begin(file: Path, name: str, rows: int, ptau: Path | None, quiet: bool) -> None:
     """Begin a ceremony in FILE with a contribution of your own."""
-    from zkp_nb import ceremony
     from zkp_nb.progress import progress_bar, stage
+    from zkp_nb.proving import ceremony
 
     with progress_bar(quiet) as progress:
         made = ceremony.begin(file, name, rows, ptau, stage(progress, "contribute"))
@@ -52,8 +52,8 @@ def begin(file: Path, name: str, rows: int, ptau: Path | None, quiet: bool) -> N
 @quiet_option
 def contribute(file: Path, name: str, quiet: bool) -> None:
     """Add your secret to the ceremony in FILE."""
-    from zkp_nb import ceremony
     from zkp_nb.progress import progress_bar, stage
+    from zkp_nb.proving import ceremony
 
     with progress_bar(quiet) as progress:
         made = ceremony.contribute(file, name, stage(progress, "contribute"))
@@ -65,7 +65,8 @@ def contribute(file: Path, name: str, quiet: bool) -> None:
 @_file
 def show(file: Path) -> None:
     """Check the ceremony in FILE, and list who took part."""
-    from zkp_nb import ceremony, trust
+    from zkp_nb.proving import ceremony
+    from zkp_nb.verification import trust
 
     rows, contributions = ceremony.contributions(file)
     known = trust.known_contributions()
@@ -83,8 +84,9 @@ def use(file: Path, quiet: bool) -> None:
 
     What is committed already stays under its own set-up: commit it again to prove more about it.
     """
-    from zkp_nb import ceremony, srs
+    from zkp_nb import srs
     from zkp_nb.progress import progress_bar, stage
+    from zkp_nb.proving import ceremony
 
     if str(file) == srs.DEVELOPMENT:
         srs.choose(None)
@@ -103,7 +105,7 @@ def trust(contribution: str, name: str) -> None:
 
     You then believe that they forgot their secret. Your own contributions are trusted already.
     """
-    from zkp_nb.trust import know
+    from zkp_nb.verification.trust import know
 
     know(contribution, name)
     say(f"Proofs under set-ups that {name} contributed to convince you from now on.")

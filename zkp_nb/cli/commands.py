@@ -65,7 +65,7 @@ def srs(rows: int | None, quiet: bool) -> None:
     from zkp_nb.progress import progress_bar, stage
     from zkp_nb.srs import cache_folder, chosen, current_srs, table_depth
     from zkp_nb.statements.programs.program import Extent
-    from zkp_nb.trust import origin_of
+    from zkp_nb.verification.trust import origin_of
 
     say(f"folder  {cache_folder()}")
     if rows or chosen():

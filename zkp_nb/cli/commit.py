@@ -74,9 +74,9 @@ def open_(file: Path, out: Path | None, reading: FileOptions, folder: Path, quie
 
     They check with zkp verify RECEIPT --table FILE --opening OPENING. Give it to nobody who may not see the table.
     """
-    from zkp_nb.openings import READ_AS_BEFORE, SUFFIX
     from zkp_nb.progress import progress_bar
     from zkp_nb.table.readers.legacy import read_as_first_release
+    from zkp_nb.verification.openings import READ_AS_BEFORE, SUFFIX
 
     project = open_project(folder)
     with progress_bar(quiet) as progress:

@@ -28,7 +28,7 @@ from zkp_nb.progress import progress_bar
 from zkp_nb.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements import claims as zkp
-from zkp_nb.verdict import Verdict, Verifier, verify
+from zkp_nb.verification.verdict import Verdict, Verifier, verify
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -20,8 +20,8 @@ from zkp_nb.util.lazy_imports import defer_data_libraries
 
 if TYPE_CHECKING:
     from zkp_nb.provenance import Answer, Trace
-    from zkp_nb.provenance.said import Said
-    from zkp_nb.verdict import Verdict, Verifier
+    from zkp_nb.verification.edges import ProvenanceEdge
+    from zkp_nb.verification.verdict import Verdict, Verifier
 
 _NARROWEST: Final = 40
 """Columns of a terminal, at least."""
@@ -40,7 +40,7 @@ def _read_keys(_: click.Context, option: click.Parameter, given: Sequence[str]) 
 
 
 def _read_pins(_: click.Context, option: click.Parameter, given: Sequence[str]) -> Mapping[str, str]:
-    from zkp_nb.pins import malformed
+    from zkp_nb.verification.pins import malformed
 
     pins: dict[str, str] = {}
     for each in given:
@@ -117,10 +117,10 @@ def verify(
     --allow-asserted is given.
     """
     defer_data_libraries()
-    from zkp_nb.openings import SUFFIX
     from zkp_nb.provenance.reading import receipt_files
     from zkp_nb.statements.naming import fenced
-    from zkp_nb.verdict import called_alike, verify_together, with_pins
+    from zkp_nb.verification.openings import SUFFIX
+    from zkp_nb.verification.verdict import called_alike, verify_together, with_pins
 
     if table is not None and opening is None and (beside := Path(f"{table}{SUFFIX}")).exists():
         opening = beside
@@ -158,7 +158,7 @@ def page(receipts: Sequence[Path], out: Path) -> None:
     """
     from zkp_nb.page.writing import write_page
     from zkp_nb.provenance.reading import receipt_files
-    from zkp_nb.verdict import read_receipt
+    from zkp_nb.verification.verdict import read_receipt
 
     held = []
     for file in (file for path in receipts for file in receipt_files(path)):
@@ -263,7 +263,7 @@ def _complaint(verdict: Verdict, allow_asserted: bool) -> str:
 def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[str, Any]:
     from zkp_nb.provenance.words import answers, remarks
 
-    def written(said: Said) -> dict[str, Any]:
+    def written(said: ProvenanceEdge) -> dict[str, Any]:
         return {name: getattr(said, name) for name in _SAID}
 
     tables = [

@@ -19,7 +19,7 @@ from zkp_nb.ledger.records import AssertedEntry, Document, first_complaint
 from zkp_nb.util.files import beginning, save
 
 if TYPE_CHECKING:
-    from zkp_nb.verdict import AnyReceipt
+    from zkp_nb.verification.verdict import AnyReceipt
 
 SUFFIX: Final = ".source"
 SALT_SIZE: Final = 32
@@ -87,7 +87,7 @@ class RevealedSource(Document):
         Raises:
             ReceiptError: the receipt does not hold, has no hash of code, or has the hash of other code.
         """
-        from zkp_nb.verdict import read_receipt, verify
+        from zkp_nb.verification.verdict import read_receipt, verify
 
         file = read_receipt(receipt)
         verdict = verify(file)

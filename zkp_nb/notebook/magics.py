@@ -31,7 +31,7 @@ from zkp_nb.notebook.views.cards import LogView
 from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import claims
-from zkp_nb.verdict import Verdict, verify
+from zkp_nb.verification.verdict import Verdict, verify
 
 Shown = TypeVar("Shown")
 

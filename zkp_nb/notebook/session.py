@@ -41,14 +41,14 @@ from zkp_nb.notebook.sql.calls import in_python
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.views.graph import Graph, graph_of
 from zkp_nb.notebook.views.graphview import GraphView
-from zkp_nb.openings import Opening
 from zkp_nb.parentage import Tracked
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.project import Project, is_project, project_folder
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.rows.subsets import MAX_SPLIT
-from zkp_nb.verdict import AnyReceipt
+from zkp_nb.verification.openings import Opening
+from zkp_nb.verification.verdict import AnyReceipt
 
 _projects: dict[Path, Project] = {}
 _cells: list[str] = []

@@ -39,7 +39,7 @@ from zkp_nb.statements.naming import printable
 from zkp_nb.table import from_frame
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame, is_labelled_series, is_pandas
-from zkp_nb.verdict import made_by
+from zkp_nb.verification.verdict import made_by
 
 _MOST_PARTS: Final = 5
 """Beside a frame, of one that was split."""

@@ -22,7 +22,7 @@ def without_data_libraries() -> None:
     defer_data_libraries()
     import zkp_nb.notebook.views.receiptview
     import zkp_nb.notebook.views.traceview
-    import zkp_nb.verifying.reference  # noqa: F401
+    import zkp_nb.verifiers.reference  # noqa: F401
 
 
 def signatures_by(ecdsa: Any) -> None:
@@ -78,7 +78,7 @@ def know(contribution: str) -> None:
     Raises:
         SetupError: it is no id.
     """
-    from zkp_nb import trust
+    from zkp_nb.verification import trust
 
     os.environ["ZKP_NB_DATA"] = mkdtemp()  # where the list of those whom a reader trusts is
     if contribution:

@@ -6,14 +6,14 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import cast
 
-from zkp_nb.edges import ordered, read
 from zkp_nb.errors import ReceiptError
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, SUFFIX, ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance.tables import Checked, Trace
 from zkp_nb.statements.statement import names_of
 from zkp_nb.util.files import beginning
-from zkp_nb.verdict import AnyReceipt, Verifier, read_receipt, verify_together
+from zkp_nb.verification.edges import ordered, read
+from zkp_nb.verification.verdict import AnyReceipt, Verifier, read_receipt, verify_together
 
 
 def trace(

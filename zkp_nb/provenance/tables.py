@@ -13,16 +13,16 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Literal
 
-from zkp_nb.edges import Order, Said, ordered
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance import words
 from zkp_nb.statements.naming import poses
 from zkp_nb.statements.statement import name_of
-from zkp_nb.verdict import Verdict
+from zkp_nb.verification.edges import Order, ProvenanceEdge, ordered
+from zkp_nb.verification.verdict import Verdict
 
-Origin = Callable[[str], Said | None]
+Origin = Callable[[str], ProvenanceEdge | None]
 """How a table came to be, None of one with which everything begins."""
 
 
@@ -55,8 +55,8 @@ class Table:
     name: str
     record: DatasetRecord = field(repr=False)
     parents: tuple[str, ...] = ()
-    steps: tuple[Said, ...] = ()
-    facts: tuple[Said, ...] = ()
+    steps: tuple[ProvenanceEdge, ...] = ()
+    facts: tuple[ProvenanceEdge, ...] = ()
 
     @property
     def rows(self) -> int:
@@ -206,7 +206,7 @@ class Trace:
         exact = ok and all(each.exact for each in steps)
         return Answer(ok, sentence, tables, named, exact, self._assumed(steps))
 
-    def _assumed(self, steps: Iterable[Said]) -> tuple[str, ...]:
+    def _assumed(self, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:
         """What the receipts of some steps assume; of several receipts of one step, that which assumes least."""
         least = (min((self._assumptions[name] for name in each.receipts), key=len) for each in steps)
         return tuple(dict.fromkeys(each for assumptions in least for each in assumptions))
@@ -234,7 +234,7 @@ class Trace:
 
     def _tables(self, order: Order, last: Iterable[str]) -> tuple[Table, ...]:
         """Some tables, and all that they came from."""
-        facts: dict[str, list[Said]] = {}
+        facts: dict[str, list[ProvenanceEdge]] = {}
         for change in order.changes:
             for each in change.outputs:
                 if order.origins.get(each) is not change:  # it came to be in another way, too
@@ -258,9 +258,9 @@ class Trace:
         return tuple(found)
 
 
-def _way(table: str, origin: Origin) -> tuple[tuple[Said, ...], tuple[str, ...]]:
+def _way(table: str, origin: Origin) -> tuple[tuple[ProvenanceEdge, ...], tuple[str, ...]]:
     """The changes that lead to a table, the first one first, and the tables with which they begin."""
-    changes: dict[int, Said] = {}
+    changes: dict[int, ProvenanceEdge] = {}
     began = []
     for each in _upward([table], origin):
         change = origin(each)

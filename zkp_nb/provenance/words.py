@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from zkp_nb.edges import Said
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import count_of, listed, name_of
+from zkp_nb.verification.edges import ProvenanceEdge
 
 if TYPE_CHECKING:
     from zkp_nb.provenance.tables import Answer, Table, Trace
@@ -77,7 +77,7 @@ def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator
             yield Line(_INDENT, f"Also {told(fact)}")
 
 
-def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[Said]) -> str:
+def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[ProvenanceEdge]) -> str:
     """Where a table came from, and how far that is shown."""
     if not steps:
         return f"Nothing is said of where {_called(trace, [table])} came from."
@@ -97,7 +97,7 @@ def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[Sai
     return f"{who} is said to have come from {whence} by {len(steps)} steps, of which {' And '.join(parts)}"
 
 
-def weak(steps: Sequence[Said]) -> str:
+def weak(steps: Sequence[ProvenanceEdge]) -> str:
     """What is to be added where proven steps are weak; `further` speaks of those that add rows."""
     found = [each.weakness for each in steps if each.proven and each.weakness and not each.grows]
     if not found:
@@ -113,7 +113,7 @@ def further(trace: Trace, grown: Sequence[str]) -> str:
     return f" But {_called(trace, grown)} {have} further rows, and nothing is said of where these came from."
 
 
-def but(doubts: Sequence[Said]) -> str:
+def but(doubts: Sequence[ProvenanceEdge]) -> str:
     """What is to be added where facts about the tables on the way are in doubt."""
     if not doubts:
         return ""
@@ -187,7 +187,7 @@ def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
     return f"Not all of this is proven: {listed(found)}." if found else ""
 
 
-def told(each: Said) -> str:
+def told(each: ProvenanceEdge) -> str:
     """A sentence, after how far it is shown."""
     if each.doubt:
         return f"in doubt: {each.sentence} {each.doubt}"

@@ -13,13 +13,13 @@ import numpy as np
 
 from zkp_nb import _core
 from zkp_nb.errors import OutOfMemory, ProvingInterrupted, SetupError, StatementFalse
-from zkp_nb.openings import column_label, opened_table
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.srs import MIN_DEPTH, current_srs
 from zkp_nb.statements.programs.program import Extent, Program
 from zkp_nb.table import Column, Table
 from zkp_nb.table.cells import Cells
+from zkp_nb.verification.openings import column_label, opened_table
 
 _SMALL_DEPTH: Final = 64
 """Proofs on grids up to this depth take a fraction of a second and little memory, and are too short for all threads:

@@ -30,13 +30,13 @@ from zkp_nb.errors import (
 )
 from zkp_nb.ledger.http import Http, nonsense, safe_url
 from zkp_nb.ledger.records import ProofEntry, canonical_json
-from zkp_nb.openings import opened_table
 from zkp_nb.progress import Progress
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.proving.upload import announcement, send_table
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table import Table
-from zkp_nb.verifying import check_table
+from zkp_nb.verification.openings import opened_table
+from zkp_nb.verifiers import check_table
 
 
 class _UploadLost(LedgerError):
@@ -209,7 +209,7 @@ class RemoteProver:
         return len(wanted)
 
     def _believe(self, task: Task, proofs: Sequence[Any]) -> None:
-        from zkp_nb.verdict import verify_entry
+        from zkp_nb.verification.verdict import verify_entry
 
         document = task.statement.document()
         texts = tuple(base64.b64encode(_decoded(each)).decode() for each in proofs)

@@ -48,8 +48,8 @@ EntryVerifier = Callable[[ProofEntry, Mapping[str, DatasetRecord], bytes, str], 
 def verify_with_catalogue(
     entry: ProofEntry, records: Mapping[str, DatasetRecord], verification_key: bytes, context: str
 ) -> None:
-    """The verifier of a real node: every statement of the catalogue, `zkp_nb.verdict.verify_entry`."""
-    from zkp_nb.verdict import verify_entry
+    """The verifier of a real node: every statement of the catalogue, `zkp_nb.verification.verdict.verify_entry`."""
+    from zkp_nb.verification.verdict import verify_entry
 
     verify_entry(entry, records, verification_key, context)
 

@@ -11,7 +11,7 @@ from zkp_nb.errors import ProofRejected
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.project import Project
 from zkp_nb.statements import Claim
-from zkp_nb.verdict import Verifier, verify_entry
+from zkp_nb.verification.verdict import Verifier, verify_entry
 
 KEYS = pd.DataFrame({"id": [10, 20, 30]})
 FRAME = pd.DataFrame(

@@ -13,7 +13,7 @@ from zkp_nb.project import Project
 from zkp_nb.statements import Claim, Subject, claims, path
 from zkp_nb.statements.claim import one_by_one
 from zkp_nb.table import Table
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 from ..frames import committed
 

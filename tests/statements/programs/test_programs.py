@@ -17,7 +17,7 @@ from zkp_nb.statements import Program, ProgramTooLarge, claims
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Graph
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.verifying.reference.program import read
+from zkp_nb.verifiers.reference.program import read
 
 from ..frames import Case, committed
 

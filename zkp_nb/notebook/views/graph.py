@@ -15,8 +15,8 @@ from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
 from zkp_nb.statements.exactness import Chain, parts_of
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import names_of
-from zkp_nb.trust import FORGEABLE
-from zkp_nb.verdict import made_by, sentence_of
+from zkp_nb.verification.trust import FORGEABLE
+from zkp_nb.verification.verdict import made_by, sentence_of
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.log import LoggedEntry

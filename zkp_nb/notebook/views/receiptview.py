@@ -26,7 +26,7 @@ from zkp_nb.notebook.views.words import (
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import quoted
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 MAX_RESULTS: Final = 200
 """Results that are listed; a histogram may have more."""

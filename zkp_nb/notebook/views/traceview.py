@@ -10,7 +10,7 @@ from zkp_nb.notebook.views.words import limits
 from zkp_nb.provenance import Answer, Table, Trace
 from zkp_nb.provenance.words import answers, remarks, told
 from zkp_nb.statements.naming import printable
-from zkp_nb.trust import FORGEABLE
+from zkp_nb.verification.trust import FORGEABLE
 
 
 def trace_bundle(trace: Trace) -> Bundle:

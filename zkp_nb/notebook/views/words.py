@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.project import LogLine
     from zkp_nb.receipt import Receipt
-    from zkp_nb.verdict import Verdict
+    from zkp_nb.verification.verdict import Verdict
 
 _MAX_ASSUMPTIONS: Final = 12
 

@@ -33,7 +33,7 @@ from zkp_nb.server.node import Node
 from zkp_nb.server.problems import Problem, Responses, responses
 from zkp_nb.server.sequencer import Placed
 from zkp_nb.srs import srs_id_of
-from zkp_nb.trust import Origin, origin_of
+from zkp_nb.verification.trust import Origin, origin_of
 
 router = APIRouter(prefix="/api/v1", tags=["entries"])
 

@@ -29,7 +29,7 @@ from zkp_nb.server.node import Node
 from zkp_nb.server.problems import Problem, Responses, responses
 from zkp_nb.srs import srs_id_of, table_depth
 from zkp_nb.table import ColumnType
-from zkp_nb.trust import Origin, origin_of
+from zkp_nb.verification.trust import Origin, origin_of
 
 router = APIRouter(prefix="/api/v1", tags=["jobs"])
 

@@ -1,7 +1,7 @@
 """Checking: an entry before it is logged, a receipt when somebody hands it over.
 
 The same function checks both. What it needs is in the receipt, except how far the set-up is trusted
-(`zkp_nb.trust`) and which log keys the reader knows.
+(`zkp_nb.verification.trust`) and which log keys the reader knows.
 """
 
 from __future__ import annotations
@@ -14,13 +14,11 @@ from os.path import isdir
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Literal, Protocol, TypeAlias
 
-from zkp_nb.edges import asserted_sentence, ordered, read
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, SetupError, StatementError, ZkpError
 from zkp_nb.ledger.known import Head, KnownLogs, forked
 from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry, Proven, TypeProof
-from zkp_nb.pins import pin_checks
 from zkp_nb.srs import srs_id_of
 from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.statements.overflow import check_no_overflow
@@ -37,12 +35,14 @@ from zkp_nb.statements.statement import (
     quoted,
 )
 from zkp_nb.statements.type_safety import assumption_text, check_results, coverage, type_statement
-from zkp_nb.trust import FORGEABLE, Origin, origin_of, trust_in
 from zkp_nb.util.files import beginning
-from zkp_nb.verifying import Claim, verify_all
+from zkp_nb.verification.edges import asserted_sentence, ordered, read
+from zkp_nb.verification.pins import pin_checks
+from zkp_nb.verification.trust import FORGEABLE, Origin, origin_of, trust_in
+from zkp_nb.verifiers import Claim, verify_all
 
 if TYPE_CHECKING:
-    from zkp_nb.openings import AnyOpening
+    from zkp_nb.verification.openings import AnyOpening
 
 Verifier = Literal["auto", "native", "reference", "both"]
 Status = Literal["proven", "asserted", "committed"]
@@ -92,7 +92,7 @@ class Verdict:
         status: "proven", "asserted" or "committed"; "" where the receipt cannot be read.
         sentence: what is claimed, in plain English, a line for each step; "" where it cannot be told.
         checks: in the order in which they were made; the last is the one that failed, where one did.
-        origin: who made the set-up, see `zkp_nb.trust.Origin`; "" where nothing relies on it.
+        origin: who made the set-up, see `zkp_nb.verification.trust.Origin`; "" where nothing relies on it.
         log_known: whether the key that signed the checkpoint is one that the caller named.
         head: the log's key and its signed checkpoint; None where the entry is not in it.
         tables: the ids of the datasets that the sentence names, by these names, tables between two steps among them.
@@ -378,7 +378,7 @@ def _proof_words(document: ReceiptFile) -> str:
 
 
 def with_pins(verdicts: Sequence[Verdict], pinned: Mapping[str, str]) -> list[Verdict]:
-    """The verdicts after a check of table ids that the caller knew beforehand; see `zkp_nb.pins`."""
+    """The verdicts after a check of table ids that the caller knew beforehand; see `zkp_nb.verification.pins`."""
     found = pin_checks([each.tables for each in verdicts], pinned)
     return [
         replace(
@@ -503,7 +503,7 @@ def _check_held(
     Raises:
         ReceiptError, ProofRejected: it is none that the receipt speaks of, or nothing tells.
     """
-    from zkp_nb.openings import Opening
+    from zkp_nb.verification.openings import Opening
 
     if table is None or opening is None:
         raise ReceiptError(

@@ -9,9 +9,9 @@ from functools import cache, lru_cache
 from typing import Final, Generic
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifying.reference.field import ORDER
-from zkp_nb.verifying.reference.group import Bn254, G2Point, Group, Left, Right
-from zkp_nb.verifying.reference.program import MAX_DEPTH, MIN_LANES
+from zkp_nb.verifiers.reference.field import ORDER
+from zkp_nb.verifiers.reference.group import Bn254, G2Point, Group, Left, Right
+from zkp_nb.verifiers.reference.program import MAX_DEPTH, MIN_LANES
 
 MAX_LANES: Final = 16_384
 _KEY_HEADER: Final = b"zkp-grid-vk/3\0"

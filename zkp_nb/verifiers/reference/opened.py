@@ -6,11 +6,11 @@ import hashlib
 from collections.abc import Sequence
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifying.reference.encodings import decode_key, decode_point, u32
-from zkp_nb.verifying.reference.field import ORDER, axis_points, inverse, lagrange
-from zkp_nb.verifying.reference.group import Bn254
-from zkp_nb.verifying.reference.transcript import Transcript
-from zkp_nb.verifying.reference.verify import powers
+from zkp_nb.verifiers.reference.encodings import decode_key, decode_point, u32
+from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse, lagrange
+from zkp_nb.verifiers.reference.group import Bn254
+from zkp_nb.verifiers.reference.transcript import Transcript
+from zkp_nb.verifiers.reference.verify import powers
 
 
 def check_table(

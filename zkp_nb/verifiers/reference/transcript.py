@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 
-from zkp_nb.verifying.reference.field import ORDER
+from zkp_nb.verifiers.reference.field import ORDER
 
 
 class Transcript:

@@ -15,7 +15,7 @@ from typing import Final, Literal
 from zkp_nb.errors import SetupError, ZkpError
 from zkp_nb.statements.naming import printable
 from zkp_nb.util.files import data_folder
-from zkp_nb.verifying import Verifier, ceremony_members
+from zkp_nb.verifiers import Verifier, ceremony_members
 
 Origin = Literal["dev", "strangers", "ceremony", "ptau"]
 """Who made a set-up: its only user, people whom the reader does not know, a ceremony with somebody whom the reader

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Generic
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifying.reference.encodings import (
+from zkp_nb.verifiers.reference.encodings import (
     Proof,
     VerificationKey,
     decode_key,
@@ -14,11 +14,11 @@ from zkp_nb.verifying.reference.encodings import (
     decode_proof,
     u32,
 )
-from zkp_nb.verifying.reference.field import ORDER, axis_points, inverse
-from zkp_nb.verifying.reference.group import Bn254, Group, Left, Right
-from zkp_nb.verifying.reference.program import Program, read
-from zkp_nb.verifying.reference.public import PublicColumns
-from zkp_nb.verifying.reference.transcript import Transcript
+from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verifiers.reference.group import Bn254, Group, Left, Right
+from zkp_nb.verifiers.reference.program import Program, read
+from zkp_nb.verifiers.reference.public import PublicColumns
+from zkp_nb.verifiers.reference.transcript import Transcript
 
 
 def verify(

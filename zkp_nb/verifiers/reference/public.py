@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from itertools import accumulate
 
-from zkp_nb.verifying.reference.field import ORDER, axis_points, lagrange
-from zkp_nb.verifying.reference.program import PublicColumn
+from zkp_nb.verifiers.reference.field import ORDER, axis_points, lagrange
+from zkp_nb.verifiers.reference.program import PublicColumn
 
 
 class PublicColumns:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Final, NoReturn
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifying.reference.field import ORDER, inverse, inverses
+from zkp_nb.verifiers.reference.field import ORDER, inverse, inverses
 
 MAX_PROOF: Final = 1024
 """Bytes."""

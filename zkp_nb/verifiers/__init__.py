@@ -67,12 +67,12 @@ def verify(
     arguments = (verification_key, program, context, statement, part, commitments, proof)
 
     def natively() -> None:
-        from zkp_nb.verifying import native
+        from zkp_nb.verifiers import native
 
         native.verify(*arguments)
 
     def by_reference() -> None:
-        from zkp_nb.verifying import reference
+        from zkp_nb.verifiers import reference
 
         reference.verify(*arguments)
 
@@ -107,12 +107,12 @@ def verify_all(
     """
 
     def natively() -> None:
-        from zkp_nb.verifying import native
+        from zkp_nb.verifiers import native
 
         native.verify_all(verification_key, context, statement, claims)
 
     def by_reference() -> None:
-        from zkp_nb.verifying import reference
+        from zkp_nb.verifiers import reference
 
         for part, (program, commitments, proof) in enumerate(claims):
             reference.verify(verification_key, program, context, statement, part, commitments, proof)
@@ -161,13 +161,13 @@ def check_table(
     """
 
     def natively() -> None:
-        from zkp_nb.verifying import native
+        from zkp_nb.verifiers import native
 
         native.check_table(verification_key, table, opening)
 
     def by_reference() -> None:
         from zkp_nb.table import to_ints
-        from zkp_nb.verifying.reference.opened import check_table
+        from zkp_nb.verifiers.reference.opened import check_table
 
         cells = [to_ints(column) for column in table.columns]
         check_table(verification_key, *table.holding(cells), opening)
@@ -196,12 +196,12 @@ def ceremony_members(verification_key: bytes, *, verifier: Verifier = "auto") ->
     found: list[Members | None] = []
 
     def natively() -> None:
-        from zkp_nb.verifying import native
+        from zkp_nb.verifiers import native
 
         found.append(native.ceremony_members(verification_key))
 
     def by_reference() -> None:
-        from zkp_nb.verifying.reference.ceremony import ceremony_members
+        from zkp_nb.verifiers.reference.ceremony import ceremony_members
 
         found.append(ceremony_members(verification_key))
 

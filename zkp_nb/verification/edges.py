@@ -29,7 +29,7 @@ MAX_NAMED: Final = 20
 
 
 @dataclass(frozen=True)
-class Said:
+class ProvenanceEdge:
     """A change that made tables of others, or, without outputs, a fact.
 
     Attributes:
@@ -71,14 +71,18 @@ class Said:
         return self.statement is not None and self.statement.grows
 
 
-def read(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> list[Said]:
+Said = ProvenanceEdge
+"""Its name in the first release."""
+
+
+def read(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> list[ProvenanceEdge]:
     """All that receipts say, each thing once, in the order of their logs.
 
     Args:
         receipts: names, and files that were verified.
         names: of the tables, by id.
     """
-    found: dict[object, Said] = {}
+    found: dict[object, ProvenanceEdge] = {}
     for name, file in sorted(receipts, key=lambda each: (each[1].ledger_id, each[1].inclusion.index)):
         for key, said in _said(file, names):
             known = found.get(key, said)
@@ -87,7 +91,7 @@ def read(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> list[Said
     return list(found.values())
 
 
-def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, Said]]:
+def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceEdge]]:
     records = file.records()
     for entry in file.entries:
         if isinstance(entry, ProofEntry):
@@ -95,7 +99,7 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, Said]]:
             types = coverage(entry, whole, records).proven
             for part in whole.parts:
                 sentence = sentence_with_notes(part, records, names)
-                said = Said(
+                said = ProvenanceEdge(
                     "proven", part.kind, part.inputs, part.made, sentence, (), statement=part, types=types
                 )
                 yield part.canonical(), said
@@ -105,7 +109,7 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, Said]]:
             made = tuple(each for each in roles["outputs"] if each not in inputs)
             if not inputs:  # that nobody knows where a table came from is a fact about it
                 inputs, made = made, ()
-            yield (inputs, made), Said("asserted", "", inputs, made, sentence, ())
+            yield (inputs, made), ProvenanceEdge("asserted", "", inputs, made, sentence, ())
 
 
 def asserted_sentence(entry: AssertedEntry, names: Mapping[str, str]) -> str:
@@ -136,13 +140,13 @@ class Order:
         changes, facts: all that is said, with what speaks against it.
     """
 
-    origins: Mapping[str, Said]
-    changes: Sequence[Said]
-    facts: Sequence[Said]
+    origins: Mapping[str, ProvenanceEdge]
+    changes: Sequence[ProvenanceEdge]
+    facts: Sequence[ProvenanceEdge]
 
 
 def ordered(
-    said: Sequence[Said], records: Records, names: Names, begin: Sequence[str] | None = None
+    said: Sequence[ProvenanceEdge], records: Records, names: Names, begin: Sequence[str] | None = None
 ) -> Order:
     """Finds out how each table came to be, and how far its numbers can go.
 
@@ -156,7 +160,7 @@ def ordered(
 
 class _Ordering:
     def __init__(
-        self, said: Sequence[Said], records: Records, names: Names, begin: Sequence[str] | None
+        self, said: Sequence[ProvenanceEdge], records: Records, names: Names, begin: Sequence[str] | None
     ) -> None:
         self._records, self._names, self._whole = records, names, begin is None
         facts = [each for each in said if not each.outputs]
@@ -169,8 +173,8 @@ class _Ordering:
         self._proven_types = Properties(use for each in said for use in each.types)
         self._types: dict[str, Reaches] = {}
         self._known: dict[str, Reaches | None] = {}
-        self._origins: dict[str, Said] = {}
-        self._changes: list[Said] = []
+        self._origins: dict[str, ProvenanceEdge] = {}
+        self._changes: list[ProvenanceEdge] = []
         waiting = [each for each in said if each.outputs]
         made = {each for change in waiting for each in change.outputs}
         self._begin([each for each in records if each not in made] if begin is None else begin)
@@ -193,7 +197,7 @@ class _Ordering:
         for each in tables:
             self._known.setdefault(each, None)
 
-    def _followed(self, waiting: Sequence[Said]) -> list[Said]:
+    def _followed(self, waiting: Sequence[ProvenanceEdge]) -> list[ProvenanceEdge]:
         """Goes as far as exact proofs lead, and where they lead nowhere one step further; returns what is left."""
         left, others = [], []
         for change in waiting:
@@ -212,7 +216,7 @@ class _Ordering:
                 return self._followed(left)
         return left + others
 
-    def _follow(self, change: Said) -> None:
+    def _follow(self, change: ProvenanceEdge) -> None:
         self._changes.append(change)
         if change.statement is not None:
             self._chain.add(change.statement.document())
@@ -249,13 +253,13 @@ class _Ordering:
         self._changes = [*again.values()]
         self._origins = {table: again[id(change)] for table, change in self._origins.items()}
 
-    def _graded(self, change: Said) -> Said:
+    def _graded(self, change: ProvenanceEdge) -> ProvenanceEdge:
         """The same, with what makes it weak after the steps that were followed so far."""
         if change.statement is None:
             return change
         return replace(change, weakness=self._chain.weakness(change.statement.document()))
 
-    def _examined(self, said: Said) -> Said:
+    def _examined(self, said: ProvenanceEdge) -> ProvenanceEdge:
         """The same, with what speaks against it."""
         if said.statement is None:
             return said

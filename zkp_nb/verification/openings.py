@@ -27,7 +27,7 @@ from zkp_nb.ledger.records import (
     sha256_hex,
 )
 from zkp_nb.util.files import beginning, save
-from zkp_nb.verifying import OpenedTable, Verifier, check_table
+from zkp_nb.verifiers import OpenedTable, Verifier, check_table
 
 if TYPE_CHECKING:
     from zkp_nb.table import Column, Table

@@ -7,10 +7,10 @@ from functools import lru_cache
 from typing import Final, Literal
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifying.reference.encodings import decode_key, decode_point, decode_scalar, shapes
-from zkp_nb.verifying.reference.field import ORDER, axis_points, inverse
-from zkp_nb.verifying.reference.group import Bn254, G1Point
-from zkp_nb.verifying.reference.transcript import Transcript
+from zkp_nb.verifiers.reference.encodings import decode_key, decode_point, decode_scalar, shapes
+from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verifiers.reference.group import Bn254, G1Point
+from zkp_nb.verifiers.reference.transcript import Transcript
 
 Start = Literal["nothing", "perpetual", "elsewhere"]
 """A secret that everybody knew, the Perpetual Powers of Tau, or a ceremony of which nothing is known here."""

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from zkp_nb.errors import ProofRejected
 
 if TYPE_CHECKING:
-    from zkp_nb.verifying import OpenedTable
+    from zkp_nb.verifiers import OpenedTable
 
 
 def verify(
@@ -22,7 +22,7 @@ def verify(
     commitments: Sequence[bytes],
     proof: bytes,
 ) -> None:
-    """Check one proof with the compiled module; arguments as in `zkp_nb.verifying.reference.verify`.
+    """Check one proof with the compiled module; arguments as in `zkp_nb.verifiers.reference.verify`.
 
     Raises:
         ProofRejected: it does not verify; `what` names the check.
@@ -67,7 +67,7 @@ def _verify(
 
 
 def check_table(verification_key: bytes, table: OpenedTable, opening: bytes) -> None:
-    """Check an opening; see `zkp_nb.verifying.check_table`."""
+    """Check an opening; see `zkp_nb.verifiers.check_table`."""
     import numpy as np
 
     from zkp_nb import _core
@@ -78,7 +78,7 @@ def check_table(verification_key: bytes, table: OpenedTable, opening: bytes) -> 
 
 
 def ceremony_members(verification_key: bytes) -> tuple[str, list[tuple[str, bytes]]] | None:
-    """Who made a set-up; see `zkp_nb.verifying.ceremony_members`."""
+    """Who made a set-up; see `zkp_nb.verifiers.ceremony_members`."""
     from zkp_nb import _core
 
     with _translated():

@@ -26,7 +26,7 @@ from zkp_nb.srs import (
     most_rows,
     setups_folder,
 )
-from zkp_nb.trust import YOU, Contribution, know
+from zkp_nb.verification.trust import YOU, Contribution, know
 
 if TYPE_CHECKING:
     from zkp_nb._core import Ceremony

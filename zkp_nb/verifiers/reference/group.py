@@ -29,8 +29,8 @@ from py_ecc.optimized_bn128.optimized_curve import (
     normalize,
 )
 
-from zkp_nb.verifying.reference.field import ORDER
-from zkp_nb.verifying.reference.pairing import U, frobenius, product_is_one
+from zkp_nb.verifiers.reference.field import ORDER
+from zkp_nb.verifiers.reference.pairing import U, frobenius, product_is_one
 
 Left = TypeVar("Left")
 Right = TypeVar("Right")
