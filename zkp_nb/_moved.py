@@ -21,6 +21,8 @@ MOVED: Final = {
     "trust": "verification.trust",
     "ceremony": "proving.ceremony",
     "provenance.said": "verification.edges",
+    "committed": "project.committed_tables",
+    "parentage": "project.parent_resolution",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import pytest
 
-from zkp_nb.committed import VariableAt
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import read_cell, written_about
 from zkp_nb.notebook.tracking import Tracker, Version, current
+from zkp_nb.project.committed_tables import VariableAt
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

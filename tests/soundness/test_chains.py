@@ -13,9 +13,9 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.committed import Content
 from zkp_nb.errors import StatementFalse
 from zkp_nb.project import Project
+from zkp_nb.project.committed_tables import Content
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Statement, col, conjunction

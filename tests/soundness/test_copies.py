@@ -5,8 +5,8 @@ import os
 import numpy as np
 import pytest
 
-from zkp_nb.committed import Content
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.project.committed_tables import Content
 from zkp_nb.proving import types
 from zkp_nb.statements.columns.derive import Derive, Derived
 from zkp_nb.statements.gadgets import matching

@@ -10,10 +10,10 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.committed import Content
 from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
 from zkp_nb.ledger.records import MAX_LEAF_BYTES, TypeProof
 from zkp_nb.project import Project
+from zkp_nb.project.committed_tables import Content
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.statements.facts.distribution import Share

@@ -10,9 +10,9 @@ import pytest
 
 from tests.server.conftest import JWT_SECRET, serving, token
 from zkp_nb import srs
-from zkp_nb.committed import VariableAt
 from zkp_nb.errors import ProvingInterrupted, ZkpError
 from zkp_nb.project import Project
+from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.proving import LocalProver
 from zkp_nb.server import Settings, create_app
 from zkp_nb.srs import MAX_DEPTH, MIN_DEPTH

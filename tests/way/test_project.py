@@ -238,7 +238,7 @@ def test_tables_that_one_proof_needs_stay_at_hand(
     project: Project, people: pd.DataFrame, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """However little the session keeps between the user's verbs."""
-    monkeypatch.setattr("zkp_nb.committed.HELD_BYTES", 1)
+    monkeypatch.setattr("zkp_nb.project.committed_tables.HELD_BYTES", 1)
     old = people[people.age >= 65]
     receipt = project.prove(old, [claims.filter("age >= 65")], name="old", parents=[people])
     assert receipt.verify().ok

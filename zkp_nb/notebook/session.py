@@ -18,7 +18,6 @@ from pathlib import Path
 from types import FrameType, SimpleNamespace
 from typing import Any, Final, Literal
 
-from zkp_nb.committed import VariableAt
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.disclosure.source import RevealedSource
@@ -41,9 +40,10 @@ from zkp_nb.notebook.sql.calls import in_python
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.views.graph import Graph, graph_of
 from zkp_nb.notebook.views.graphview import GraphView
-from zkp_nb.parentage import Tracked
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.project import Project, is_project, project_folder
+from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.project.parent_resolution import Tracked
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.rows.subsets import MAX_SPLIT

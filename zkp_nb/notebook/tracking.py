@@ -24,15 +24,15 @@ from typing import Any, Final, Literal
 
 import numpy as np
 
-from zkp_nb.committed import VariableAt
 from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
 from zkp_nb.notebook.held import Held, Span, exposed_arrays, writes_past
-from zkp_nb.parentage import Tracked
 from zkp_nb.progress import Progress
+from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.project.parent_resolution import Tracked
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.naming import printable

@@ -13,9 +13,9 @@ from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from typing import Final
 
-from zkp_nb.committed import VariableAt
 from zkp_nb.notebook.code.choosing import chosen_from
 from zkp_nb.notebook.code.lineage import read_statements
+from zkp_nb.project.committed_tables import VariableAt
 
 
 @dataclass(frozen=True, eq=False)

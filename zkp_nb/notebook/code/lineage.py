@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, Final, Literal
 
-from zkp_nb.committed import VariableAt
+from zkp_nb.project.committed_tables import VariableAt
 
 Moment = Literal["before", "after"]
 Ref = tuple[str, Moment]

@@ -20,10 +20,10 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.committed import VariableAt
 from zkp_nb.disclosure.written import Spread, Written
 from zkp_nb.notebook.code.lineage import statements_of, written_by
 from zkp_nb.notebook.code.spelling import UnclearError, date_of, duration_of, plain
+from zkp_nb.project.committed_tables import VariableAt
 
 RUN_TIME: Final = "  # from: "
 """Ends a line `name = value` that holds a value from run time. The expression that gave the value follows."""

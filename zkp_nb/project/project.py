@@ -22,21 +22,21 @@ from typing import TYPE_CHECKING, Any, Final, Literal, overload
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.committed import CommittedTables, Content, VariableAt
 from zkp_nb.disclosure.gate import Gate
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.disclosure.source import RevealedSource
 from zkp_nb.disclosure.written import Written
-from zkp_nb.dry_run import DryProver, throwaway
 from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, VaultError, reporting_memory
 from zkp_nb.ledger import Ledger, LoggedEntry
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
-from zkp_nb.parentage import Parentage
 from zkp_nb.progress import Progress
+from zkp_nb.project.committed_tables import CommittedTables, Content, VariableAt
+from zkp_nb.project.dry_run import DryProver, throwaway
+from zkp_nb.project.parent_resolution import Parentage
 from zkp_nb.proving import LocalProver, Prover, Task
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt, Timings

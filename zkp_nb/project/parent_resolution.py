@@ -10,8 +10,8 @@ import copy
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from zkp_nb.committed import CommittedTables, VariableAt
 from zkp_nb.ledger import Ledger
+from zkp_nb.project.committed_tables import CommittedTables, VariableAt
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger

@@ -1,0 +1,5 @@
+"""A project: the vault, the ledger and the committed tables of one folder."""
+
+from zkp_nb.project.project import PROVER, LogLine, Project, is_project, project_folder
+
+__all__ = ["PROVER", "LogLine", "Project", "is_project", "project_folder"]
