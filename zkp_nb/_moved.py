@@ -23,6 +23,8 @@ MOVED: Final = {
     "provenance.said": "verification.edges",
     "committed": "project.committed_tables",
     "parentage": "project.parent_resolution",
+    "cli.bench": "benchmark.measure",
+    "cli.cases": "benchmark.cases",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

@@ -10,7 +10,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
 import zkp_nb as zkp
-from zkp_nb.cli.cases import CASES, numbers
+from zkp_nb.benchmark.cases import CASES, numbers
 from zkp_nb.srs import cache_folder
 
 CHECK = """

@@ -8,7 +8,7 @@ from typing import Any
 import pandas as pd
 import pytest
 
-from zkp_nb.cli.cases import CASES
+from zkp_nb.benchmark.cases import CASES
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.ledger.records import ColumnRecord, DatasetRecord
 from zkp_nb.statements import Statement, parse

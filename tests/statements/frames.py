@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from zkp_nb.cli.cases import CASES, numbers
+from zkp_nb.benchmark.cases import CASES, numbers
 from zkp_nb.ledger.records import ColumnRecord, DatasetRecord
 from zkp_nb.srs import table_depth
 from zkp_nb.statements import Claim, Program, Statement, Subject, parse

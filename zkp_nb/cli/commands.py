@@ -124,7 +124,7 @@ def bench(rows: Sequence[int], only: Sequence[str], kernels: str | None, runs: i
 
     Every line is measured in a process of its own, so that its peak memory is its own.
     """
-    from zkp_nb.cli.bench import run_bench
+    from zkp_nb.benchmark.measure import run_bench
 
     return run_bench(rows, only, as_json, kernels, runs)
 

@@ -10,7 +10,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from zkp_nb.cli.cases import CASES
+from zkp_nb.benchmark.cases import CASES
 from zkp_nb.srs import table_depth
 from zkp_nb.statements import Claim, Subject, claims
 from zkp_nb.statements.conjunctions import Conjunction

@@ -28,7 +28,7 @@ from typing import Final
 import click
 
 from zkp_nb import _core
-from zkp_nb.cli.cases import CASES, Case, mixed, numbers
+from zkp_nb.benchmark.cases import CASES, Case, mixed, numbers
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.notebook.views.words import seconds
@@ -154,7 +154,7 @@ def _grid(rows: int) -> tuple[int, int]:
 
 def _measured_apart(name: str, rows: int, kernels: str | None) -> Line | None:
     """One line in a process of its own, whose throwaway ledger stays off the user's list of known ones."""
-    command = [sys.executable, "-m", "zkp_nb.cli.bench", name, str(rows)]
+    command = [sys.executable, "-m", "zkp_nb.benchmark.measure", name, str(rows)]
     with tempfile.TemporaryDirectory(prefix="zkp-bench-") as data:
         environment = os.environ | {"ZKP_NB_DATA": data} | ({"ZKP_NB_KERNELS": kernels} if kernels else {})
         done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False, env=environment)

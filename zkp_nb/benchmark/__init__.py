@@ -1,0 +1,1 @@
+"""`zkp bench`: the cases, and how they are measured."""
