@@ -25,6 +25,10 @@ MOVED: Final = {
     "parentage": "project.parent_resolution",
     "cli.bench": "benchmark.measure",
     "cli.cases": "benchmark.cases",
+    "table.athand": "table.column_cache",
+    "notebook.held": "notebook.change_detection",
+    "notebook.scripts.writing_out": "notebook.scripts.cell_synthesis",
+    "notebook.scripts.following": "notebook.scripts.tracer",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

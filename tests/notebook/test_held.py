@@ -10,7 +10,7 @@ import polars as pl
 import pytest
 
 from zkp_nb.notebook import tracking
-from zkp_nb.notebook.held import Held, exposed_arrays, writes_past
+from zkp_nb.notebook.change_detection import Held, exposed_arrays, writes_past
 from zkp_nb.notebook.tracking import current
 
 if TYPE_CHECKING:

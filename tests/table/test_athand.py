@@ -13,7 +13,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zkp_nb.table import Table, athand, from_frame
+from zkp_nb.table import Table, from_frame
+from zkp_nb.table import column_cache as athand
 
 ROWS = 100_000
 

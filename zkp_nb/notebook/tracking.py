@@ -28,8 +28,8 @@ from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
+from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
 from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
-from zkp_nb.notebook.held import Held, Span, exposed_arrays, writes_past
 from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.project.parent_resolution import Tracked

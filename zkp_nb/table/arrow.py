@@ -11,7 +11,7 @@ import pyarrow.compute as pc
 import pyarrow.types as pt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table import athand
+from zkp_nb.table import column_cache as athand
 from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells, blocks
 from zkp_nb.table.columns import Column
 from zkp_nb.table.natural import empty, natural_decimals, natural_floats, natural_integers, natural_times

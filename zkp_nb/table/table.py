@@ -15,8 +15,8 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.athand import same_cells
 from zkp_nb.table.cells import Cells
+from zkp_nb.table.column_cache import same_cells
 from zkp_nb.table.columns import Column, Part
 from zkp_nb.table.natural import cast, natural
 from zkp_nb.table.rounding import fitting

@@ -12,10 +12,10 @@ from typing import Any
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.files import FileCall
-from zkp_nb.notebook.scripts.following import Follower
 from zkp_nb.notebook.scripts.outputs import Input, Output, saved
 from zkp_nb.notebook.scripts.running import INTERRUPTED, run_script
 from zkp_nb.notebook.scripts.shell import ScriptShell
+from zkp_nb.notebook.scripts.tracer import Follower
 from zkp_nb.notebook.tracking import TrackingStatus, Version, tracker
 from zkp_nb.progress import progress_bar
 

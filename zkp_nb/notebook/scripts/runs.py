@@ -10,8 +10,8 @@ from itertools import chain, count
 from types import FrameType, ModuleType
 from typing import Any
 
+from zkp_nb.notebook.scripts.cell_synthesis import Results, place
 from zkp_nb.notebook.scripts.source import Source, Sources, received, stored
-from zkp_nb.notebook.scripts.writing_out import Results, place
 
 
 @dataclass(eq=False)

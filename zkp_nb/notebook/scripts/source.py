@@ -13,7 +13,7 @@ from pathlib import Path
 from types import CodeType, FrameType
 
 from zkp_nb.notebook.code.marimo import functions_of
-from zkp_nb.notebook.scripts.writing_out import Place, is_compound, place
+from zkp_nb.notebook.scripts.cell_synthesis import Place, is_compound, place
 
 _COMPREHENSIONS = (ast.ListComp, ast.GeneratorExp, ast.SetComp, ast.DictComp)
 _OWN_SCOPE = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)
