@@ -29,6 +29,7 @@ MOVED: Final = {
     "notebook.held": "notebook.change_detection",
     "notebook.scripts.writing_out": "notebook.scripts.cell_synthesis",
     "notebook.scripts.following": "notebook.scripts.tracer",
+    "statements.terms": "statements.expressions",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

@@ -15,8 +15,8 @@ import pytest
 from tests.statements.frames import committed
 from zkp_nb.notebook.code.hints import Hint, read_history
 from zkp_nb.notebook.code.suggested import claims_of
+from zkp_nb.statements.expressions.formula import col, formula_of
 from zkp_nb.statements.inference.remaking import Merge
-from zkp_nb.statements.terms.formula import col, formula_of
 
 D = pd.DataFrame({"x": [1, 2], "s": ["a", "b"], "my col": [1, 2]})
 VARIABLES = {

@@ -9,10 +9,10 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.project.committed_tables import Content
 from zkp_nb.proving import types
 from zkp_nb.statements.columns.derive import Derive, Derived
+from zkp_nb.statements.expressions.formula import Reference
 from zkp_nb.statements.gadgets import matching
 from zkp_nb.statements.joins.left import LeftJoin, Taken
 from zkp_nb.statements.rows.subsets import SameRows
-from zkp_nb.statements.terms.formula import Reference
 from zkp_nb.table import Column, ColumnType, Part, Table
 from zkp_nb.table.cells import FIELD_MODULUS, wide_from_ints
 

@@ -17,8 +17,8 @@ from zkp_nb.notebook.views.graph import graph_of
 from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.notebook.views.traceview import trace_bundle
 from zkp_nb.statements.exactness import ORDER_OF
+from zkp_nb.statements.expressions.columns import Fact
 from zkp_nb.statements.statement import kinds
-from zkp_nb.statements.terms.named import Fact
 from zkp_nb.verification.verdict import read_receipt
 
 PEOPLE = pd.DataFrame({"id": range(30), "age": [7 * each % 50 for each in range(30)], "k": [0, 1, 2] * 10})

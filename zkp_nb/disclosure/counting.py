@@ -12,9 +12,9 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.expressions.literals import value_of
+from zkp_nb.statements.expressions.values import equal_to
 from zkp_nb.statements.programs.compare import Mask
-from zkp_nb.statements.terms.literals import value_of
-from zkp_nb.statements.terms.values import equal_to
 from zkp_nb.table import Column
 from zkp_nb.table.cells import float_values
 from zkp_nb.table.rounding import as_floats

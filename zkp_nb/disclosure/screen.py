@@ -22,8 +22,8 @@ from zkp_nb.disclosure.report import Basis
 from zkp_nb.disclosure.written import Written, keys_of
 from zkp_nb.errors import StatementError, TableError, ZkpError
 from zkp_nb.statements.columns.rewriting import Replace
+from zkp_nb.statements.expressions.literals import literal
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.terms.literals import literal
 from zkp_nb.table import Column, Table, from_frame
 
 LIBRARY_WORDS: Final = frozenset(

@@ -16,6 +16,7 @@ from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.binning import Cut
 from zkp_nb.statements.columns.choices import Choice
 from zkp_nb.statements.conjunctions import conjunction
+from zkp_nb.statements.expressions.formula import And
 from zkp_nb.statements.gadgets.answers import with_bits
 from zkp_nb.statements.inference.chance import origin
 from zkp_nb.statements.inference.direct import vetoing
@@ -24,7 +25,6 @@ from zkp_nb.statements.inference.paths import path
 from zkp_nb.statements.rows.filters import Filter
 from zkp_nb.statements.statement import Statement, count_of, listed, quoted
 from zkp_nb.statements.subject import Subject, uncommitted
-from zkp_nb.statements.terms.formula import And
 from zkp_nb.table import Table
 
 _ROUNDS: Final = 4

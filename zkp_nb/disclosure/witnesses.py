@@ -18,6 +18,9 @@ from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.derive import state_derive
 from zkp_nb.statements.columns.flagged import Flagged, state_flagged
 from zkp_nb.statements.columns.rewriting import Replace
+from zkp_nb.statements.expressions.formula import And, Compare, Predicate, col, columns_of
+from zkp_nb.statements.expressions.resolved import holds, resolve
+from zkp_nb.statements.expressions.values import present_of, value_at
 from zkp_nb.statements.gadgets.matching import active, different, known_in
 from zkp_nb.statements.inference.columnsteps import with_columns
 from zkp_nb.statements.inference.direct import infer
@@ -29,9 +32,6 @@ from zkp_nb.statements.rows.filters import Filter, state_filter
 from zkp_nb.statements.rows.subsets import state_rows_of
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.formula import And, Compare, Predicate, col, columns_of
-from zkp_nb.statements.terms.resolved import holds, resolve
-from zkp_nb.statements.terms.values import present_of, value_at
 from zkp_nb.table import Column, Table
 
 MAX_FLAGS: Final = 24

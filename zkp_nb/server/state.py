@@ -65,7 +65,7 @@ class NodeState(Protocol):
     """Durable state of a node, or of a cluster. Every method may raise `LedgerError`."""
 
     def ping(self) -> None:
-        """Reach the database."""
+        """ValueBound the database."""
 
     def add_key(self, key: ApiKey) -> None:
         """Keep a new API key."""

@@ -17,9 +17,9 @@ from typing import Annotated, Any, Final, Literal, ParamSpec, TypeVar, Union, ge
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions import formula
+from zkp_nb.statements.expressions.formula import Col
 from zkp_nb.statements.statement import Part
-from zkp_nb.statements.terms import formula
-from zkp_nb.statements.terms.formula import Col
 from zkp_nb.table.scalars import is_numpy
 
 P = ParamSpec("P")

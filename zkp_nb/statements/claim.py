@@ -8,9 +8,9 @@ from itertools import product
 from typing import NamedTuple
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
+from zkp_nb.statements.expressions.formula import Formula, Predicate
 from zkp_nb.statements.statement import Statement, count_of
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.formula import Formula, Predicate
 from zkp_nb.table import Column, Table
 
 Keys = str | Sequence[str]

@@ -1,6 +1,6 @@
 """Whether a proof that holds modulo r also holds over the integers, given how large the numbers can be.
 
-`zkp_nb.statements.terms.reach` does the range analysis. The prover, `zkp verify` and `zkp trace` all ask here.
+`zkp_nb.statements.expressions.range_analysis` does the range analysis. The prover, `zkp verify` and `zkp trace` all ask here.
 """
 
 from __future__ import annotations
@@ -10,11 +10,11 @@ from collections.abc import Iterator, Mapping
 from pydantic import BaseModel
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.formula import Compare, IsIn
+from zkp_nb.statements.expressions.literals import value_of
+from zkp_nb.statements.expressions.range_analysis import TableBounds, follow
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.statement import Records, Statement, listed, name_of, quoted
-from zkp_nb.statements.terms.formula import Compare, IsIn
-from zkp_nb.statements.terms.literals import value_of
-from zkp_nb.statements.terms.reach import Reaches, follow
 
 
 def check_no_overflow(statement: Statement, records: Records) -> None:
@@ -25,7 +25,7 @@ def check_no_overflow(statement: Statement, records: Records) -> None:
     """
     for part in statement.parts:
         named = (*part.inputs, *part.outputs)
-        wrapping = follow(part, {each: Reaches(Source(each, records[each])) for each in named})[1]
+        wrapping = follow(part, {each: TableBounds(Source(each, records[each])) for each in named})[1]
         if wrapping:
             raise StatementError(
                 f"{_numbers(wrapping)} can be too large for a proof.",
@@ -34,7 +34,7 @@ def check_no_overflow(statement: Statement, records: Records) -> None:
             )
 
 
-def doubt(statement: Statement, tables: Mapping[str, Reaches], names: Mapping[str, str]) -> str:
+def doubt(statement: Statement, tables: Mapping[str, TableBounds], names: Mapping[str, str]) -> str:
     """Why a statement may be false although its proofs verify; empty where it cannot.
 
     Args:
@@ -58,7 +58,7 @@ def _numbers(columns: list[str | None]) -> str:
     return f"The numbers in {listed(named)}" if named else "The numbers that it compares"
 
 
-def _ambiguous(statement: Statement, table: Reaches) -> Iterator[str]:
+def _ambiguous(statement: Statement, table: TableBounds) -> Iterator[str]:
     """Columns that may hold fractions, and are tested for a constant that the compiler drops as not of their type."""
     for test in _equality_tests(statement):
         column, cells = table.source.column(test.column), table.cells(test.column)

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.errors import StatementFalse
 from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.statements.expressions.number_format import unit_text
 from zkp_nb.statements.statement import Records, Statement, listed, name_of, names_of, quoted
-from zkp_nb.statements.terms.figures import unit_text
 from zkp_nb.table import ColumnType
 
 if TYPE_CHECKING:

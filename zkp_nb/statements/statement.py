@@ -38,7 +38,7 @@ from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 
 if TYPE_CHECKING:
-    from zkp_nb.statements.terms.reach import Found, Reach, Reaches
+    from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 
 VERSION: Final = 1
 
@@ -228,11 +228,11 @@ class Statement(Part):
         """
         return None
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         """How far the numbers go that it calculates, by column of its output; of a fact, what it adds up.
 
         A column of the output that is not named holds what the inputs' of its name do, or values of its type; and a new
-        one nothing larger than the inputs have. See `zkp_nb.statements.terms.reach`.
+        one nothing larger than the inputs have. See `zkp_nb.statements.expressions.range_analysis`.
 
         Args:
             tables: every input, and the output as its types have it, by dataset id.
@@ -243,7 +243,7 @@ class Statement(Part):
         """Its results that are sums over rows, for checking them against the column types."""
         return ()
 
-    def narrows(self, table: Reaches) -> Mapping[str, Reach]:
+    def narrows(self, table: TableBounds) -> Mapping[str, ValueBound]:
         """Columns of its input that it proves to go no further than that."""
         return {}
 

@@ -13,12 +13,12 @@ from typing import Final, Literal
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
 from zkp_nb.statements.exactness import Chain
+from zkp_nb.statements.expressions.range_analysis import TableBounds, follow, typed
 from zkp_nb.statements.overflow import doubt
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.programs.usage import Properties
 from zkp_nb.statements.sentences import sentence_with_notes
 from zkp_nb.statements.statement import Statement, name_of, parse
-from zkp_nb.statements.terms.reach import Reaches, follow, typed
 from zkp_nb.statements.type_safety import coverage, well_typed
 
 Records = Mapping[str, DatasetRecord]
@@ -171,8 +171,8 @@ class _Ordering:
         documents = (each.statement.document() for each in facts if each.statement and each.kind == "sorted")
         self._chain = Chain(documents, records, names)
         self._proven_types = Properties(use for each in said for use in each.types)
-        self._types: dict[str, Reaches] = {}
-        self._known: dict[str, Reaches | None] = {}
+        self._types: dict[str, TableBounds] = {}
+        self._known: dict[str, TableBounds | None] = {}
         self._origins: dict[str, ProvenanceEdge] = {}
         self._changes: list[ProvenanceEdge] = []
         waiting = [each for each in said if each.outputs]
@@ -265,12 +265,12 @@ class _Ordering:
             return said
         return replace(said, doubt=doubt(said.statement, self._tables(said.statement), self._names))
 
-    def _tables(self, statement: Statement) -> dict[str, Reaches]:
+    def _tables(self, statement: Statement) -> dict[str, TableBounds]:
         """The tables of a statement: how far the numbers of its inputs go, and what the types of its outputs say."""
         outputs = {each: self._typed(each) for each in statement.outputs}
         return outputs | {each: self._reaches(each) for each in statement.inputs}
 
-    def _reaches(self, table: str) -> Reaches:
+    def _reaches(self, table: str) -> TableBounds:
         found = self._known[table] or self._typed(table)
         found = found.narrowed(
             {each.name: typed(each) for each in well_typed(self._proven_types, found.source)}
@@ -279,7 +279,7 @@ class _Ordering:
             found = found.narrowed(fact.narrows(found))
         return found
 
-    def _typed(self, table: str) -> Reaches:
+    def _typed(self, table: str) -> TableBounds:
         if table not in self._types:
-            self._types[table] = Reaches(Source(table, self._records[table]))
+            self._types[table] = TableBounds(Source(table, self._records[table]))
         return self._types[table]

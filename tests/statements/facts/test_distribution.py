@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import claims, col
+from zkp_nb.statements.expressions.number_format import percent_of
 from zkp_nb.statements.facts.distribution import MAX_LISTED, Histogram, Share, ValueCount, ValueCounts
-from zkp_nb.statements.terms.figures import percent_of
 
 from ..forging import write_numbers
 from ..frames import Case, committed, edited

@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import Subject, claims
+from zkp_nb.statements.expressions.values import data_of
 from zkp_nb.statements.gadgets import matching
-from zkp_nb.statements.terms.values import data_of
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.natural import cast
 

@@ -9,8 +9,8 @@ from tests.statements.forging import claimed, forged
 from tests.statements.frames import Case, committed
 from zkp_nb.errors import StatementError
 from zkp_nb.statements import claims
+from zkp_nb.statements.expressions.parser import read_predicate
 from zkp_nb.statements.rows.subsets import RowsOf
-from zkp_nb.statements.terms.reading import read_predicate
 
 FRAME = pd.DataFrame({"n": [1, 5, 9], "s": ["a", "b", "a"]})
 

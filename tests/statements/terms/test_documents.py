@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 from zkp_nb.errors import StatementError
 from zkp_nb.ledger.records import canonical_json
 from zkp_nb.statements import Claim, claims, conjunction, infer, parse
+from zkp_nb.statements.expressions.literals import literal, value_of
 from zkp_nb.statements.statement import kinds, name_of, quoted, value_text
-from zkp_nb.statements.terms.literals import literal, value_of
 from zkp_nb.table import ColumnType
 
 from ..frames import Case, committed

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
 from zkp_nb.statements import claims, col
-from zkp_nb.statements.terms.formula import Predicate
+from zkp_nb.statements.expressions.formula import Predicate
 
 from ..forging import forged
 from ..frames import Case, committed, edited

@@ -9,7 +9,7 @@ import pytest
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.formatinference import Value, bounds_of, formats_of
-from zkp_nb.statements.terms.formats import MAX_LISTED, Rule, listing, read_format
+from zkp_nb.statements.expressions.formats import MAX_LISTED, Rule, listing, read_format
 from zkp_nb.table import ColumnType
 
 CENTS, TIMES, DATES = ColumnType.decimal(2), ColumnType("timestamp", unit="us"), ColumnType("date")

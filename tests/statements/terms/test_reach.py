@@ -14,15 +14,15 @@ from zkp_nb.benchmark.cases import CASES
 from zkp_nb.srs import table_depth
 from zkp_nb.statements import Claim, Subject, claims
 from zkp_nb.statements.conjunctions import Conjunction
+from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound, follow, of_cells
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.terms.reach import Reach, Reaches, follow, of_cells
 from zkp_nb.table import Column, ColumnType, Part, Table
 from zkp_nb.table.cells import FIELD_MODULUS, to_ints
 
 from ..frames import Case, committed, stated_case
 
 
-def held(subject: Subject, named: Collection[str] | None = None) -> Reaches:
+def held(subject: Subject, named: Collection[str] | None = None) -> TableBounds:
     """How far the numbers of a table do go; those of columns that are not named nowhere."""
     source = Source(subject.dataset_id, subject.record)
     found = {}
@@ -30,9 +30,9 @@ def held(subject: Subject, named: Collection[str] | None = None) -> Reaches:
         if not column.type.is_hashed:
             cells = to_ints(subject.table.columns[column.number].data[0])
             found[column.name] = (
-                of_cells(column, *cells) if named is None or column.name in named else Reach(0)
+                of_cells(column, *cells) if named is None or column.name in named else ValueBound(0)
             )
-    return Reaches(source, found)
+    return TableBounds(source, found)
 
 
 OF_THEIR_TYPE = {
@@ -41,17 +41,17 @@ OF_THEIR_TYPE = {
 """Kinds that set values of their own: constants and flags. All others have to say how far their numbers go."""
 
 
-def nothing(subject: Subject) -> Reaches:
+def nothing(subject: Subject) -> TableBounds:
     """A table whose types say nothing."""
     source = Source(subject.dataset_id, subject.record)
-    return Reaches(source, dict.fromkeys(source.names, Reach(0)))
+    return TableBounds(source, dict.fromkeys(source.names, ValueBound(0)))
 
 
 @pytest.mark.parametrize("name", CASES)
 def test_numbers_go_no_further_than_a_statement_says(name: str) -> None:
     statement, subjects = stated_case(name, 200)
     for part in statement.parts if isinstance(statement, Conjunction) else (statement,):
-        typed = {each: Reaches(Source(each, subject.record)) for each, subject in subjects.items()}
+        typed = {each: TableBounds(Source(each, subject.record)) for each, subject in subjects.items()}
         assert follow(part, typed)[1] == [], "an honest change of tables that hold what their types allow"
         # Columns that are only carried would hide what is calculated of smaller ones.
         named = {
@@ -78,7 +78,7 @@ def test_formulas_add_and_multiply_what_their_columns_can_hold() -> None:
     statement = claims.derive("z", "x * y - 3").state(child)
     outputs, passed = follow(statement, {each.dataset_id: held(each) for each in (parent, child)})
     assert passed == []
-    assert outputs[child.dataset_id]["z"] == Reach(2 * 50 + 300, 100)
+    assert outputs[child.dataset_id]["z"] == ValueBound(2 * 50 + 300, 100)
 
 
 def test_numbers_that_can_pass_the_order_of_the_field_are_named_and_start_anew() -> None:
@@ -89,12 +89,12 @@ def test_numbers_that_can_pass_the_order_of_the_field_are_named_and_start_anew()
     source, output = (Source(each.dataset_id, each.record) for each in (parent, child))
     for bits, expected in ((126, []), (127, ["y"])):
         tables = {
-            source.dataset: Reaches(source, {"x": Reach(2**bits)}),
-            output.dataset: Reaches(output),
+            source.dataset: TableBounds(source, {"x": ValueBound(2**bits)}),
+            output.dataset: TableBounds(output),
         }
         outputs, passed = follow(statement, tables)
         assert passed == expected
-        assert outputs[output.dataset]["y"] == Reach(2**63 if passed else 2**252)
+        assert outputs[output.dataset]["y"] == ValueBound(2**63 if passed else 2**252)
 
 
 def test_a_threshold_bounds_the_numbers_that_it_is_compared_with() -> None:
@@ -103,8 +103,8 @@ def test_a_threshold_bounds_the_numbers_that_it_is_compared_with() -> None:
     child = committed(frame[frame.x > 1], "child", [parent])
     statement = claims.filter("x > 1").state(child)
     source, output = (Source(each.dataset_id, each.record) for each in (parent, child))
-    tables = {source.dataset: Reaches(source, {"x": Reach(2**200), "y": Reach(2**200)})}
-    found = follow(statement, tables | {output.dataset: Reaches(output)})[0][output.dataset]
+    tables = {source.dataset: TableBounds(source, {"x": ValueBound(2**200), "y": ValueBound(2**200)})}
+    found = follow(statement, tables | {output.dataset: TableBounds(output)})[0][output.dataset]
     assert found["x"].largest < 2**68
     assert found["y"].largest == 2**200
 
@@ -113,15 +113,15 @@ def test_a_threshold_may_lie_beyond_the_type() -> None:
     parent = committed(pd.DataFrame({"x": [1, 2]}), "parent", widths={"x": 8})
     child = committed(pd.DataFrame({"x": [1, 2]}), "child", [parent])
     statement = claims.filter(f"x < {2**50}").state(child)
-    tables = {each.dataset_id: Reaches(Source(each.dataset_id, each.record)) for each in (parent, child)}
-    tables[parent.dataset_id] = Reaches(tables[parent.dataset_id].source, {"x": Reach(2**200)})
+    tables = {each.dataset_id: TableBounds(Source(each.dataset_id, each.record)) for each in (parent, child)}
+    tables[parent.dataset_id] = TableBounds(tables[parent.dataset_id].source, {"x": ValueBound(2**200)})
     assert 2**50 <= follow(statement, tables)[0][child.dataset_id]["x"].largest < 2**72
 
 
 def test_fractions_of_many_kinds_have_no_sum() -> None:
-    assert not Reach(2**63, divisor=1000).comes_round
-    assert not Reach(2**63).summed(1000).comes_round
-    assert Reach(2**63, divisor=1000).summed(1000).comes_round
+    assert not ValueBound(2**63, divisor=1000).comes_round
+    assert not ValueBound(2**63).summed(1000).comes_round
+    assert ValueBound(2**63, divisor=1000).summed(1000).comes_round
 
 
 @pytest.mark.parametrize(
@@ -143,7 +143,7 @@ def test_a_forger_declares_a_type_that_is_too_small(claim: Claim, found: dict[st
     child = committed(Table(3, tuple(columns)), "child", [parent], aligned=False)
     case = Case(claim, child)
     assert case.holds()
-    tables = {each.dataset_id: Reaches(Source(each.dataset_id, each.record)) for each in (parent, child)}
+    tables = {each.dataset_id: TableBounds(Source(each.dataset_id, each.record)) for each in (parent, child)}
     (name,) = found
     assert follow(case.statement, tables)[0][child.dataset_id][name].largest >= found[name][0]
 
@@ -159,8 +159,8 @@ def test_numbers_of_keys_go_further_than_what_the_column_of_a_forger_can_hold() 
 
 def test_the_least_number_may_not_seem_to_follow_the_greatest() -> None:
     """One more than r/2, rounded down, is minus that modulo r: rows in descending order were proven to ascend."""
-    assert Reach(FIELD_MODULUS // 2).comes_round
-    assert not Reach(FIELD_MODULUS // 2 - 2**86).comes_round
+    assert ValueBound(FIELD_MODULUS // 2).comes_round
+    assert not ValueBound(FIELD_MODULUS // 2 - 2**86).comes_round
 
 
 def test_a_rounded_median_of_many_rows_is_no_variance() -> None:
@@ -171,6 +171,6 @@ def test_a_rounded_median_of_many_rows_is_no_variance() -> None:
     statement = claims.grouped("k", x=("x", "median")).state(replace(child, commit=committed))
     large = parent.record.model_copy(update={"n_rows": 10**6, "depth": table_depth(10**6)})
     sources = (Source(parent.dataset_id, large), Source(child.dataset_id, child.record))
-    outputs, passed = follow(statement, {each.dataset: Reaches(each) for each in sources})
+    outputs, passed = follow(statement, {each.dataset: TableBounds(each) for each in sources})
     assert passed == []
     assert outputs[child.dataset_id]["x"].largest >= 3

@@ -8,8 +8,8 @@ import pytest
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements import col
-from zkp_nb.statements.terms.formula import Predicate, formula_text, predicate_text
-from zkp_nb.statements.terms.reading import read_formula, read_predicate
+from zkp_nb.statements.expressions.formula import Predicate, formula_text, predicate_text
+from zkp_nb.statements.expressions.parser import read_formula, read_predicate
 
 SAME = [
     ("age >= 18", col("age") >= 18),

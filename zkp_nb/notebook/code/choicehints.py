@@ -13,8 +13,8 @@ from typing import Any, Final
 from zkp_nb.notebook.code.hint import Hint, Steps
 from zkp_nb.notebook.code.respelling import one_spelling
 from zkp_nb.notebook.code.spelling import UnclearError, Writer, column_text
-from zkp_nb.statements.terms.formula import Constant, Formula, col, formula_of
-from zkp_nb.statements.terms.reading import read_formula
+from zkp_nb.statements.expressions.formula import Constant, Formula, col, formula_of
+from zkp_nb.statements.expressions.parser import read_formula
 
 Into = Callable[[str, ast.expr], Steps]
 Free = Callable[[str, Steps, ast.expr], str]

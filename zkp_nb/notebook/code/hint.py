@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Any, Final, Literal
 
 from zkp_nb.notebook.code.spelling import UnclearError, column_text
-from zkp_nb.statements.terms.formula import col
+from zkp_nb.statements.expressions.formula import col
 
 Kind = Literal[
     "filter", "derive", "fill", "clip", "replace", "reword", "cut", "clock", "start", "magnitude", "root", "unique",

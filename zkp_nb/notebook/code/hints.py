@@ -44,9 +44,9 @@ from zkp_nb.notebook.code.sidebyside import listed, made_beside, takes_apart
 from zkp_nb.notebook.code.spelling import UNSAID, UnclearError, Writer, column_node, literal, plain
 from zkp_nb.notebook.code.timehints import read_hours, read_span
 from zkp_nb.notebook.code.totalhints import read_totals
+from zkp_nb.statements.expressions.parser import replace_unquoted
 from zkp_nb.statements.inference.remaking import Merge
 from zkp_nb.statements.inference.totals import Total
-from zkp_nb.statements.terms.reading import replace_unquoted
 from zkp_nb.table.exports import is_of
 
 MAX_STEPS: Final = 6

@@ -14,8 +14,8 @@ from typing import Any, Final
 from zkp_nb.notebook.code.hint import Hint, Steps, dictionary
 from zkp_nb.notebook.code.keyhints import index_names
 from zkp_nb.notebook.code.spelling import UnclearError, Writer, column_text, duration_of, literal
+from zkp_nb.statements.expressions.formula import formula_of
 from zkp_nb.statements.inference.remaking import Merge
-from zkp_nb.statements.terms.formula import formula_of
 
 _SAME_VALUES: Final = ("unique", "tolist", "to_list", "drop_duplicates", "dropna", "drop_nulls", "implode")
 """Methods of a column after which it has the same values, in whatever number."""

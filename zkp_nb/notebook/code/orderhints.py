@@ -16,7 +16,7 @@ from zkp_nb.notebook.code.constants import Constants
 from zkp_nb.notebook.code.hint import Hint, Steps, elsewhere
 from zkp_nb.notebook.code.spelling import UnclearError, Writer, column_node, column_text
 from zkp_nb.notebook.code.totalhints import totals_of
-from zkp_nb.statements.terms.formula import Formula, col, formula_of
+from zkp_nb.statements.expressions.formula import Formula, col, formula_of
 from zkp_nb.statements.windows.rankorder import Method
 
 _ORDER: Final = {

@@ -7,7 +7,7 @@ from typing import Final
 
 from zkp_nb.notebook.code.replacing import Replaced, copied
 from zkp_nb.notebook.code.spelling import UnclearError
-from zkp_nb.statements.terms.formats import MONTHS
+from zkp_nb.statements.expressions.formats import MONTHS
 
 _FUNCTIONS: Final = ("round", "clip", "floor", "ceil", "abs", "sqrt")
 

@@ -20,7 +20,7 @@ from typing import Any, Final, Protocol
 import numpy as np
 
 from zkp_nb.notebook.code.texttests import satisfying, texts_of
-from zkp_nb.statements.terms.values import COMMON
+from zkp_nb.statements.expressions.values import COMMON
 from zkp_nb.table import scalars
 
 MAX_MASKS: Final = 6

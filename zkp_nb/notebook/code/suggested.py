@@ -19,6 +19,10 @@ from zkp_nb.statements.claims.predicting import NotPublished, read_from_code
 from zkp_nb.statements.columns.flags import flags
 from zkp_nb.statements.columns.parsing import Parsed
 from zkp_nb.statements.columns.scaling import Rule
+from zkp_nb.statements.expressions.formula import BinaryComparison, Formula, col, formula_of
+from zkp_nb.statements.expressions.parser import read_predicate
+from zkp_nb.statements.expressions.resolved import OneOf, holds
+from zkp_nb.statements.expressions.values import COMMON, data_of, member_of, present_of, value_at
 from zkp_nb.statements.facts.order import longest_order
 from zkp_nb.statements.gadgets.equations import aligned
 from zkp_nb.statements.inference import making
@@ -45,10 +49,6 @@ from zkp_nb.statements.joins.flags import state_key_flagged
 from zkp_nb.statements.joins.left import state_looked_up
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.subject import source_of
-from zkp_nb.statements.terms.formula import Formula, Relation, col, formula_of
-from zkp_nb.statements.terms.reading import read_predicate
-from zkp_nb.statements.terms.resolved import OneOf, holds
-from zkp_nb.statements.terms.values import COMMON, data_of, member_of, present_of, value_at
 
 _ROUNDED: Final = 40
 """Columns that one statement rounds: each may take a proof."""
@@ -136,7 +136,7 @@ def _claim(hint: Hint, published: Container[str]) -> Claim:
         case "extreme":
             other, sign = hint.values
             sides = col(hint.text), col(other)
-            larger = Relation(op="relation", sign=sign, left=sides[0].formula, right=sides[1].formula)
+            larger = BinaryComparison(op="relation", sign=sign, left=sides[0].formula, right=sides[1].formula)
             tests = (larger, sides[1].is_null() | larger)
             return _first_that_holds(
                 [claims.choose(hint.column, (test, sides[0]), otherwise=sides[1]) for test in tests]

@@ -10,7 +10,7 @@ import operator
 from collections.abc import Callable, Sequence
 from typing import Any, Final
 
-from zkp_nb.statements.terms.values import COMMON
+from zkp_nb.statements.expressions.values import COMMON
 
 _MAX_TOLD: Final = 12
 """Values that a statement tells."""

@@ -18,7 +18,7 @@ from zkp_nb.notebook.code.replacing import Replaced
 from zkp_nb.notebook.code.spelling import UnclearError, Writer, column_text
 from zkp_nb.statements.columns.timefloors import TimeUnit
 from zkp_nb.statements.columns.timeparts import TimePart
-from zkp_nb.statements.terms.values import COMMON
+from zkp_nb.statements.expressions.values import COMMON
 
 Made = tuple[Steps, str]
 """Steps, and the column in which a value stands after them."""

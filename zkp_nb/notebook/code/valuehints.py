@@ -42,7 +42,7 @@ from zkp_nb.notebook.code.spelling import (
     plain,
 )
 from zkp_nb.notebook.code.timehints import Times, texts_of_months
-from zkp_nb.statements.terms.formula import formula_of
+from zkp_nb.statements.expressions.formula import formula_of
 
 _FREE: Final = ("astype", "cast", "copy", "alias", "rename", "ravel", "flatten", "reset_index", "droplevel")
 """Methods that leave values alone, or are checked against the data anyway."""

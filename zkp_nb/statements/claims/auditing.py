@@ -6,6 +6,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from zkp_nb.statements.claim import Claim, Keys, call, column_names, first_that_holds, resolved
+from zkp_nb.statements.expressions import formula as trees
+from zkp_nb.statements.expressions import parser as reading
+from zkp_nb.statements.expressions.formula import Predicate
 from zkp_nb.statements.facts import dependency, presence, within
 from zkp_nb.statements.facts import opening as openings
 from zkp_nb.statements.groups import extremes as groupextremes
@@ -15,9 +18,6 @@ from zkp_nb.statements.rows import stratified, without
 from zkp_nb.statements.rows.subsets import is_split
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms import formula as trees
-from zkp_nb.statements.terms import reading
-from zkp_nb.statements.terms.formula import Predicate
 
 __all__ = [
     "contains",

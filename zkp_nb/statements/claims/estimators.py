@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.terms.formula import Predicate, col
-from zkp_nb.statements.terms.values import COMMON
+from zkp_nb.statements.expressions.formula import Predicate, col
+from zkp_nb.statements.expressions.values import COMMON
 
 
 class ModelUnclear(StatementError):

@@ -6,11 +6,11 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from zkp_nb.statements.claim import Claim, call, column_names
 from zkp_nb.statements.claims.auditing import known_values
+from zkp_nb.statements.expressions import formula as trees
+from zkp_nb.statements.expressions import parser as reading
+from zkp_nb.statements.expressions.formula import Predicate
 from zkp_nb.statements.models import contingency, residuals, roc, samples
 from zkp_nb.statements.models import regression as regressions
-from zkp_nb.statements.terms import formula as trees
-from zkp_nb.statements.terms import reading
-from zkp_nb.statements.terms.formula import Predicate
 
 __all__ = [
     "auc",

@@ -9,6 +9,9 @@ from zkp_nb.errors import StatementError
 from zkp_nb.statements.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.statements.claims.auditing import of_parts
 from zkp_nb.statements.columns import derive as derived
+from zkp_nb.statements.expressions import formula as trees
+from zkp_nb.statements.expressions import parser as reading
+from zkp_nb.statements.expressions.formula import Col, Formula, Predicate
 from zkp_nb.statements.facts import (
     association,
     bounds,
@@ -26,9 +29,6 @@ from zkp_nb.statements.facts import profile as profiles
 from zkp_nb.statements.rows import filters, subsets
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms import formula as trees
-from zkp_nb.statements.terms import reading
-from zkp_nb.statements.terms.formula import Col, Formula, Predicate
 
 
 def sum(*columns: str) -> Claim:

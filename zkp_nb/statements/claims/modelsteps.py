@@ -29,8 +29,8 @@ from zkp_nb.statements.claims.estimators import (
 from zkp_nb.statements.claims.rewrites import choose, flag, scaled
 from zkp_nb.statements.columns.choices import MAX_CASES
 from zkp_nb.statements.columns.derive import calculate, state_derive
+from zkp_nb.statements.expressions.formula import Col, Predicate, col, columns_of
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.formula import Col, Predicate, col, columns_of
 
 Method = OneOf["predict", "predict_proba", "decision_function"]
 

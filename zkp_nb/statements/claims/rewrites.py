@@ -23,12 +23,12 @@ from zkp_nb.statements.columns import (
 )
 from zkp_nb.statements.columns import codes as numbering
 from zkp_nb.statements.columns.flags import one_hot
+from zkp_nb.statements.expressions.formula import Predicate, formula_of, predicate_text
+from zkp_nb.statements.expressions.parser import read_predicate
 from zkp_nb.statements.inference import making, makingtotals
 from zkp_nb.statements.rows import missing
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.formula import Predicate, formula_of, predicate_text
-from zkp_nb.statements.terms.reading import read_predicate
 from zkp_nb.statements.windows import (
     groupextremesofar,
     ingroups,

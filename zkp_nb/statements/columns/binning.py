@@ -16,6 +16,18 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.literals import value_of
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import Member, interval
+from zkp_nb.statements.expressions.values import (
+    cells_of,
+    data_of,
+    document_of,
+    equal_to,
+    member_of,
+    present_of,
+)
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
@@ -25,11 +37,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import LIMB_BITS
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.literals import value_of
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import Member, interval
-from zkp_nb.statements.terms.values import cells_of, data_of, document_of, equal_to, member_of, present_of
 from zkp_nb.table.cells import Cells
 
 MAX_BINS: Final = 12
@@ -98,7 +105,7 @@ class Cut(Statement):
             f"{quoted(self.column)}: {listed(bins)}{outside}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.outputs[0]][self.into]}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

@@ -13,6 +13,12 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.statements.columns.derive import differing, equations_of, written
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.formula import Constant, Formula, Predicate, formula_text, predicate_text
+from zkp_nb.statements.expressions.polynomials import apart, constants_as_literals, reached
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, of_any
+from zkp_nb.statements.expressions.resolved import Tree, holds, literals, parts_of, resolve
+from zkp_nb.statements.expressions.values import document_of, holding, member_of
 from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
@@ -24,12 +30,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Part, Statement, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.formula import Constant, Formula, Predicate, formula_text, predicate_text
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.polynomials import apart, constants_as_literals, reached
-from zkp_nb.statements.terms.reach import Found, Reaches, of_any
-from zkp_nb.statements.terms.resolved import Tree, holds, literals, parts_of, resolve
-from zkp_nb.statements.terms.values import document_of, holding, member_of
 
 MAX_CASES: Final = 12
 
@@ -74,7 +74,7 @@ class Choice(Statement):
             f"{', else '.join(values)}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
         values = [*(each.value for each in self.cases), self.otherwise]
         formulas = [reached(each, source) for each in values if not isinstance(each, Constant)]

@@ -13,6 +13,9 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
+from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
@@ -23,9 +26,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches
-from zkp_nb.statements.terms.values import cells_of, data_of, present_of
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import groups, places, taken
@@ -64,9 +64,9 @@ class Codes(Statement):
             "is null."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         # Nothing proves that its column can hold it.
-        return {self.into: Reach(tables[self.inputs[0]].rows)}
+        return {self.into: ValueBound(tables[self.inputs[0]].rows)}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         return [self._each_once, self._numbered]

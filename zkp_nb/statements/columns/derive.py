@@ -16,16 +16,8 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
-from zkp_nb.statements.gadgets.equations import aligned
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.compare import Mask
-from zkp_nb.statements.programs.expr import Expr
-from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
-from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.statement import Part, Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms import polynomials
-from zkp_nb.statements.terms.formula import (
+from zkp_nb.statements.expressions import polynomials
+from zkp_nb.statements.expressions.formula import (
     Arithmetic,
     Constant,
     Duration,
@@ -36,8 +28,16 @@ from zkp_nb.statements.terms.formula import (
     formula_text,
     references,
 )
-from zkp_nb.statements.terms.polynomials import Polynomial, Variable
-from zkp_nb.statements.terms.reach import Found, Reaches
+from zkp_nb.statements.expressions.polynomials import Polynomial, Variable
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.gadgets.equations import aligned
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.compare import Mask
+from zkp_nb.statements.programs.expr import Expr
+from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
+from zkp_nb.statements.programs.witness import Words, words
+from zkp_nb.statements.statement import Part, Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import FIELD_MODULUS, Cells, blocks
 from zkp_nb.table.types import MAX_SCALE, UNITS
@@ -87,7 +87,7 @@ class Derive(Statement):
         )
         return {name for formula in made for name in references(formula)}
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source = tables[self.inputs[0]]
         return {each.name: polynomials.reached(each.formula, source) for each in self.columns}
 

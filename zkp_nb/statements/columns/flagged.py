@@ -8,6 +8,12 @@ from typing import ClassVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.formula import Predicate, columns_of, predicate_text
+from zkp_nb.statements.expressions.polynomials import apart
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import Tree, holds, literals, resolve
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits, any_null
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
@@ -17,12 +23,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.formula import Predicate, columns_of, predicate_text
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.polynomials import apart
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import Tree, holds, literals, resolve
-from zkp_nb.statements.terms.values import cells_of, present_of
 
 
 @register
@@ -52,7 +52,7 @@ class Flagged(Statement):
             f"{predicate_text(self.predicate)}{unknown}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
         return {self.into: output[self.into], None: apart([self.predicate], source)}
 

@@ -10,9 +10,9 @@ import numpy as np
 from zkp_nb.statements.claim import Claim, call, found_in, of_a_parent
 from zkp_nb.statements.columns import onehot
 from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.expressions.values import COMMON, cells_of, present_of, value_at
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.values import COMMON, cells_of, present_of, value_at
 
 
 def flags(prefixes: Mapping[str, str], *, first_dropped: bool) -> Claim:

@@ -15,8 +15,8 @@ from itertools import product
 from typing import Final, TypeAlias
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.terms.formats import DateFormat, NumberFormat, read_format
-from zkp_nb.statements.terms.values import COMMON
+from zkp_nb.statements.expressions.formats import DateFormat, NumberFormat, read_format
+from zkp_nb.statements.expressions.values import COMMON
 
 Value: TypeAlias = Fraction | date
 """What a text means; a date may be a time."""

@@ -12,14 +12,14 @@ import numpy as np
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import numbers, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import quoted, register
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import numbers, present_of
 
 _KINDS = ("int", "decimal", "duration")
 
@@ -30,7 +30,7 @@ class Magnitude(OneColumn):
 
     kind: ClassVar[str] = "magnitude"
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}
 
     def rule(self, names: Mapping[str, str]) -> str:

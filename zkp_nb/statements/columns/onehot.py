@@ -17,6 +17,10 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import MAX_MEMBERS, Member, OneOf, holds
+from zkp_nb.statements.expressions.values import cells_of, document_of, member_of, present_of
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
@@ -34,10 +38,6 @@ from zkp_nb.statements.statement import (
     value_text,
 )
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import MAX_MEMBERS, Member, OneOf, holds
-from zkp_nb.statements.terms.values import cells_of, document_of, member_of, present_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells
 
@@ -92,7 +92,7 @@ class OneHot(Statement):
             f"{flags}{others}; there are no other values, nulls aside."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {each.into: tables[self.outputs[0]][each.into] for each in self.flags}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

@@ -21,6 +21,11 @@ from pydantic import Field, model_validator
 from zkp_nb.errors import StatementError
 from zkp_nb.srs import table_depth
 from zkp_nb.statements.columns.formatinference import Value, bounds_of, formats_of
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.formats import Listing, Rule, listing
+from zkp_nb.statements.expressions.literals import Literal, literal, number_literal
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, of_cells
+from zkp_nb.statements.expressions.values import COMMON, cells_of, data_of, present_of, some_values
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
@@ -30,11 +35,6 @@ from zkp_nb.statements.programs.program import Extent
 from zkp_nb.statements.programs.sources import Listed, Source, SourceColumn
 from zkp_nb.statements.statement import Part, Statement, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.formats import Listing, Rule, listing
-from zkp_nb.statements.terms.literals import Literal, literal, number_literal
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, of_cells
-from zkp_nb.statements.terms.values import COMMON, cells_of, data_of, present_of, some_values
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import hash_scalar
 from zkp_nb.table.vectors import Places, places
@@ -149,9 +149,9 @@ class Parsing(Statement):
             f"{output} has the rows of {source} in the same order, with {'; '.join(map(str, self.columns))}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each].source for each in (*self.inputs, *self.outputs))
-        found: dict[str | None, Reach] = {}
+        found: dict[str | None, ValueBound] = {}
         for each in self.columns:
             _, ours, allowed = each.sides(source, output)
             found[each.into] = of_cells(ours, *(row[3] for row in allowed.rows))

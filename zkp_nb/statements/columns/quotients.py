@@ -17,6 +17,11 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, rounding
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.literals import exact_number, number_literal
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, in_range, ranged
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.gadgets.bits import any_null
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.programs.builder import Builder
@@ -28,11 +33,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import Statement, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.literals import exact_number, number_literal
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reaches, in_range, ranged
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.table.cells import FIELD_MODULUS, blocks, to_ints
 
 _NARROW: Final = 32
@@ -124,7 +124,7 @@ class Quotient(Statement):
     def rounds(self) -> frozenset[str]:
         return frozenset({self.into})
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
         ratio = self.ratio(source.source, output.source)
         largest = in_range(ratio.low, ratio.high)

@@ -14,6 +14,26 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name, Names, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, of_any, ranged
+from zkp_nb.statements.expressions.resolved import (
+    MAX_MEMBERS,
+    All,
+    AtLeast,
+    Member,
+    OneOf,
+    holds,
+    interval,
+    parts_of,
+)
+from zkp_nb.statements.expressions.values import (
+    cell_of,
+    cells_of,
+    document_of,
+    holding,
+    member_of,
+    present_of,
+)
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.gadgets.equations import Equations, check_follows
 from zkp_nb.statements.naming import spelled
@@ -24,19 +44,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import Part, Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name, Names, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, of_any, ranged
-from zkp_nb.statements.terms.resolved import (
-    MAX_MEMBERS,
-    All,
-    AtLeast,
-    Member,
-    OneOf,
-    holds,
-    interval,
-    parts_of,
-)
-from zkp_nb.statements.terms.values import cell_of, cells_of, document_of, holding, member_of, present_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import scaled
@@ -114,9 +121,9 @@ class Clip(Rewriting):
             bounds.append(f"{quoted(each.column)} cut off to {listed(sides)}")
         return f"{output} has the rows of {source} in the same order, with {listed(bounds)}."
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
-        found: dict[str | None, Reach] = {}
+        found: dict[str | None, ValueBound] = {}
         for name in self.rewritten:
             # Each value lies in a range around a bound, or is one.
             theirs = source.source.column(name)

@@ -18,6 +18,9 @@ from pydantic import Field
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
 from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, rounding
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, numbers, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
@@ -26,9 +29,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import quoted, register
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, in_range, ranged
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, numbers, present_of
 from zkp_nb.table.cells import FIELD_MODULUS
 
 
@@ -88,12 +88,12 @@ class Root(OneColumn):
             )
         return factors
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
         theirs, ours = self.sides(source.source, output.source)
         front, over, step = self._factors(theirs, ours)
         square = over * (step * in_range(0, self._largest(theirs, ours)) + 1) ** 2
-        return {self.into: ranged(ours, source.cells(self.column) * front + Reach(square))}
+        return {self.into: ranged(ours, source.cells(self.column) * front + ValueBound(square))}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         return [self.compile, partial(self._distance, 1), partial(self._distance, -1)]

@@ -20,6 +20,12 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.literals import exact_number, number_literal
+from zkp_nb.statements.expressions.number_format import unit_text
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.gadgets.equations import Equations, check_follows
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
@@ -30,12 +36,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.statement import Part, Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.figures import unit_text
-from zkp_nb.statements.terms.literals import exact_number, number_literal
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, in_range, ranged
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.table.cells import FIELD_MODULUS, to_ints
 
 Rule = OneOf["nearest", "down", "up", "remainder"]
@@ -199,14 +199,14 @@ class Scaling(Statement):
     def rounds(self) -> frozenset[str]:
         return frozenset(each.into for each in self.columns if each.rule == "nearest")
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
-        found: dict[str | None, Reach] = {}
+        found: dict[str | None, ValueBound] = {}
         for at, each in enumerate(self.columns):
             division = self.division(source.source, output.source, at)
             quotient = in_range(division.low, division.high)
             rest = abs(division.shift) + division.most + division.divisor * quotient
-            equation = source.cells(each.column) * division.front + Reach(rest)
+            equation = source.cells(each.column) * division.front + ValueBound(rest)
             largest = division.most // division.step if each.rule == "remainder" else division.step * quotient
             found[each.into] = ranged(division.ours, equation, largest)
         return found

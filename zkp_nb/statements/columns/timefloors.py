@@ -16,6 +16,9 @@ import numpy.typing as npt
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
 from zkp_nb.statements.columns.timeparts import column_with, parts, state_time_part
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
@@ -23,9 +26,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, present_of
 
 TimeUnit = OneOf["week", "day", "hour", "minute", "second"]
 Month = OneOf["month"]
@@ -62,12 +62,14 @@ class TimeFloor(OneColumn):
 
     unit: TimeUnit
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source = tables[self.inputs[0]]
         # Times are multiplied by constants of 64 bits at most, and cut off by less than a unit.
         equation = source.cells(self.column) * 2**64
         return {
-            self.into: equation if equation.comes_round else source[self.column] + Reach(_SECONDS[self.unit])
+            self.into: equation
+            if equation.comes_round
+            else source[self.column] + ValueBound(_SECONDS[self.unit])
         }
 
     def rule(self, names: Mapping[str, str]) -> str:

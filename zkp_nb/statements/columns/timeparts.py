@@ -26,6 +26,9 @@ from zkp_nb.statements.columns.calendardays import (
     part_of_days,
 )
 from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ranged
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
@@ -34,9 +37,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.reach import Found, Reaches, ranged
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.table import Column, ColumnType, Table
 
 TimePart = OneOf["year", "quarter", "month", "day", "yearday", "weekday", "hour", "minute", "second"]
@@ -83,7 +83,7 @@ class PartOfTime(OneColumn):
             raise StatementError("A part of a time has one table of units.")
         return self
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
         # Times are multiplied by constants of 64 bits at most.
         return {self.into: ranged(output.source.column(self.into), source.cells(self.column) * 2**64)}

@@ -16,6 +16,10 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
+from zkp_nb.statements.expressions.number_format import SHOWN_DIGITS, plain, shown
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
+from zkp_nb.statements.expressions.values import data_of, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.program import MAX_COLUMNS
@@ -34,10 +38,6 @@ from zkp_nb.statements.statement import (
     register,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import SHOWN_DIGITS, plain, shown
-from zkp_nb.statements.terms.named import Fact, Name, check_squares, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches
-from zkp_nb.statements.terms.values import data_of, present_of
 from zkp_nb.table.vectors import taken
 
 _MOMENTS: Final = ((1, 0), (0, 1), (2, 0), (0, 2), (1, 1))
@@ -106,9 +106,9 @@ class Association(Fact):
             for (i, j), text in zip(_MOMENTS, each.sums, strict=True):
                 yield ColumnSum((each.x,) * i + (each.y,) * j, text, each.count)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
-        found: dict[str | None, Reach] = {}
+        found: dict[str | None, ValueBound] = {}
         for each in self.pairs:
             found[each.x] = table.total(each.x, each.x, result=each.sum_xx)
             found[each.y] = table.total(each.y, each.y, result=each.sum_yy)

@@ -8,13 +8,13 @@ from typing import Any, ClassVar
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.expressions.literals import literal, value_of
+from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound, of_cells
+from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.literals import literal, value_of
-from zkp_nb.statements.terms.reach import Reach, Reaches, of_cells
-from zkp_nb.statements.terms.resolved import interval
 
 
 @register
@@ -48,7 +48,7 @@ class Between(Statement):
             bounds = f"lies between {self.low} and {self.high}, both included"
         return f"Every value of {quoted(self.column)} in {table} that is not null {bounds}."
 
-    def narrows(self, table: Reaches) -> Mapping[str, Reach]:
+    def narrows(self, table: TableBounds) -> Mapping[str, ValueBound]:
         column = table.source.column(self.column)
         # Nothing is said of the cells of nulls.
         return (

@@ -16,6 +16,8 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, Names, distinct
+from zkp_nb.statements.expressions.values import data_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, different, keyed, occurrences, present
 from zkp_nb.statements.hidden import HiddenTables
@@ -26,8 +28,6 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name, Names, distinct
-from zkp_nb.statements.terms.values import data_of
 from zkp_nb.table import Table, vectors
 
 

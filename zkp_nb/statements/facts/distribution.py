@@ -16,6 +16,22 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.expressions.columns import Fact, Name
+from zkp_nb.statements.expressions.formula import Predicate, predicate_text
+from zkp_nb.statements.expressions.literals import value_of
+from zkp_nb.statements.expressions.number_format import percent_of
+from zkp_nb.statements.expressions.polynomials import apart
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import Member, Tree, holds, interval, literals, resolve
+from zkp_nb.statements.expressions.values import (
+    cells_of,
+    data_of,
+    document_of,
+    member_of,
+    present_of,
+    published,
+    slots,
+)
 from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.programs.builder import Builder
@@ -25,22 +41,6 @@ from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import percent_of
-from zkp_nb.statements.terms.formula import Predicate, predicate_text
-from zkp_nb.statements.terms.literals import value_of
-from zkp_nb.statements.terms.named import Fact, Name
-from zkp_nb.statements.terms.polynomials import apart
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import Member, Tree, holds, interval, literals, resolve
-from zkp_nb.statements.terms.values import (
-    cells_of,
-    data_of,
-    document_of,
-    member_of,
-    present_of,
-    published,
-    slots,
-)
 from zkp_nb.table import column_of, vectors
 from zkp_nb.table.cells import Cells, to_ints
 from zkp_nb.table.scalars import is_null
@@ -292,7 +292,7 @@ class Share(Fact):
             f"{'has' if self.count == 1 else 'have'} {predicate_text(self.predicate)}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {None: apart([self.predicate], tables[self.inputs[0]])}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

@@ -13,6 +13,9 @@ from typing import Any, ClassVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Fact, Name, distinct
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cell_of, cells_of, marked, present_of, published, some_values
 from zkp_nb.statements.gadgets.places import Places, marks, placed, pointed, sides
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
@@ -22,9 +25,6 @@ from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Part, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Fact, Name, distinct
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cell_of, cells_of, marked, present_of, published, some_values
 
 
 class Extreme(Part):

@@ -9,6 +9,8 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name, Names, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, distance
 from zkp_nb.statements.gadgets.distinct import SMALLER_KEY, Key, compile_distinct
 from zkp_nb.statements.gadgets.matching import keyed, present
 from zkp_nb.statements.programs.builder import Builder
@@ -17,8 +19,6 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Fact, Name, Names, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches, distance
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 
@@ -109,7 +109,7 @@ class InKey(Statement):
         where = f"{listed(map(quoted, self.key))} of {other}"
         return f"Every {what} of {listed(map(quoted, self.columns))} in {table} that {complete} occurs in {where}."
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         first, second = (tables[each] for each in self.inputs)
         return {None: distance(first, self.columns, second, self.key)}
 

@@ -16,6 +16,10 @@ from typing import Annotated, ClassVar, TypeVar
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import SUM_BITS, Fact, Name, check_numeric, distinct
+from zkp_nb.statements.expressions.number_format import grouped, root, shown
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, decimal_digits
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.program import MAX_COLUMNS
 from zkp_nb.statements.programs.sources import SourceColumn
@@ -34,10 +38,6 @@ from zkp_nb.statements.statement import (
     register,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import grouped, root, shown
-from zkp_nb.statements.terms.named import SUM_BITS, Fact, Name, check_numeric, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, decimal_digits
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.table.vectors import taken
 
 
@@ -106,13 +106,13 @@ class _Shape(Fact):
             for power, text in enumerate(each.sums, 1):
                 yield ColumnSum((each.column,) * power, text, each.count)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
-        found: dict[str | None, Reach] = {}
+        found: dict[str | None, ValueBound] = {}
         for each in self.columns:
             unit, squares = table.cells(each.column).unit ** 4, decimal_digits(each.sums[1])
             # Fourth powers add up to less than the square of what squares do.
-            fourths = Reach(squares**2 * unit, unit) if self.order == 4 else Reach(0)
+            fourths = ValueBound(squares**2 * unit, unit) if self.order == 4 else ValueBound(0)
             found[each.column] = table.total(*[each.column] * 3, result=each.sums[2]) | fourths
         return found
 

@@ -9,13 +9,8 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import Part, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Fact, Names, distinct
-from zkp_nb.statements.terms.values import (
+from zkp_nb.statements.expressions.columns import Fact, Names, distinct
+from zkp_nb.statements.expressions.values import (
     data_of,
     document_of,
     key_members,
@@ -24,6 +19,11 @@ from zkp_nb.statements.terms.values import (
     published,
     slots,
 )
+from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.sources import SourceColumn
+from zkp_nb.statements.statement import Part, name_of, quoted, register, value_text
+from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table import column_of
 from zkp_nb.table.cells import to_ints
 

@@ -14,17 +14,9 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
-from zkp_nb.statements.gadgets.matching import present
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.programs.sources import Cell, SourceColumn
-from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import Part, count_of, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Fact, Name, distinct
-from zkp_nb.statements.terms.resolved import MAX_MEMBERS
-from zkp_nb.statements.terms.values import (
+from zkp_nb.statements.expressions.columns import Fact, Name, distinct
+from zkp_nb.statements.expressions.resolved import MAX_MEMBERS
+from zkp_nb.statements.expressions.values import (
     Members,
     data_of,
     document_of,
@@ -34,6 +26,14 @@ from zkp_nb.statements.terms.values import (
     present_of,
     slots,
 )
+from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
+from zkp_nb.statements.gadgets.matching import present
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.sources import Cell, SourceColumn
+from zkp_nb.statements.programs.witness import inverses, words
+from zkp_nb.statements.statement import Part, count_of, name_of, quoted, register, value_text
+from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table.cells import FIELD_MODULUS, Cells, to_ints, wide_from_ints
 from zkp_nb.table.scalars import is_null
 

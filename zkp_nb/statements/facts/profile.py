@@ -7,14 +7,14 @@ from contextlib import suppress
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.conjunctions import MAX_CLAIMS, conjunction
+from zkp_nb.statements.expressions.columns import check_squares, distinct
+from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.facts.extremes import state_min_max
 from zkp_nb.statements.facts.keys import state_unique
 from zkp_nb.statements.facts.sums import state_nulls, state_variances
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import check_squares, distinct
-from zkp_nb.statements.terms.values import present_of
 
 
 def state_profile(subject: Subject, names: Sequence[str]) -> Statement:

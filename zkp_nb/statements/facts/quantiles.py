@@ -20,16 +20,23 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Fact, Name
+from zkp_nb.statements.expressions.number_format import plain, shown
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import (
+    cell_of,
+    cells_of,
+    data_of,
+    present_of,
+    published,
+    some_values,
+)
 from zkp_nb.statements.gadgets.places import Places, placed, sides
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import plain, shown
-from zkp_nb.statements.terms.named import Fact, Name
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cell_of, cells_of, data_of, present_of, published, some_values
 
 SHARE: Final = r"^(0|1|0\.[0-9]{0,30}[1-9])$"
 """A number between 0 and 1 as text."""

@@ -14,6 +14,10 @@ import numpy as np
 from pydantic import Field, JsonValue
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name, distinct
+from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound, of_cells
+from zkp_nb.statements.expressions.resolved import MAX_MEMBERS, Member, OneOf, holds
+from zkp_nb.statements.expressions.values import cells_of, data_of, document_of, member_of, present_of
 from zkp_nb.statements.facts.bounds import bounds_of
 from zkp_nb.statements.facts.distribution import MAX_SHOWN
 from zkp_nb.statements.programs.builder import Builder
@@ -25,10 +29,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import Property
 from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Fact, Name, distinct
-from zkp_nb.statements.terms.reach import Reach, Reaches, of_cells
-from zkp_nb.statements.terms.resolved import MAX_MEMBERS, Member, OneOf, holds
-from zkp_nb.statements.terms.values import cells_of, data_of, document_of, member_of, present_of
 from zkp_nb.table import ColumnType
 
 _CHALLENGE: Final = "schema/alpha"
@@ -125,7 +125,7 @@ class Conforms(Fact):
         which = "this column is" if len(self.rules) == 1 else f"these {len(self.rules):,} columns are"
         return f"In {table}, {which} as declared: {rules}."
 
-    def narrows(self, table: Reaches) -> Mapping[str, Reach]:
+    def narrows(self, table: TableBounds) -> Mapping[str, ValueBound]:
         columns = [(table.source.column(rule.column), rule) for rule in self.rules]
         return {
             column.name: of_cells(column, *bounds_of(column, rule.low, rule.high))

@@ -15,15 +15,7 @@ from typing import Literal as OneOf
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn
-from zkp_nb.statements.programs.witness import integer_sum, power_sums
-from zkp_nb.statements.statement import ColumnSum, Part, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import grouped, root, shown, unit_of
-from zkp_nb.statements.terms.literals import number_cell, number_text
-from zkp_nb.statements.terms.named import (
+from zkp_nb.statements.expressions.columns import (
     Fact,
     Name,
     check_numeric,
@@ -32,7 +24,15 @@ from zkp_nb.statements.terms.named import (
     square_cell,
     square_text,
 )
-from zkp_nb.statements.terms.reach import Found, Reaches
+from zkp_nb.statements.expressions.literals import number_cell, number_text
+from zkp_nb.statements.expressions.number_format import grouped, root, shown, unit_of
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn
+from zkp_nb.statements.programs.witness import integer_sum, power_sums
+from zkp_nb.statements.statement import ColumnSum, Part, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.subject import Subject, source_of
 
 Number = Annotated[str, Field(pattern=r"^-?[0-9]{1,120}(\.[0-9]{1,80})?( s)?$")]
 """A decimal number as text, durations with their unit."""
@@ -96,7 +96,7 @@ class Sums(Fact):
     def column_sums(self) -> Iterator[ColumnSum]:
         return (ColumnSum((each.column,), each.sum) for each in self.columns)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
         return {each.column: table.total(each.column, result=each.sum) for each in self.columns}
 
@@ -131,7 +131,7 @@ class Means(Fact):
     def column_sums(self) -> Iterator[ColumnSum]:
         return (ColumnSum((each.column,), each.sum, each.count) for each in self.columns)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
         return {each.column: table.total(each.column, result=each.sum) for each in self.columns}
 
@@ -206,7 +206,7 @@ class Variances(Fact):
             yield ColumnSum((each.column,), each.sum, each.count)
             yield ColumnSum((each.column,) * 2, each.squares, each.count)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
         return {
             each.column: table.total(each.column, each.column, result=each.squares) for each in self.columns

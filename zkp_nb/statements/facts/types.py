@@ -10,6 +10,8 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.values import data_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
@@ -19,8 +21,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import FLOAT_CODES, ColumnUse, Properties, Property, required
 from zkp_nb.statements.programs.witness import Words, words
 from zkp_nb.statements.statement import Records, Statement, listed, name_of, quoted, register
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.values import data_of
 from zkp_nb.table.cells import to_ints
 
 MAX_COLUMNS: Final = 8

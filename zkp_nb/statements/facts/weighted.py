@@ -10,6 +10,10 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
+from zkp_nb.statements.expressions.number_format import grouped, shown
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.program import MAX_COLUMNS
 from zkp_nb.statements.programs.sources import SourceColumn
@@ -27,10 +31,6 @@ from zkp_nb.statements.statement import (
     register,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import grouped, shown
-from zkp_nb.statements.terms.named import Fact, Name, check_squares, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.table.vectors import taken
 
 
@@ -87,7 +87,7 @@ class WeightedMeans(Fact):
             yield ColumnSum((each.column, self.weight), each.weighted, each.count)
             yield ColumnSum((self.weight,), each.weights, each.count)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
         return {
             each.column: table.total(each.column, self.weight, result=each.weighted) for each in self.columns

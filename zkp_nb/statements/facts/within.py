@@ -15,6 +15,10 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, check_numeric
+from zkp_nb.statements.expressions.literals import exact_number, number_literal
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
@@ -22,10 +26,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum
 from zkp_nb.statements.statement import RESULT_LIMIT, Statement, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.literals import exact_number, number_literal
-from zkp_nb.statements.terms.named import Name, check_numeric
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.values import cells_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import wide_from_ints
 
@@ -79,7 +79,7 @@ class Within(Statement):
             raise StatementError("No sum lies between these bounds, or they are too far apart for a proof.")
         return column, low, high
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
         _, low, high = self.bounds(table.source)
         return {self.column: table.total(self.column, result=str(max(abs(low), abs(high))))}

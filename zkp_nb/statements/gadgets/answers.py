@@ -13,16 +13,8 @@ from typing import Final, TypeVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.gadgets.bits import Bits
-from zkp_nb.statements.hidden import HiddenTables
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.programs.program import ProgramTooLarge
-from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.formula import Predicate
-from zkp_nb.statements.terms.resolved import (
+from zkp_nb.statements.expressions.formula import Predicate
+from zkp_nb.statements.expressions.resolved import (
     All,
     Atom,
     IsTrue,
@@ -34,6 +26,14 @@ from zkp_nb.statements.terms.resolved import (
     resolve,
     split_intervals,
 )
+from zkp_nb.statements.gadgets.bits import Bits
+from zkp_nb.statements.hidden import HiddenTables
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.program import ProgramTooLarge
+from zkp_nb.statements.programs.sources import Source, SourceColumn
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table import Column, ColumnType, Table
 
 S = TypeVar("S", bound=Statement)

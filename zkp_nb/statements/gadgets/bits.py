@@ -13,12 +13,7 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.statements.programs import witness
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.expr import Expr
-from zkp_nb.statements.programs.ranges import MAX_WIDTH
-from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.terms.resolved import (
+from zkp_nb.statements.expressions.resolved import (
     All,
     AtLeast,
     Atom,
@@ -37,6 +32,11 @@ from zkp_nb.statements.terms.resolved import (
     holds,
     interval,
 )
+from zkp_nb.statements.programs import witness
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.expr import Expr
+from zkp_nb.statements.programs.ranges import MAX_WIDTH
+from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.table.cells import Cells, blocks
 
 _HEAD: Final = 0

@@ -16,14 +16,14 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.matching import active, present
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells, blocks
 

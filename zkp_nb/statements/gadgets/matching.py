@@ -16,11 +16,11 @@ from weakref import ref
 import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.expressions.values import data_of, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
-from zkp_nb.statements.terms.values import data_of, present_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.natural import cast

@@ -14,6 +14,9 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, different, known_in, taken_by_key
 from zkp_nb.statements.groups.tables import GroupTable, state_group_table
@@ -25,9 +28,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.values import present_of
 from zkp_nb.table import Table
 
 
@@ -78,7 +78,7 @@ class WithTotals(Statement):
     def rounds(self) -> frozenset[str]:
         return frozenset(each.name for each in self.aggregates if each.digits is not None)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return totalled(self.aggregates, tables[self.inputs[0]])
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

@@ -12,13 +12,13 @@ from functools import partial
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
 from zkp_nb.statements.groups.published import Partition
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, data_of, present_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells, to_ints
 

@@ -15,6 +15,19 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name, Names, distinct
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import (
+    Members,
+    cell_of,
+    cells_of,
+    data_of,
+    key_members,
+    marked,
+    present_of,
+    published,
+    slots,
+)
 from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
 from zkp_nb.statements.groups.published import (
     Known,
@@ -32,19 +45,6 @@ from zkp_nb.statements.programs.ranges import limb_widths
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Fact, Name, Names, distinct
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import (
-    Members,
-    cell_of,
-    cells_of,
-    data_of,
-    key_members,
-    marked,
-    present_of,
-    published,
-    slots,
-)
 from zkp_nb.table.cells import Cells, to_ints
 
 

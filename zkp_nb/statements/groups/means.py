@@ -17,6 +17,8 @@ import numpy.typing as npt
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.quotients import Rounding
 from zkp_nb.statements.columns.scaling import MAX_DIGITS
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.matching import active, present
 from zkp_nb.statements.groups.published import Partition
 from zkp_nb.statements.programs.builder import Builder
@@ -24,8 +26,6 @@ from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Cell, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of
 from zkp_nb.table.cells import Cells, to_ints, wide_from_ints
 
 Columns = Sequence[SourceColumn]

@@ -19,6 +19,8 @@ import numpy as np
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.quotients import Rounding
 from zkp_nb.statements.columns.scaling import MAX_DIGITS
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.matching import active, present
 from zkp_nb.statements.groups.published import Partition
 from zkp_nb.statements.programs.builder import Builder
@@ -26,8 +28,6 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of
 from zkp_nb.table import Column, ColumnType, Table, vectors
 from zkp_nb.table.cells import Cells, to_ints
 from zkp_nb.table.vectors import Places

@@ -16,6 +16,19 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.columns.onehot import read_names, text_number, text_value
+from zkp_nb.statements.expressions.columns import Name, check_numeric, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
+from zkp_nb.statements.expressions.resolved import MAX_MEMBERS, holds
+from zkp_nb.statements.expressions.resolved import OneOf as AnyOf
+from zkp_nb.statements.expressions.values import (
+    COMMON,
+    cells_of,
+    data_of,
+    document_of,
+    member_of,
+    present_of,
+    value_at,
+)
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
 from zkp_nb.statements.groups.published import Partition
@@ -37,19 +50,6 @@ from zkp_nb.statements.statement import (
     value_text,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name, check_numeric, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches
-from zkp_nb.statements.terms.resolved import MAX_MEMBERS, holds
-from zkp_nb.statements.terms.resolved import OneOf as AnyOf
-from zkp_nb.statements.terms.values import (
-    COMMON,
-    cells_of,
-    data_of,
-    document_of,
-    member_of,
-    present_of,
-    value_at,
-)
 from zkp_nb.table import Column, ColumnType, Table, vectors
 from zkp_nb.table.cells import Cells, to_ints
 
@@ -106,10 +106,10 @@ class Pivot(Statement):
             "aside."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source = tables[self.inputs[0]]
         added = self.column is not None and self.function == "sum"
-        total = source[str(self.column)].summed(source.rows) if added else Reach(source.rows)
+        total = source[str(self.column)].summed(source.rows) if added else ValueBound(source.rows)
         return {each.into: total for each in self.cells}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

@@ -15,6 +15,19 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name, check_numeric, distinct
+from zkp_nb.statements.expressions.literals import number_cell, number_text
+from zkp_nb.statements.expressions.number_format import grouped, shown, unit_of
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, of_any
+from zkp_nb.statements.expressions.values import (
+    data_of,
+    document_of,
+    key_members,
+    member_of,
+    present_of,
+    slots,
+)
+from zkp_nb.statements.expressions.values import published as published_cell
 from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN, values_in
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
@@ -31,12 +44,6 @@ from zkp_nb.statements.statement import (
     value_text,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import grouped, shown, unit_of
-from zkp_nb.statements.terms.literals import number_cell, number_text
-from zkp_nb.statements.terms.named import Fact, Name, check_numeric, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches, of_any
-from zkp_nb.statements.terms.values import data_of, document_of, key_members, member_of, present_of, slots
-from zkp_nb.statements.terms.values import published as published_cell
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells, to_ints
 from zkp_nb.table.scalars import is_null
@@ -100,7 +107,7 @@ class Grouped(Fact):
             for name, text, count in zip(self.values, group.sums, group.counts, strict=True):
                 yield ColumnSum((name,), text, count)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
         return {
             name: of_any(*(table.total(name, result=group.sums[at]) for group in self.groups))

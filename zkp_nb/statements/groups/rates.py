@@ -15,6 +15,12 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Fact, Names, distinct
+from zkp_nb.statements.expressions.formula import IsNull, Not, Predicate, predicate_text
+from zkp_nb.statements.expressions.number_format import percent_of
+from zkp_nb.statements.expressions.polynomials import apart
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import Tree, holds, literals, resolve
 from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
 from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
@@ -31,12 +37,6 @@ from zkp_nb.statements.programs.expr import Entry
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.statement import Part, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import percent_of
-from zkp_nb.statements.terms.formula import IsNull, Not, Predicate, predicate_text
-from zkp_nb.statements.terms.named import Fact, Names, distinct
-from zkp_nb.statements.terms.polynomials import apart
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import Tree, holds, literals, resolve
 
 
 class Rate(Part):
@@ -97,7 +97,7 @@ class GroupRates(Fact):
         part = percent_of(ratio.numerator, ratio.denominator)
         return f"; {ends} are {apart} apart, and the lowest is {part} of the highest"
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {None: apart([self.predicate], tables[self.inputs[0]])}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

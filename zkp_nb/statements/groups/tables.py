@@ -15,6 +15,9 @@ from typing import Annotated, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, check_numeric, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
 from zkp_nb.statements.groups.bounds import extreme
@@ -53,9 +56,6 @@ from zkp_nb.statements.programs.sources import Cell, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, builder_of, source_of
-from zkp_nb.statements.terms.named import Name, check_numeric, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import interval
 from zkp_nb.table import Table, vectors
 from zkp_nb.table.cells import Cells
 
@@ -157,7 +157,7 @@ class GroupTable(Statement):
     def rounds(self) -> frozenset[str]:
         return frozenset(each.name for each in self.aggregates if each.digits is not None)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return totalled(self.aggregates, tables[self.inputs[0]])
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

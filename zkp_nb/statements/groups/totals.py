@@ -11,6 +11,9 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.scaling import MAX_DIGITS, rounding
+from zkp_nb.statements.expressions.columns import Name, check_numeric
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range
+from zkp_nb.statements.expressions.values import data_of, present_of
 from zkp_nb.statements.gadgets.matching import active
 from zkp_nb.statements.groups.bounds import check_extreme, wrong_extremes
 from zkp_nb.statements.groups.means import check_mean, wrong_means
@@ -20,9 +23,6 @@ from zkp_nb.statements.groups.variances import check_variance, wrong_variances
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import Part, quoted
-from zkp_nb.statements.terms.named import Name, check_numeric
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, in_range
-from zkp_nb.statements.terms.values import data_of, present_of
 from zkp_nb.table.cells import to_ints
 
 Function = OneOf["sum", "count", "mean", "median", "size", "min", "max", "var", "quantile"]
@@ -181,14 +181,14 @@ def wrong_totals(
     return wrong + sum(map(bool, found.values()))
 
 
-def totalled(aggregates: Sequence[Aggregate], source: Reaches) -> Found:
+def totalled(aggregates: Sequence[Aggregate], source: TableBounds) -> Found:
     """How far totals of groups can go. What type they have says nothing: it may be that of a hidden table."""
     return {each.name: _totalled(each, source) for each in aggregates}
 
 
-def _totalled(aggregate: Aggregate, source: Reaches) -> Reach:
+def _totalled(aggregate: Aggregate, source: TableBounds) -> ValueBound:
     if aggregate.column is None or aggregate.function == "count":
-        return Reach(source.rows)
+        return ValueBound(source.rows)
     value, rows, parts = source[aggregate.column], source.rows, aggregate.part.denominator
     if aggregate.function in EXTREMES:
         return value
@@ -196,13 +196,13 @@ def _totalled(aggregate: Aggregate, source: Reaches) -> Reach:
         return _rounded(aggregate.function, aggregate.digits, parts, source, aggregate.column)
     if aggregate.function in MEDIANS:
         two = value + value  # between which it lies, so many parts of the way
-        return Reach(two.largest * parts, two.unit * parts, two.divisor)
+        return ValueBound(two.largest * parts, two.unit * parts, two.divisor)
     added = value.summed(rows)
     # A mean that is not rounded is a fraction, of which nothing says that its column can hold it.
-    return added if aggregate.function == "sum" else Reach(added.largest, added.unit, rows)
+    return added if aggregate.function == "sum" else ValueBound(added.largest, added.unit, rows)
 
 
-def _rounded(function: Function, digits: int, parts: int, source: Reaches, name: str) -> Reach:
+def _rounded(function: Function, digits: int, parts: int, source: TableBounds, name: str) -> ValueBound:
     """Of a rounded total: no further from 0 than a value, or of a variance than twice a square."""
     value, cells, rows = source[name], source.cells(name), source.rows
     if function == "var":
@@ -212,12 +212,12 @@ def _rounded(function: Function, digits: int, parts: int, source: Reaches, name:
     # The total itself is in a range of 64 bits at most.
     rest = over * (10**digits * in_range(0, 2**64 - 1) + 1)
     if function == "mean":
-        equation = cells.summed(rows) * front + Reach(rows * rest)
+        equation = cells.summed(rows) * front + ValueBound(rows * rest)
     elif function == "var":
         added = cells.summed(rows)
-        equation = added * added * (2 * front) + Reach(rows**2 * rest)
+        equation = added * added * (2 * front) + ValueBound(rows**2 * rest)
     else:
-        equation = (cells * (3 * front) + Reach(rest)) * parts
+        equation = (cells * (3 * front) + ValueBound(rest)) * parts
     if equation.comes_round:
         return equation
-    return Reach(value.largest * 10**digits // value.unit + 1, 10**digits)
+    return ValueBound(value.largest * 10**digits // value.unit + 1, 10**digits)

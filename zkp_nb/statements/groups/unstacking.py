@@ -16,6 +16,10 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import OneOf, holds, parts_of
+from zkp_nb.statements.expressions.values import document_of, member_of, present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.groups.pivoting import Across
 from zkp_nb.statements.programs.builder import Builder
@@ -26,10 +30,6 @@ from zkp_nb.statements.programs.sources import Cell, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import OneOf, holds, parts_of
-from zkp_nb.statements.terms.values import document_of, member_of, present_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 
@@ -71,7 +71,7 @@ class Unstack(Statement):
             f"for each {quoted(self.across)}: {cells}; null where it has none."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source = tables[self.inputs[0]]
         return {each.into: source[self.value] for each in self.cells}
 

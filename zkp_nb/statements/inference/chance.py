@@ -23,6 +23,7 @@ from zkp_nb.statements.columns.derive import Derive
 from zkp_nb.statements.columns.onehot import OneHot
 from zkp_nb.statements.columns.rewriting import Cast, Rewriting
 from zkp_nb.statements.conjunctions import conjunction
+from zkp_nb.statements.expressions.formula import Reference
 from zkp_nb.statements.groups.pivoting import Pivot
 from zkp_nb.statements.groups.tables import GroupTable
 from zkp_nb.statements.groups.totals import Aggregate
@@ -40,7 +41,6 @@ from zkp_nb.statements.rows.subsets import RowsOf, RowsStatement, SameRows
 from zkp_nb.statements.rows.without import RowsWithout
 from zkp_nb.statements.statement import Statement, listed
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.terms.formula import Reference
 from zkp_nb.table import vectors
 
 _TELLING: Final = 6

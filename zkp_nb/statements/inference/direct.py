@@ -15,13 +15,9 @@ from functools import partial
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.derive import differing, state_derive
-from zkp_nb.statements.programs.compare import Mask
-from zkp_nb.statements.rows.filters import state_filter
-from zkp_nb.statements.rows.subsets import state_rows_of, state_same_rows
-from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.formula import (
+from zkp_nb.statements.expressions.formula import (
     And,
+    BinaryComparison,
     Compare,
     Formula,
     IsNull,
@@ -29,10 +25,14 @@ from zkp_nb.statements.terms.formula import (
     Or,
     Predicate,
     Reference,
-    Relation,
     columns_of,
 )
-from zkp_nb.statements.terms.polynomials import constants_as_literals
+from zkp_nb.statements.expressions.polynomials import constants_as_literals
+from zkp_nb.statements.programs.compare import Mask
+from zkp_nb.statements.rows.filters import state_filter
+from zkp_nb.statements.rows.subsets import state_rows_of, state_same_rows
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.subject import Subject, source_of
 
 
 def infer(parent: Subject, child: Subject, hints: Sequence[Claim] = ()) -> Statement | None:
@@ -102,7 +102,7 @@ def _with_missing(predicate: Predicate) -> Predicate:
     match predicate:
         case Compare(op="!=", column=column):
             return predicate | IsNull(op="null", column=column)
-        case Relation(sign="!="):
+        case BinaryComparison(sign="!="):
             names = dict.fromkeys(columns_of(predicate))
             return Or(op="or", terms=(predicate, *(IsNull(op="null", column=name) for name in names)))
         case And(terms=terms) | Or(terms=terms):

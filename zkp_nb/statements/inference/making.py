@@ -17,13 +17,13 @@ from zkp_nb.statements.columns.derive import calculate
 from zkp_nb.statements.columns.scaling import Scaled
 from zkp_nb.statements.columns.timefloors import Month, TimeUnit, started
 from zkp_nb.statements.columns.timeparts import TimePart, column_with, parts
+from zkp_nb.statements.expressions.formula import Compare, Constant, Formula, IsNull, Predicate, col
+from zkp_nb.statements.expressions.literals import exact_number
+from zkp_nb.statements.expressions.resolved import holds, literals, parts_of, resolve
+from zkp_nb.statements.expressions.values import data_of, document_of, member_of, present_of
 from zkp_nb.statements.gadgets.matching import active, known_in
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.terms.formula import Compare, Constant, Formula, IsNull, Predicate, col
-from zkp_nb.statements.terms.literals import exact_number
-from zkp_nb.statements.terms.resolved import holds, literals, parts_of, resolve
-from zkp_nb.statements.terms.values import data_of, document_of, member_of, present_of
 from zkp_nb.statements.windows.groupextremesofar import so_far_within
 from zkp_nb.statements.windows.groupfills import nearest_within
 from zkp_nb.statements.windows.placelags import Rows

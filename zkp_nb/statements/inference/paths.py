@@ -19,6 +19,8 @@ import numpy as np
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse, TableError
 from zkp_nb.statements.claim import Beside, Claim, among
 from zkp_nb.statements.columns.scaling import scaled_column, state_scaled
+from zkp_nb.statements.expressions.formula import Predicate, columns_of
+from zkp_nb.statements.expressions.resolved import holds, literals, resolve
 from zkp_nb.statements.groups.pivoting import Pivot
 from zkp_nb.statements.groups.tables import GroupTable
 from zkp_nb.statements.groups.unstacking import Unstack
@@ -44,8 +46,6 @@ from zkp_nb.statements.rows.filters import state_filter
 from zkp_nb.statements.rows.subsets import RowsOf, state_rows_of
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.terms.formula import Predicate, columns_of
-from zkp_nb.statements.terms.resolved import holds, literals, resolve
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.vectors import argsort, occurrences
 

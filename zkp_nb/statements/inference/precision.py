@@ -15,6 +15,7 @@ import numpy as np
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.statements.columns.choices import Choice
 from zkp_nb.statements.columns.derive import Derive
+from zkp_nb.statements.expressions.formula import references
 from zkp_nb.statements.groups.pivoting import Pivot
 from zkp_nb.statements.groups.unstacking import Unstack
 from zkp_nb.statements.joins.left import Join
@@ -22,7 +23,6 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.rows.missing import FillNulls
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.formula import references
 from zkp_nb.table import Column, Table, vectors
 from zkp_nb.table.rounding import as_floats, lost
 from zkp_nb.table.types import MAX_SCALE

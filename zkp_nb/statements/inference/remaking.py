@@ -19,6 +19,8 @@ from zkp_nb.errors import StatementError, TableError
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.statements.columns.derive import state_derive
 from zkp_nb.statements.conjunctions import conjunction
+from zkp_nb.statements.expressions.formula import And, Compare, Reference
+from zkp_nb.statements.expressions.values import COMMON, value_at
 from zkp_nb.statements.facts.order import longest_order
 from zkp_nb.statements.gadgets.matching import active, keyed, known_in, stacked
 from zkp_nb.statements.groups.tables import state_group_table
@@ -38,8 +40,6 @@ from zkp_nb.statements.rows.slicing import state_slice
 from zkp_nb.statements.rows.subsets import state_same_rows
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.terms.formula import And, Compare, Reference
-from zkp_nb.statements.terms.values import COMMON, value_at
 from zkp_nb.statements.windows.rankorder import Order
 from zkp_nb.table import Column, Table, vectors
 

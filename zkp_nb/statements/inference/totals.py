@@ -15,6 +15,8 @@ import numpy as np
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.expressions.resolved import MAX_MEMBERS
+from zkp_nb.statements.expressions.values import cells_of, document_of, equal_to, member_of, present_of
 from zkp_nb.statements.gadgets.matching import keyed
 from zkp_nb.statements.groups.pivoting import Function as PivotFunction
 from zkp_nb.statements.groups.pivoting import amounts, by_place, pivot_units, state_pivot
@@ -26,8 +28,6 @@ from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.resolved import MAX_MEMBERS
-from zkp_nb.statements.terms.values import cells_of, document_of, equal_to, member_of, present_of
 from zkp_nb.table.vectors import once_each
 
 MAX_KEYS: Final = 4

@@ -17,6 +17,8 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.literals import Literal
+from zkp_nb.statements.expressions.values import cell_of, cells_of, document_of, present_of
 from zkp_nb.statements.gadgets.distinct import SMALLER_KEY, Key
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.gadgets.matching import (
@@ -47,8 +49,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn, common_unit
 from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.terms.literals import Literal
-from zkp_nb.statements.terms.values import cell_of, cells_of, document_of, present_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.vectors import Places, argsort
 

@@ -8,6 +8,8 @@ from typing import ClassVar
 import numpy as np
 
 from zkp_nb.statements.columns.flagged import flag_column
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, known_in, present
 from zkp_nb.statements.hidden import HiddenTables
@@ -18,8 +20,6 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.statement import name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.values import cells_of, present_of
 
 
 @register

@@ -16,6 +16,9 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, Names, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, distance, of_any
+from zkp_nb.statements.expressions.values import data_of, present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import (
     Places,
@@ -48,9 +51,6 @@ from zkp_nb.statements.statement import (
     taken_text,
 )
 from zkp_nb.statements.subject import Subject, builder_of, source_of
-from zkp_nb.statements.terms.named import Name, Names, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, distance, of_any
-from zkp_nb.statements.terms.values import data_of, present_of
 from zkp_nb.table import Column, Table, vectors
 
 _LEFT, _RIGHT = ("_x",), ("_y", "_right")
@@ -136,10 +136,10 @@ class Join(Statement):
     def compares(self, exact: Container[str]) -> Collection[str]:
         return {*self.on, *self.right_on}
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         left, right = (tables[each] for each in self.inputs)
         keys = dict(zip(self.on, self.right_on, strict=True))
-        found: dict[str | None, Reach] = {each.name: right[each.column] for each in self.right}
+        found: dict[str | None, ValueBound] = {each.name: right[each.column] for each in self.right}
         for each in self.left:  # where a row has no left one, its key is the right table's
             others = [right[keys[each.column]]] if each.column in keys else []
             found[each.name] = of_any(left[each.column], *others)

@@ -16,6 +16,8 @@ from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.srs import MAX_ROWS
+from zkp_nb.statements.expressions.columns import distinct
+from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import absent, active, keyed, known_in, marked_keys, present
 from zkp_nb.statements.joins.left import Join, JoinTables, has_match, state_by_names
@@ -28,8 +30,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import count_of, listed, name_of, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import distinct
-from zkp_nb.statements.terms.values import present_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places, argsort, groups, occurrences, repeated

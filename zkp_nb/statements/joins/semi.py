@@ -9,6 +9,8 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Names, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, distance
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import (
     active,
@@ -32,8 +34,6 @@ from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import compared
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Names, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches, distance
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 
@@ -58,7 +58,7 @@ class Keyed(Statement):
             )
         return self
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         first, second = (tables[each] for each in self.inputs)
         return {None: distance(first, self.on, second, self.other_on)}
 

@@ -9,12 +9,12 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.distinct import Key
 from zkp_nb.statements.gadgets.matching import active, stacked
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of
 from zkp_nb.table import Table
 from zkp_nb.table.vectors import Places, Words, argsort
 

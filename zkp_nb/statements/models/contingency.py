@@ -17,6 +17,10 @@ from typing import Annotated, Any, ClassVar, Self, TypeVar
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Fact, Name, distinct
+from zkp_nb.statements.expressions.literals import Literal
+from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, percent_of, shown
+from zkp_nb.statements.expressions.values import document_of
 from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN, Several
 from zkp_nb.statements.groups.published import (
     Known,
@@ -31,10 +35,6 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import MEASURE_DIGITS, percent_of, shown
-from zkp_nb.statements.terms.literals import Literal
-from zkp_nb.statements.terms.named import Fact, Name, distinct
-from zkp_nb.statements.terms.values import document_of
 
 
 class Combination(Part):

@@ -10,7 +10,7 @@ from decimal import Context, Decimal, localcontext
 from fractions import Fraction
 from typing import Final
 
-from zkp_nb.statements.terms.figures import MEASURE_DIGITS, shown
+from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, shown
 
 _CONTEXT: Final = Context(prec=60)
 _PI: Final = Decimal("3.14159265358979323846264338327950288419716939937510582097494459230781640628620899")

@@ -17,6 +17,10 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
+from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, root, shown
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.facts.distribution import MAX_SHOWN
 from zkp_nb.statements.gadgets.matching import active
 from zkp_nb.statements.programs.builder import Builder
@@ -35,10 +39,6 @@ from zkp_nb.statements.statement import (
     register,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import MEASURE_DIGITS, root, shown
-from zkp_nb.statements.terms.named import Fact, Name, check_squares, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.table.vectors import taken
 
 MAX_ON: Final = 40
@@ -186,8 +186,8 @@ class Regression(Fact):
         for pair, text in self._totals.items():
             yield ColumnSum(tuple(names[at - 1] for at in pair if at), text, self.count)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
-        table, found = tables[self.inputs[0]], dict[str | None, Reach]()
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        table, found = tables[self.inputs[0]], dict[str | None, ValueBound]()
         names = (*self.on, self.target)
         for (i, j), product in zip(_pairs(len(names)), self.products, strict=True):
             if i == j:

@@ -14,6 +14,10 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, root, shown
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import numbers, present_of
 from zkp_nb.statements.facts.association import Association, pairs_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
@@ -30,10 +34,6 @@ from zkp_nb.statements.statement import (
     register,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import MEASURE_DIGITS, root, shown
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import numbers, present_of
 
 
 @register

@@ -14,6 +14,13 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Fact, Name
+from zkp_nb.statements.expressions.formula import Compare, Predicate, columns_of, predicate_text
+from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, shown
+from zkp_nb.statements.expressions.polynomials import apart
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import check_size, holds, interval, literals, resolve
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.facts.distribution import Several
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.gadgets.equations import aligned
@@ -32,13 +39,6 @@ from zkp_nb.statements.statement import (
     register,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import MEASURE_DIGITS, shown
-from zkp_nb.statements.terms.formula import Compare, Predicate, columns_of, predicate_text
-from zkp_nb.statements.terms.named import Fact, Name
-from zkp_nb.statements.terms.polynomials import apart
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import check_size, holds, interval, literals, resolve
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.statements.windows.ranking import Rank
 from zkp_nb.statements.windows.rankorder import ranked
 from zkp_nb.table import Column, ColumnType, Table
@@ -93,7 +93,7 @@ class Auc(Fact):
     def outcomes(self) -> frozenset[str]:
         return frozenset(columns_of(self.outcome))
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {None: apart([self.outcome], tables[self.inputs[0]])}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

@@ -15,6 +15,18 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import (
+    Fact,
+    Name,
+    check_squares,
+    distinct,
+    square_cell,
+    square_text,
+)
+from zkp_nb.statements.expressions.literals import number_cell, number_text
+from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, root, shown
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, of_any
+from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.matching import active, present
 from zkp_nb.statements.groups.published import Known, by_key, key_slots, key_text, published_keys
 from zkp_nb.statements.models.pvalues import of_t, p_text
@@ -23,11 +35,6 @@ from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.witness import power_sums
 from zkp_nb.statements.statement import ColumnSum, Digits, Part, count_of, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import MEASURE_DIGITS, root, shown
-from zkp_nb.statements.terms.literals import number_cell, number_text
-from zkp_nb.statements.terms.named import Fact, Name, check_squares, distinct, square_cell, square_text
-from zkp_nb.statements.terms.reach import Found, Reaches, of_any
-from zkp_nb.statements.terms.values import cells_of
 from zkp_nb.table import vectors
 
 
@@ -121,7 +128,7 @@ class TTest(Fact):
             yield ColumnSum((self.column,), each.sum, each.count)
             yield ColumnSum((self.column,) * 2, each.squares, each.count)
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
         totals = (table.total(self.column, self.column, result=each.squares) for each in self.groups)
         return {self.column: of_any(*totals)}

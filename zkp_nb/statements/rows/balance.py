@@ -8,6 +8,8 @@ from typing import Annotated, Any, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.number_format import percent_of
 from zkp_nb.statements.facts.distribution import ValueCounts, state_value_counts, values_in
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
@@ -22,8 +24,6 @@ from zkp_nb.statements.statement import (
     value_text,
 )
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import percent_of
-from zkp_nb.statements.terms.named import Name
 
 MAX_PARTS = 6
 

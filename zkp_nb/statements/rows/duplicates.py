@@ -15,6 +15,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, Names, distinct
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import occurrences
 from zkp_nb.statements.programs.builder import Builder
@@ -27,7 +28,6 @@ from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import compared
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name, Names, distinct
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 

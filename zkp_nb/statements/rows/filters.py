@@ -6,6 +6,19 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.formula import Predicate, predicate_text
+from zkp_nb.statements.expressions.polynomials import apart
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
+from zkp_nb.statements.expressions.resolved import (
+    AtLeast,
+    Tree,
+    Within,
+    atoms,
+    holds,
+    interval,
+    literals,
+    resolve,
+)
 from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.programs.builder import Builder
@@ -16,10 +29,6 @@ from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.formula import Predicate, predicate_text
-from zkp_nb.statements.terms.polynomials import apart
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches, in_range, ranged
-from zkp_nb.statements.terms.resolved import AtLeast, Tree, Within, atoms, holds, interval, literals, resolve
 
 
 @register
@@ -43,9 +52,9 @@ class Filter(RowsStatement):
         condition = predicate_text(self.predicate)
         return f"{output} is exactly the rows of {source} with {condition}{reduced}, in any order."
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source = tables[self.inputs[0]]
-        found: dict[str | None, Reach] = {None: apart([self.predicate], source)}
+        found: dict[str | None, ValueBound] = {None: apart([self.predicate], source)}
         for atom in atoms(resolve(self.predicate, source.source)):
             # Every row is proven to be within a range of a threshold, on either side.
             if isinstance(atom, (AtLeast, Within)) and not atom.column.nullable:

@@ -15,6 +15,8 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.values import data_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, different, found_among, keyed
 from zkp_nb.statements.hidden import HiddenTables
@@ -32,8 +34,6 @@ from zkp_nb.statements.rows.subsets import (
 )
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.values import data_of
 from zkp_nb.table import Column, ColumnType, Table, vectors
 
 _ROOM: Final = 7

@@ -11,6 +11,10 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import parts_of
+from zkp_nb.statements.expressions.values import COMMON, document_of, member_of, present_of, value_at
 from zkp_nb.statements.naming import spelled
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
@@ -18,10 +22,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn, common_unit
 from zkp_nb.statements.rows.concat import Several, check_number, check_rows, reduced, row_tag
 from zkp_nb.statements.statement import count_of, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import parts_of
-from zkp_nb.statements.terms.values import COMMON, document_of, member_of, present_of, value_at
 
 
 @register
@@ -56,7 +56,7 @@ class Labelled(Several):
             f"the values in parentheses as {quoted(self.into)}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.outputs[0]][self.into]}
 
     def compile(self, builder: Builder) -> None:

@@ -17,6 +17,10 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, of_any
+from zkp_nb.statements.expressions.resolved import OneOf, holds, parts_of
+from zkp_nb.statements.expressions.values import data_of, document_of, member_of, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
@@ -34,10 +38,6 @@ from zkp_nb.statements.statement import (
     value_text,
 )
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reaches, of_any
-from zkp_nb.statements.terms.resolved import OneOf, holds, parts_of
-from zkp_nb.statements.terms.values import data_of, document_of, member_of, present_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import to_ints
 
@@ -97,7 +97,7 @@ class Melt(Statement):
             f"{listed(held)}, {order}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))
         values = of_any(*(source[each.column] for each in self.melted))
         return {self.variable: output[self.variable], self.value: values}

@@ -9,6 +9,9 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, Names, distinct
+from zkp_nb.statements.expressions.resolved import parts_of
+from zkp_nb.statements.expressions.values import data_of, document_of, equal_to, member_of, present_of
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.naming import spelled
 from zkp_nb.statements.programs.builder import Builder
@@ -20,9 +23,6 @@ from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
 from zkp_nb.statements.statement import Part, Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name, Names, distinct
-from zkp_nb.statements.terms.resolved import parts_of
-from zkp_nb.statements.terms.values import data_of, document_of, equal_to, member_of, present_of
 from zkp_nb.table.cells import Cells
 
 _SINGLE: Final = 4

@@ -12,14 +12,14 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.columns.derive import differing
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.formula import Reference
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.rows.concat import FromSeveral, check_number
 from zkp_nb.statements.statement import Part, listed, name_of, register, taken_text
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.formula import Reference
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reaches
 
 
 class Taken(Part):
@@ -68,7 +68,7 @@ class SideBySide(FromSeveral):
     def compares(self, exact: Container[str]) -> Collection[str]:
         return {each.column for each in self.columns if each.into in exact}
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {each.into: tables[self.inputs[each.input]][each.column] for each in self.columns}
 
     def compile(self, builder: Builder) -> None:

@@ -17,6 +17,9 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.number_format import shown
+from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
 from zkp_nb.statements.facts.quantiles import SHARE, share_text
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import different, occurrences
@@ -30,9 +33,6 @@ from zkp_nb.statements.rows.partition import MAX_PARTS, column_names, hide_rests
 from zkp_nb.statements.rows.subsets import SPLIT_LIMITS, RowsStatement, split_columns
 from zkp_nb.statements.statement import listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.figures import shown
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.values import cells_of, data_of, present_of
 from zkp_nb.table import Column, ColumnType, Table
 
 Counts: TypeAlias = "npt.NDArray[np.int64]"

@@ -17,6 +17,9 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, distance
+from zkp_nb.statements.expressions.values import data_of, present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import Places, occurrences, stacked
 from zkp_nb.statements.hidden import HiddenTables
@@ -28,9 +31,6 @@ from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.rows.subsets import compile_same
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, records_of, source_of
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches, distance
-from zkp_nb.statements.terms.values import data_of, present_of
 from zkp_nb.table import Table, vectors
 from zkp_nb.table.cells import Cells
 
@@ -68,7 +68,7 @@ class RowsWithout(Statement):
             f"{listed(map(quoted, self.key))}."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         first, second = (tables[each] for each in self.inputs)
         return {None: distance(first, first.source.names, second, first.source.names)}
 

@@ -14,6 +14,10 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
 from zkp_nb.statements.gadgets.chains import Chains, Told
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
@@ -27,10 +31,6 @@ from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, data_of, present_of
 from zkp_nb.table import Column, Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import argsort
@@ -66,7 +66,7 @@ class ExtremeInGroups(Statement):
             "a key is."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:

@@ -10,13 +10,13 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.gadgets.chains import SLOTS, Chains, Told
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.terms.values import present_of
 from zkp_nb.statements.windows.shifting import nearest
 from zkp_nb.table.vectors import Places, argsort
 

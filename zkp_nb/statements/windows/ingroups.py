@@ -13,6 +13,9 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
+from zkp_nb.statements.expressions.values import cells_of, data_of, numbers, present_of
 from zkp_nb.statements.gadgets.chains import Chains, Told
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
@@ -25,9 +28,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches
-from zkp_nb.statements.terms.values import cells_of, data_of, numbers, present_of
 from zkp_nb.statements.windows.groupfills import fill_nulls, keep_values, nearest_within
 from zkp_nb.statements.windows.shifting import as_counted, as_lengths, whole
 from zkp_nb.table import Table
@@ -90,10 +90,10 @@ class InGroups(Statement):
             f"the same {listed(map(quoted, self.by))}; null where a key is."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source = tables[self.inputs[0]]
         if self.column is None:
-            return {self.into: Reach(source.rows)}
+            return {self.into: ValueBound(source.rows)}
         value = source[self.column]
         match self.function:
             case "difference":

@@ -16,6 +16,9 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.onecolumn import OneColumn, checked
+from zkp_nb.statements.expressions.columns import Name, distinct
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.gadgets.matching import active, present
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
@@ -23,9 +26,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn, common_unit
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import listed, quoted, register
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.named import Name, distinct
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.table.vectors import Places, Words, occurrences, places
 
 _ODD: Final = 0x9E3779B97F4A7C15
@@ -47,7 +47,7 @@ class PlaceLag(OneColumn):
     place: Name
     periods: Annotated[int, Field(gt=0, lt=2**31)]
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}
 
     def rule(self, names: Mapping[str, str]) -> str:

@@ -16,6 +16,10 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions.columns import Name
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, marked, numbers, present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import present
@@ -28,10 +32,6 @@ from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, commo
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.named import Name
-from zkp_nb.statements.terms.reach import Found, Reach, Reaches
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, marked, numbers, present_of
 from zkp_nb.statements.windows.rankorder import Method, Order
 from zkp_nb.statements.windows.shifting import whole
 from zkp_nb.table import Column, ColumnType, Table
@@ -129,9 +129,9 @@ class Rank(Statement):
             f"{among}, from the {first} value on; equal values {_EQUAL[self.method]}. Null where {column}{keys} is."
         )
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         # Nothing proves that its column can hold it. A mean of two ranks may be a half.
-        return {self.into: Reach(2 * tables[self.inputs[0]].rows, 2)}
+        return {self.into: ValueBound(2 * tables[self.inputs[0]].rows, 2)}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         return [*self.ordered, self._carried]

@@ -9,13 +9,13 @@ from typing import Literal, TypeVar
 import numpy as np
 import numpy.typing as npt
 
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.matching import active
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of
 from zkp_nb.table import Column, ColumnType, vectors
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places, Words

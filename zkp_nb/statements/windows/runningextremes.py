@@ -11,6 +11,9 @@ from typing import ClassVar
 import numpy as np
 
 from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
@@ -19,9 +22,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn, common_unit
 from zkp_nb.statements.programs.witness import Words, words
 from zkp_nb.statements.statement import quoted, register
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.resolved import interval
-from zkp_nb.statements.terms.values import cells_of, present_of
 from zkp_nb.statements.windows.shifting import meet
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places
@@ -39,7 +39,7 @@ class RunningExtreme(OneColumn):
 
     greatest: bool
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}
 
     def rule(self, names: Mapping[str, str]) -> str:

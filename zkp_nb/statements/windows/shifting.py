@@ -16,6 +16,9 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.onecolumn import OneColumn, checked
+from zkp_nb.statements.expressions.columns import check_numeric
+from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.expressions.values import marked, numbers, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
@@ -23,9 +26,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn, common_unit
 from zkp_nb.statements.rows.concat import row_tag
 from zkp_nb.statements.statement import count_of, quoted, register
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.terms.named import check_numeric
-from zkp_nb.statements.terms.reach import Found, Reaches
-from zkp_nb.statements.terms.values import marked, numbers, present_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells, wide_from_ints
 
@@ -52,7 +52,7 @@ class Shift(OneColumn):
             raise StatementError("A column is shifted by one row or more.")
         return self
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         value = tables[self.inputs[0]][self.column]
         return {self.into: value + value if self.difference else value}
 
@@ -138,7 +138,7 @@ class RunningSum(OneColumn):
             raise StatementError("Only sums of a window can lack rows.")
         return self
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source = tables[self.inputs[0]]
         return {self.into: source[self.column].summed(source.rows)}
 
@@ -217,7 +217,7 @@ class FillAlong(OneColumn):
 
     forward: bool
 
-    def reaches(self, tables: Mapping[str, Reaches]) -> Found:
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}
 
     def rule(self, names: Mapping[str, str]) -> str:

@@ -35,12 +35,12 @@ _NEAR: Final = 1 << 86
 _WIDEST: Final = 66
 """Bits of three limbs of 22, the widest range of 64."""
 
-Found = Mapping[str | None, "Reach"]
+Found = Mapping[str | None, "ValueBound"]
 """By column; under None what is calculated on the way and stands in no column."""
 
 
 @dataclass(frozen=True)
-class Reach:
+class ValueBound:
     """What is known of some numbers: each is a whole number, divided by `unit` and by a divisor of its own row.
 
     Attributes:
@@ -52,33 +52,33 @@ class Reach:
     unit: int = 1
     divisor: int = 1
 
-    def __add__(self, other: Reach) -> Reach:
+    def __add__(self, other: ValueBound) -> ValueBound:
         unit = lcm(self.unit, other.unit)
         ours = self.largest * (unit // self.unit) * other.divisor
         theirs = other.largest * (unit // other.unit) * self.divisor
-        return Reach(ours + theirs, unit, self.divisor * other.divisor)
+        return ValueBound(ours + theirs, unit, self.divisor * other.divisor)
 
-    def __mul__(self, other: Reach | int) -> Reach:
+    def __mul__(self, other: ValueBound | int) -> ValueBound:
         if isinstance(other, int):
-            return Reach(self.largest * abs(other), self.unit, self.divisor)
-        return Reach(self.largest * other.largest, self.unit * other.unit, self.divisor * other.divisor)
+            return ValueBound(self.largest * abs(other), self.unit, self.divisor)
+        return ValueBound(self.largest * other.largest, self.unit * other.unit, self.divisor * other.divisor)
 
-    def __or__(self, other: Reach) -> Reach:
+    def __or__(self, other: ValueBound) -> ValueBound:
         """Of numbers that may be one kind or the other."""
         unit = lcm(self.unit, other.unit)
         largest = max(each.largest * (unit // each.unit) for each in (self, other))
-        return Reach(largest, unit, max(self.divisor, other.divisor))
+        return ValueBound(largest, unit, max(self.divisor, other.divisor))
 
-    def nearer(self, other: Reach) -> Reach:
+    def nearer(self, other: ValueBound) -> ValueBound:
         """The lesser of two bounds of the same numbers."""
         return other if self.goes_beyond(other) else self
 
-    def goes_beyond(self, other: Reach) -> bool:
+    def goes_beyond(self, other: ValueBound) -> bool:
         """Whether these numbers may be larger than others, or have more digits after the point, or other fractions."""
         finer = self.divisor > other.divisor or self.unit > other.unit
         return finer or self.largest * other.unit > other.largest * self.unit
 
-    def summed(self, rows: int) -> Reach:
+    def summed(self, rows: int) -> ValueBound:
         """Of sums over so many rows. Fractions of all kinds add up to anything modulo r."""
         return self * (rows if self.divisor == 1 else FIELD_MODULUS)
 
@@ -90,19 +90,19 @@ class Reach:
         return (self + self).largest >= FIELD_MODULUS - _NEAR
 
 
-class Reaches:
+class TableBounds:
     """How far the numbers of a table go, by column.
 
     Args:
         found: what is known of columns; the others hold what their types say.
     """
 
-    def __init__(self, source: Source, found: Mapping[str, Reach] | None = None) -> None:
+    def __init__(self, source: Source, found: Mapping[str, ValueBound] | None = None) -> None:
         self.source = source
         self.rows = source.extent.rows
         self._found = {} if found is None else dict(found)
 
-    def __getitem__(self, name: str) -> Reach:
+    def __getitem__(self, name: str) -> ValueBound:
         return self._found.get(name) or typed(self.source.column(name))
 
     def __contains__(self, name: str) -> bool:
@@ -113,30 +113,30 @@ class Reaches:
         """Whether a column may hold more than its type allows."""
         return any(self[column.name].goes_beyond(typed(column)) for column in self.source.columns)
 
-    def cells(self, name: str) -> Reach:
+    def cells(self, name: str) -> ValueBound:
         """Of the cells of a column, which count its units."""
         found, unit = self[name], self.source.column(name).unit
         common = gcd(found.unit, unit)
-        return Reach(found.largest * (unit // common), found.unit // common, found.divisor)
+        return ValueBound(found.largest * (unit // common), found.unit // common, found.divisor)
 
-    def total(self, *names: str, result: str) -> Reach:
+    def total(self, *names: str, result: str) -> ValueBound:
         """Of the sum of a column, or of the product of several, and of what a statement says that it is."""
-        product = reduce(Reach.__mul__, map(self.cells, names))
-        return product.summed(self.rows) + Reach(decimal_digits(result))
+        product = reduce(ValueBound.__mul__, map(self.cells, names))
+        return product.summed(self.rows) + ValueBound(decimal_digits(result))
 
-    def narrowed(self, found: Mapping[str, Reach]) -> Reaches:
+    def narrowed(self, found: Mapping[str, ValueBound]) -> TableBounds:
         """The same where columns are proven to go no further than that."""
         nearer = {name: self[name].nearer(each) for name, each in found.items()}
-        return Reaches(self.source, self._found | nearer)
+        return TableBounds(self.source, self._found | nearer)
 
-    def widened(self, other: Reaches) -> Reaches:
+    def widened(self, other: TableBounds) -> TableBounds:
         """The same table, whose numbers may go as far as `other` says, too; itself where that is no further."""
         further = {
             name: self[name] | other[name]
             for name in self.source.names
             if other[name].goes_beyond(self[name])
         }
-        return Reaches(self.source, self._found | further) if further else self
+        return TableBounds(self.source, self._found | further) if further else self
 
 
 def decimal_digits(result: str) -> int:
@@ -144,15 +144,15 @@ def decimal_digits(result: str) -> int:
     return int(re.sub(r"[^0-9]", "", result))
 
 
-def typed(column: SourceColumn) -> Reach:
+def typed(column: SourceColumn) -> ValueBound:
     """What a column's type says; hashes are no numbers."""
     return of_cells(column, *(column.type.interval() or (0, 0)))
 
 
-def of_cells(column: SourceColumn, *ends: int) -> Reach:
+def of_cells(column: SourceColumn, *ends: int) -> ValueBound:
     """Of a column whose cells lie between these."""
     # Times are seconds, and so are dates, which may become times.
-    return Reach(max(map(abs, ends)) * (_DAY if column.type.kind == "date" else 1), column.unit)
+    return ValueBound(max(map(abs, ends)) * (_DAY if column.type.kind == "date" else 1), column.unit)
 
 
 def in_range(low: int, high: int) -> int:
@@ -160,7 +160,7 @@ def in_range(low: int, high: int) -> int:
     return max(abs(low), abs(high)) + (1 << min((high - low).bit_length() + _LIMBS, _WIDEST))
 
 
-def ranged(column: SourceColumn, equation: Reach, largest: int | None = None) -> Reach:
+def ranged(column: SourceColumn, equation: ValueBound, largest: int | None = None) -> ValueBound:
     """Of a calculated column whose cells are proven to lie in a range.
 
     Args:
@@ -173,26 +173,26 @@ def ranged(column: SourceColumn, equation: Reach, largest: int | None = None) ->
     return of_cells(column, in_range(*(column.type.interval() or (0, 0))) if largest is None else largest)
 
 
-def of_any(*found: Reach) -> Reach:
+def of_any(*found: ValueBound) -> ValueBound:
     """Of numbers that may be any of these."""
     return reduce(or_, found)
 
 
-def distance(one: Reaches, names: Sequence[str], other: Reaches, others: Sequence[str]) -> Reach:
+def distance(one: TableBounds, names: Sequence[str], other: TableBounds, others: Sequence[str]) -> ValueBound:
     """How far values of two tables can be apart that are compared with each other, in the finer of their units."""
     return of_any(
         *(
             one[name]
             + other[another]
-            + Reach(0, lcm(one.source.column(name).unit, other.source.column(another).unit))
+            + ValueBound(0, lcm(one.source.column(name).unit, other.source.column(another).unit))
             for name, another in zip(names, others, strict=True)
         )
     )
 
 
 def follow(
-    statement: Statement, tables: Mapping[str, Reaches]
-) -> tuple[dict[str, Reaches], list[str | None]]:
+    statement: Statement, tables: Mapping[str, TableBounds]
+) -> tuple[dict[str, TableBounds], list[str | None]]:
     """What a proven statement says of how far numbers go.
 
     Args:
@@ -217,5 +217,5 @@ def follow(
                 passed.append(name)
             else:
                 columns[name] = reach
-        outputs[each] = Reaches(output.source, columns)
+        outputs[each] = TableBounds(output.source, columns)
     return outputs, list(dict.fromkeys(passed))

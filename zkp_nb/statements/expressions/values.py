@@ -9,11 +9,11 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.expressions.literals import Literal, literal, value_of
+from zkp_nb.statements.expressions.resolved import Member, interval, parts_of
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.terms.literals import Literal, literal, value_of
-from zkp_nb.statements.terms.resolved import Member, interval, parts_of
 from zkp_nb.table import Column
 from zkp_nb.table.cells import Cells, to_ints, wide_from_ints
 from zkp_nb.table.vectors import taken

@@ -95,7 +95,7 @@ class Compare(_Predicate):
     value: Any
 
 
-class Relation(_Predicate):
+class BinaryComparison(_Predicate):
     """Columns compared with each other, or arithmetic of columns with anything."""
 
     op: OneOf["relation"]
@@ -140,7 +140,7 @@ class Not(_Predicate):
     term: Predicate
 
 
-Predicate = Annotated[Compare | Relation | IsIn | IsNull | And | Or | Not, Field(discriminator="op")]
+Predicate = Annotated[Compare | BinaryComparison | IsIn | IsNull | And | Or | Not, Field(discriminator="op")]
 
 
 class Reference(_Node):
@@ -223,22 +223,22 @@ class Col:
     def __repr__(self) -> str:
         return formula_text(self.formula)
 
-    def __lt__(self, value: object) -> Compare | Relation:
+    def __lt__(self, value: object) -> Compare | BinaryComparison:
         return self._compare("<", value)
 
-    def __le__(self, value: object) -> Compare | Relation:
+    def __le__(self, value: object) -> Compare | BinaryComparison:
         return self._compare("<=", value)
 
-    def __gt__(self, value: object) -> Compare | Relation:
+    def __gt__(self, value: object) -> Compare | BinaryComparison:
         return self._compare(">", value)
 
-    def __ge__(self, value: object) -> Compare | Relation:
+    def __ge__(self, value: object) -> Compare | BinaryComparison:
         return self._compare(">=", value)
 
-    def __eq__(self, value: object) -> Compare | Relation:  # type: ignore[override]
+    def __eq__(self, value: object) -> Compare | BinaryComparison:  # type: ignore[override]
         return self._compare("==", value)
 
-    def __ne__(self, value: object) -> Compare | Relation:  # type: ignore[override]
+    def __ne__(self, value: object) -> Compare | BinaryComparison:  # type: ignore[override]
         return self._compare("!=", value)
 
     def isin(self, values: Iterable[object]) -> IsIn:
@@ -300,10 +300,10 @@ class Col:
     def _combine(op: OneOf["+", "-", "*"], left: object, right: object) -> Col:
         return Col(Arithmetic(op=op, left=_operand(left), right=_operand(right)))
 
-    def _compare(self, op: Comparison, value: object) -> Compare | Relation:
+    def _compare(self, op: Comparison, value: object) -> Compare | BinaryComparison:
         if isinstance(self.formula, Reference) and not isinstance(value, Col):
             return Compare(op=op, column=self.formula.name, value=value)
-        return Relation(op="relation", sign=op, left=self.formula, right=_operand(value))
+        return BinaryComparison(op="relation", sign=op, left=self.formula, right=_operand(value))
 
     def _name(self) -> str:
         if not isinstance(self.formula, Reference):
@@ -358,7 +358,7 @@ def columns_of(predicate: Predicate) -> Iterator[str]:
                 yield from columns_of(term)
         case Not(term=term):
             yield from columns_of(term)
-        case Relation(left=left, right=right):
+        case BinaryComparison(left=left, right=right):
             yield from references(left)
             yield from references(right)
         case _:
@@ -373,7 +373,7 @@ def predicate_text(predicate: Predicate) -> str:
     match predicate:
         case Compare(op=op, column=column, value=value):
             return f"{quoted(column)} {op} {spelled(value)}"
-        case Relation(sign=sign, left=left, right=right):
+        case BinaryComparison(sign=sign, left=left, right=right):
             return f"{formula_text(left)} {sign} {formula_text(right)}"
         case IsIn(column=column, values=values):
             return f"{quoted(column)} in [{', '.join(map(spelled, values))}]"

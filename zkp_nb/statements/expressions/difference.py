@@ -13,15 +13,15 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.expressions import polynomials
+from zkp_nb.statements.expressions.formula import Formula, Reference, formula_text, references
+from zkp_nb.statements.expressions.polynomials import Monomial, Polynomial, Variable
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words, inverses, words
-from zkp_nb.statements.terms import polynomials
-from zkp_nb.statements.terms.formula import Formula, Reference, formula_text, references
-from zkp_nb.statements.terms.polynomials import Monomial, Polynomial, Variable
 from zkp_nb.table.cells import FIELD_MODULUS, Cells
 
 _EXACT: Final = 2.0**62

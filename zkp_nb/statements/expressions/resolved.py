@@ -13,13 +13,10 @@ from typing import Final, TypeAlias
 import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
-from zkp_nb.statements.programs.compare import Mask
-from zkp_nb.statements.programs.ranges import MAX_WIDTH
-from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import quoted
-from zkp_nb.statements.terms.difference import Difference, difference
-from zkp_nb.statements.terms.formula import (
+from zkp_nb.statements.expressions.difference import Difference, difference
+from zkp_nb.statements.expressions.formula import (
     And,
+    BinaryComparison,
     Compare,
     IsIn,
     IsNull,
@@ -27,10 +24,13 @@ from zkp_nb.statements.terms.formula import (
     Or,
     Predicate,
     Reference,
-    Relation,
 )
-from zkp_nb.statements.terms.literals import literal, value_of
-from zkp_nb.statements.terms.polynomials import constants_as_literals
+from zkp_nb.statements.expressions.literals import literal, value_of
+from zkp_nb.statements.expressions.polynomials import constants_as_literals
+from zkp_nb.statements.programs.compare import Mask
+from zkp_nb.statements.programs.ranges import MAX_WIDTH
+from zkp_nb.statements.programs.sources import Source, SourceColumn
+from zkp_nb.statements.statement import quoted
 from zkp_nb.table.cells import Cells, wide_from_ints
 
 MAX_MEMBERS: Final = 12
@@ -152,7 +152,7 @@ def resolve(predicate: Predicate, source: Source) -> Tree:
         case Compare(op=op, column=name, value=value):
             source.column(name).rely()
             return _compare(source.column(name), op, value)
-        case Relation():
+        case BinaryComparison():
             return _relate(source, predicate)
 
 
@@ -188,7 +188,7 @@ def literals(predicate: Predicate, source: Source) -> Predicate:
                         todo=f"Compare it with {other.format(quoted(name))}.",
                     )
                 return term.model_copy(update={"value": literal(value, type_)})
-            case Relation(left=left, right=right):
+            case BinaryComparison(left=left, right=right):
                 sides = {"left": constants_as_literals(left), "right": constants_as_literals(right)}
                 return term.model_copy(update=sides)
 
@@ -323,7 +323,7 @@ def _compare(column: SourceColumn, op: str, document: object) -> Tree:
     return least if op in (">=", ">") else _complement(column, least)
 
 
-def _relate(source: Source, relation: Relation) -> Tree:
+def _relate(source: Source, relation: BinaryComparison) -> Tree:
     left, right, sign = relation.left, relation.right, relation.sign
     equality = sign in ("==", "!=")
     for side in (left, right):

@@ -13,12 +13,12 @@ from datetime import datetime
 from typing import Any, Final
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.statement import quoted
-from zkp_nb.statements.terms.formula import (
+from zkp_nb.statements.expressions.formula import (
     LENGTHS,
     MIRRORED,
     And,
     Arithmetic,
+    BinaryComparison,
     Col,
     Compare,
     Comparison,
@@ -32,11 +32,11 @@ from zkp_nb.statements.terms.formula import (
     Or,
     Predicate,
     Reference,
-    Relation,
     Seconds,
     not_understood,
     too_deep,
 )
+from zkp_nb.statements.statement import quoted
 
 MAX_TEXT: Final = 10_000
 
@@ -173,7 +173,9 @@ class _Reader:
             return Compare(op=sign, column=self._column(left), value=self._constant(right))
         if isinstance(right, ast.Name) and _is_constant(left):
             return Compare(op=MIRRORED[sign], column=self._column(right), value=self._constant(left))
-        return Relation(op="relation", sign=sign, left=self._formula(left), right=self._formula(right))
+        return BinaryComparison(
+            op="relation", sign=sign, left=self._formula(left), right=self._formula(right)
+        )
 
     def _method(self, node: ast.expr, column: str, method: str, arguments: list[ast.expr]) -> Predicate:
         if method in ("isin", "is_in") and len(arguments) == 1:

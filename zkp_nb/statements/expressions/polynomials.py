@@ -14,10 +14,10 @@ from math import prod
 from typing import Final, TypeAlias
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.terms.formula import (
+from zkp_nb.statements.expressions.formula import (
     And,
     Arithmetic,
+    BinaryComparison,
     Constant,
     Duration,
     Formula,
@@ -26,12 +26,12 @@ from zkp_nb.statements.terms.formula import (
     Or,
     Predicate,
     Reference,
-    Relation,
     Seconds,
     formula_text,
 )
-from zkp_nb.statements.terms.literals import literal, value_of
-from zkp_nb.statements.terms.reach import Reach, Reaches
+from zkp_nb.statements.expressions.literals import literal, value_of
+from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound
+from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.table import ColumnType
 from zkp_nb.table.types import UNITS
 
@@ -199,7 +199,7 @@ def bound(polynomial: Polynomial, source: Source) -> int:
     )
 
 
-def reached(formula: Formula, table: Reaches) -> Reach:
+def reached(formula: Formula, table: TableBounds) -> ValueBound:
     """How far the values of a formula go, where those of its columns go as far as is known."""
     match formula:
         case Reference(name=name):
@@ -210,19 +210,19 @@ def reached(formula: Formula, table: Reaches) -> Reach:
             one, other = reached(left, table), reached(right, table)
             return one * other if op == "*" else one + other
     constant = expand(formula, table.source)
-    return Reach(abs(constant.polynomial.get((), 0)), int(10**constant.scale))
+    return ValueBound(abs(constant.polynomial.get((), 0)), int(10**constant.scale))
 
 
-def apart(predicates: Iterable[Predicate], table: Reaches) -> Reach:
+def apart(predicates: Iterable[Predicate], table: TableBounds) -> ValueBound:
     """How far what predicates compare with each other can be apart."""
-    found = Reach(0)
+    found = ValueBound(0)
     for predicate in predicates:
         match predicate:
             case And(terms=terms) | Or(terms=terms):
                 found |= apart(terms, table)
             case Not(term=term):
                 found |= apart([term], table)
-            case Relation(left=left, right=right):
+            case BinaryComparison(left=left, right=right):
                 found |= reached(left, table) + reached(right, table)
     return found
 

@@ -18,7 +18,7 @@ from typing import Any, Final, NamedTuple, TypeAlias
 import numpy as np
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.terms.literals import Literal, exact_number, number_literal, value_of
+from zkp_nb.statements.expressions.literals import Literal, exact_number, number_literal, value_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells, hash_scalar, wide_from_ints
 from zkp_nb.table.types import UNITS
