@@ -30,6 +30,15 @@ MOVED: Final = {
     "notebook.scripts.writing_out": "notebook.scripts.cell_synthesis",
     "notebook.scripts.following": "notebook.scripts.tracer",
     "statements.terms": "statements.expressions",
+    "statements.columns.magnitudes": "statements.columns.abs",
+    "statements.columns.choices": "statements.columns.case_when",
+    "statements.columns.rewriting": "statements.columns.clip_replace_cast",
+    "statements.columns.calendardays": "statements.columns.calendar",
+    "statements.columns.formatinference": "statements.columns.format_inference",
+    "statements.columns.onecolumn": "statements.columns.one_column",
+    "statements.columns.onehot": "statements.columns.one_hot",
+    "statements.columns.timefloors": "statements.columns.time_floor",
+    "statements.columns.timeparts": "statements.columns.time_part",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pandas as pd
 
 from zkp_nb.statements import claims
-from zkp_nb.statements.columns.rewriting import Cast
+from zkp_nb.statements.columns.clip_replace_cast import Cast
 from zkp_nb.table import Column, Part, Table
 from zkp_nb.table.cells import wide_from_ints
 

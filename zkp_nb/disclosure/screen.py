@@ -21,7 +21,7 @@ from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Basis
 from zkp_nb.disclosure.written import Written, keys_of
 from zkp_nb.errors import StatementError, TableError, ZkpError
-from zkp_nb.statements.columns.rewriting import Replace
+from zkp_nb.statements.columns.clip_replace_cast import Replace
 from zkp_nb.statements.expressions.literals import literal
 from zkp_nb.statements.statement import Statement
 from zkp_nb.table import Column, Table, from_frame

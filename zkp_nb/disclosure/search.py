@@ -14,7 +14,7 @@ from zkp_nb.disclosure.screen import Screen, sort_key
 from zkp_nb.disclosure.witnesses import hidden_flags, with_witness
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.binning import Cut
-from zkp_nb.statements.columns.choices import Choice
+from zkp_nb.statements.columns.case_when import Choice
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.expressions.formula import And
 from zkp_nb.statements.gadgets.answers import with_bits

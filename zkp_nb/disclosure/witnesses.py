@@ -15,9 +15,9 @@ import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.statements.claim import Claim
+from zkp_nb.statements.columns.clip_replace_cast import Replace
 from zkp_nb.statements.columns.derive import state_derive
 from zkp_nb.statements.columns.flagged import Flagged, state_flagged
-from zkp_nb.statements.columns.rewriting import Replace
 from zkp_nb.statements.expressions.formula import And, Compare, Predicate, col, columns_of
 from zkp_nb.statements.expressions.resolved import holds, resolve
 from zkp_nb.statements.expressions.values import present_of, value_at

@@ -10,7 +10,7 @@ import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import Claim, claims, col
-from zkp_nb.statements.columns.choices import Choice
+from zkp_nb.statements.columns.case_when import Choice
 from zkp_nb.statements.expressions.formula import Constant, Or
 
 from ..frames import Case, committed, edited

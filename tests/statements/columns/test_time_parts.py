@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import claims
-from zkp_nb.statements.columns.calendardays import DatePart, of_days
-from zkp_nb.statements.columns.timeparts import TimePart
+from zkp_nb.statements.columns.calendar import DatePart, of_days
+from zkp_nb.statements.columns.time_part import TimePart
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed, edited

@@ -8,7 +8,7 @@ from fractions import Fraction
 import pytest
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.columns.formatinference import Value, bounds_of, formats_of
+from zkp_nb.statements.columns.format_inference import Value, bounds_of, formats_of
 from zkp_nb.statements.expressions.formats import MAX_LISTED, Rule, listing, read_format
 from zkp_nb.table import ColumnType
 

@@ -17,7 +17,7 @@ from zkp_nb.notebook.code.constants import Constants
 from zkp_nb.notebook.code.hint import Hint, Steps
 from zkp_nb.notebook.code.spelling import UnclearError, Writer
 from zkp_nb.notebook.code.texttests import evaluated, texts_of
-from zkp_nb.statements.columns.formatinference import Value, bounds_of, formats_of
+from zkp_nb.statements.columns.format_inference import Value, bounds_of, formats_of
 from zkp_nb.statements.columns.parsing import bound, worth_telling
 from zkp_nb.table import ColumnType
 from zkp_nb.table.arrow import some_of

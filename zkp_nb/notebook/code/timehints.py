@@ -16,8 +16,8 @@ import numpy as np
 from zkp_nb.notebook.code.hint import Hint, Steps
 from zkp_nb.notebook.code.replacing import Replaced
 from zkp_nb.notebook.code.spelling import UnclearError, Writer, column_text
-from zkp_nb.statements.columns.timefloors import TimeUnit
-from zkp_nb.statements.columns.timeparts import TimePart
+from zkp_nb.statements.columns.time_floor import TimeUnit
+from zkp_nb.statements.columns.time_part import TimePart
 from zkp_nb.statements.expressions.values import COMMON
 
 Made = tuple[Steps, str]

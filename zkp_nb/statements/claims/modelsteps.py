@@ -27,7 +27,7 @@ from zkp_nb.statements.claims.estimators import (
     weights_of,
 )
 from zkp_nb.statements.claims.rewrites import choose, flag, scaled
-from zkp_nb.statements.columns.choices import MAX_CASES
+from zkp_nb.statements.columns.case_when import MAX_CASES
 from zkp_nb.statements.columns.derive import calculate, state_derive
 from zkp_nb.statements.expressions.formula import Col, Predicate, col, columns_of
 from zkp_nb.statements.subject import Subject, source_of

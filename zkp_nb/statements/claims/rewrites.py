@@ -8,20 +8,13 @@ from typing import Any
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.claim import Claim, call, column_names, of_a_parent
-from zkp_nb.statements.columns import (
-    binning,
-    choices,
-    flagged,
-    magnitudes,
-    parsing,
-    quotients,
-    rewriting,
-    roots,
-    scaling,
-    timefloors,
-    timeparts,
-)
+from zkp_nb.statements.columns import abs as magnitudes
+from zkp_nb.statements.columns import binning, flagged, parsing, quotients, roots, scaling
+from zkp_nb.statements.columns import case_when as choices
+from zkp_nb.statements.columns import clip_replace_cast as rewriting
 from zkp_nb.statements.columns import codes as numbering
+from zkp_nb.statements.columns import time_floor as timefloors
+from zkp_nb.statements.columns import time_part as timeparts
 from zkp_nb.statements.columns.flags import one_hot
 from zkp_nb.statements.expressions.formula import Predicate, formula_of, predicate_text
 from zkp_nb.statements.expressions.parser import read_predicate

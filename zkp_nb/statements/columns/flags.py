@@ -8,8 +8,8 @@ from typing import Any, Final
 import numpy as np
 
 from zkp_nb.statements.claim import Claim, call, found_in, of_a_parent
-from zkp_nb.statements.columns import onehot
-from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.columns import one_hot as onehot
+from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.values import COMMON, cells_of, present_of, value_at
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.subject import Subject, source_of

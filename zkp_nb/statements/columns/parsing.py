@@ -20,7 +20,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
 from zkp_nb.srs import table_depth
-from zkp_nb.statements.columns.formatinference import Value, bounds_of, formats_of
+from zkp_nb.statements.columns.format_inference import Value, bounds_of, formats_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.formats import Listing, Rule, listing
 from zkp_nb.statements.expressions.literals import Literal, literal, number_literal

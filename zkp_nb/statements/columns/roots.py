@@ -16,7 +16,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
+from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, rounding
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.statements.expressions.resolved import interval

@@ -15,7 +15,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements.columns.onehot import read_names, text_number, text_value
+from zkp_nb.statements.columns.one_hot import read_names, text_number, text_value
 from zkp_nb.statements.expressions.columns import Name, check_numeric, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.statements.expressions.resolved import MAX_MEMBERS, holds

@@ -15,7 +15,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import OneOf, holds, parts_of

@@ -19,9 +19,9 @@ import numpy as np
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.claim import Claim
+from zkp_nb.statements.columns.clip_replace_cast import Cast, Rewriting
 from zkp_nb.statements.columns.derive import Derive
-from zkp_nb.statements.columns.onehot import OneHot
-from zkp_nb.statements.columns.rewriting import Cast, Rewriting
+from zkp_nb.statements.columns.one_hot import OneHot
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.expressions.formula import Reference
 from zkp_nb.statements.groups.pivoting import Pivot

@@ -8,8 +8,8 @@ from functools import partial
 
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.statements.claim import Claim
+from zkp_nb.statements.columns.clip_replace_cast import state_cast
 from zkp_nb.statements.columns.flags import FLAGS
-from zkp_nb.statements.columns.rewriting import state_cast
 from zkp_nb.statements.inference.direct import infer, tried
 from zkp_nb.statements.inference.readtexts import PARSED
 from zkp_nb.statements.inference.remaking import FINER

@@ -15,8 +15,8 @@ import pyarrow as pa
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.columns.derive import calculate
 from zkp_nb.statements.columns.scaling import Scaled
-from zkp_nb.statements.columns.timefloors import Month, TimeUnit, started
-from zkp_nb.statements.columns.timeparts import TimePart, column_with, parts
+from zkp_nb.statements.columns.time_floor import Month, TimeUnit, started
+from zkp_nb.statements.columns.time_part import TimePart, column_with, parts
 from zkp_nb.statements.expressions.formula import Compare, Constant, Formula, IsNull, Predicate, col
 from zkp_nb.statements.expressions.literals import exact_number
 from zkp_nb.statements.expressions.resolved import holds, literals, parts_of, resolve

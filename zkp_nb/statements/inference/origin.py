@@ -12,9 +12,9 @@ from functools import cache, partial
 from itertools import combinations, islice
 
 from zkp_nb.statements.claim import Claim, JoinKeys
+from zkp_nb.statements.columns.clip_replace_cast import state_cast
 from zkp_nb.statements.columns.derive import Derive
 from zkp_nb.statements.columns.flags import FLAGS
-from zkp_nb.statements.columns.rewriting import state_cast
 from zkp_nb.statements.inference.direct import infer, tried
 from zkp_nb.statements.inference.readtexts import PARSED
 from zkp_nb.statements.inference.totals import state_totals

@@ -13,7 +13,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
-from zkp_nb.statements.columns.choices import Choice
+from zkp_nb.statements.columns.case_when import Choice
 from zkp_nb.statements.columns.derive import Derive
 from zkp_nb.statements.expressions.formula import references
 from zkp_nb.statements.groups.pivoting import Pivot

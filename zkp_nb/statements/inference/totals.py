@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
-from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.resolved import MAX_MEMBERS
 from zkp_nb.statements.expressions.values import cells_of, document_of, equal_to, member_of, present_of
 from zkp_nb.statements.gadgets.matching import keyed

@@ -16,7 +16,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements.columns.onehot import read_names
+from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, of_any
 from zkp_nb.statements.expressions.resolved import OneOf, holds, parts_of

@@ -15,7 +15,7 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.columns.onecolumn import OneColumn, checked
+from zkp_nb.statements.columns.one_column import OneColumn, checked
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.values import cells_of, present_of

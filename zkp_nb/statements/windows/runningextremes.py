@@ -10,7 +10,7 @@ from typing import ClassVar
 
 import numpy as np
 
-from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
+from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, present_of

@@ -16,7 +16,7 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements.columns.calendardays import (
+from zkp_nb.statements.columns.calendar import (
     FIRST,
     DatePart,
     MonthStart,
@@ -25,7 +25,7 @@ from zkp_nb.statements.columns.calendardays import (
     of_days,
     part_of_days,
 )
-from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
+from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ranged
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, present_of

@@ -14,8 +14,8 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
-from zkp_nb.statements.columns.timeparts import column_with, parts, state_time_part
+from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
+from zkp_nb.statements.columns.time_part import column_with, parts, state_time_part
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, present_of

@@ -11,7 +11,7 @@ from typing import ClassVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.columns.onecolumn import OneColumn, checked, keep_nulls
+from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import numbers, present_of
@@ -25,7 +25,7 @@ _KINDS = ("int", "decimal", "duration")
 
 
 @register
-class Magnitude(OneColumn):
+class Abs(OneColumn):
     """A number without its sign; nulls stay."""
 
     kind: ClassVar[str] = "magnitude"
@@ -63,5 +63,5 @@ class Magnitude(OneColumn):
 
 def state_magnitude(parent: Subject, child: Subject, column: str, into: str) -> OneColumn:
     """States that a column of the child is the parent's without its sign. Raises as `checked`."""
-    statement = Magnitude(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into)
+    statement = Abs(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into)
     return checked(statement, parent, child)
