@@ -39,6 +39,12 @@ MOVED: Final = {
     "statements.columns.onehot": "statements.columns.one_hot",
     "statements.columns.timefloors": "statements.columns.time_floor",
     "statements.columns.timeparts": "statements.columns.time_part",
+    "statements.rows.sidebyside": "statements.rows.hconcat",
+    "statements.rows.without": "statements.rows.anti_join_rows",
+    "statements.rows.labelled": "statements.rows.labelled_concat",
+    "statements.rows.missing": "statements.rows.nulls",
+    "statements.joins.turns": "statements.joins.asof_breakpoints",
+    "statements.joins.many": "statements.joins.many_to_many",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

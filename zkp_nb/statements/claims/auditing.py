@@ -13,8 +13,9 @@ from zkp_nb.statements.facts import dependency, presence, within
 from zkp_nb.statements.facts import opening as openings
 from zkp_nb.statements.groups import extremes as groupextremes
 from zkp_nb.statements.groups import rates
+from zkp_nb.statements.rows import anti_join_rows as without
 from zkp_nb.statements.rows import folds as crossed
-from zkp_nb.statements.rows import stratified, without
+from zkp_nb.statements.rows import stratified
 from zkp_nb.statements.rows.subsets import is_split
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject

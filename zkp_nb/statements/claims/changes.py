@@ -22,17 +22,11 @@ from zkp_nb.statements.joins import flags as keyflags
 from zkp_nb.statements.joins import left as joins
 from zkp_nb.statements.joins import outer as outerjoins
 from zkp_nb.statements.joins import semi as semijoins
-from zkp_nb.statements.rows import (
-    balance,
-    duplicates,
-    labelled,
-    melting,
-    missing,
-    sampling,
-    sidebyside,
-    slicing,
-)
+from zkp_nb.statements.rows import balance, duplicates, melting, sampling, slicing
 from zkp_nb.statements.rows import concat as together
+from zkp_nb.statements.rows import hconcat as sidebyside
+from zkp_nb.statements.rows import labelled_concat as labelled
+from zkp_nb.statements.rows import nulls as missing
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
 

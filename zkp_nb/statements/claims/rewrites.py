@@ -19,7 +19,7 @@ from zkp_nb.statements.columns.flags import one_hot
 from zkp_nb.statements.expressions.formula import Predicate, formula_of, predicate_text
 from zkp_nb.statements.expressions.parser import read_predicate
 from zkp_nb.statements.inference import making, makingtotals
-from zkp_nb.statements.rows import missing
+from zkp_nb.statements.rows import nulls as missing
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
 from zkp_nb.statements.windows import (

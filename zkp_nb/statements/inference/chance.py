@@ -33,12 +33,12 @@ from zkp_nb.statements.inference.paths import NO_STATEMENT, TOTALS_OF_ALL, path,
 from zkp_nb.statements.joins.left import Join
 from zkp_nb.statements.joins.semi import SemiJoin
 from zkp_nb.statements.programs.compare import hash_rows
+from zkp_nb.statements.rows.anti_join_rows import RowsWithout
 from zkp_nb.statements.rows.concat import Together
 from zkp_nb.statements.rows.duplicates import DropDuplicates
+from zkp_nb.statements.rows.hconcat import SideBySide
 from zkp_nb.statements.rows.melting import Melt
-from zkp_nb.statements.rows.sidebyside import SideBySide
 from zkp_nb.statements.rows.subsets import RowsOf, RowsStatement, SameRows
-from zkp_nb.statements.rows.without import RowsWithout
 from zkp_nb.statements.statement import Statement, listed
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
 from zkp_nb.table import vectors

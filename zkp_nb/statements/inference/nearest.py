@@ -14,7 +14,7 @@ from zkp_nb.errors import StatementError, TableError
 from zkp_nb.statements.expressions.values import document_of
 from zkp_nb.statements.inference.remaking import Remade, null_where
 from zkp_nb.statements.joins.asof import lengths, reach_of, state_asof_join
-from zkp_nb.statements.joins.turns import Turns
+from zkp_nb.statements.joins.asof_breakpoints import Turns
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column, Table

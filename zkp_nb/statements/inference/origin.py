@@ -19,18 +19,18 @@ from zkp_nb.statements.inference.direct import infer, tried
 from zkp_nb.statements.inference.readtexts import PARSED
 from zkp_nb.statements.inference.totals import state_totals
 from zkp_nb.statements.joins.left import InnerJoin, LeftJoin, state_join, taken_from
-from zkp_nb.statements.joins.many import repeats, state_many_join
+from zkp_nb.statements.joins.many_to_many import repeats, state_many_join
 from zkp_nb.statements.joins.outer import OuterJoin, RightJoin, state_keeping_join
 from zkp_nb.statements.joins.semi import state_semi_join
+from zkp_nb.statements.rows.anti_join_rows import state_without
 from zkp_nb.statements.rows.concat import MAX_TABLES, Concat, state_append, state_concat
 from zkp_nb.statements.rows.duplicates import state_drop_duplicates
 from zkp_nb.statements.rows.filters import Filter
-from zkp_nb.statements.rows.labelled import state_labelled
+from zkp_nb.statements.rows.hconcat import SideBySide, state_side_by_side
+from zkp_nb.statements.rows.labelled_concat import state_labelled
 from zkp_nb.statements.rows.melting import state_long
-from zkp_nb.statements.rows.missing import state_drop_nulls
-from zkp_nb.statements.rows.sidebyside import SideBySide, state_side_by_side
+from zkp_nb.statements.rows.nulls import state_drop_nulls
 from zkp_nb.statements.rows.subsets import RowsOf
-from zkp_nb.statements.rows.without import state_without
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
 

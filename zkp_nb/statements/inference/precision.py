@@ -20,7 +20,7 @@ from zkp_nb.statements.groups.pivoting import Pivot
 from zkp_nb.statements.groups.unstacking import Unstack
 from zkp_nb.statements.joins.left import Join
 from zkp_nb.statements.programs.compare import Mask
-from zkp_nb.statements.rows.missing import FillNulls
+from zkp_nb.statements.rows.nulls import FillNulls
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
 from zkp_nb.table import Column, Table, vectors

@@ -28,14 +28,14 @@ from zkp_nb.statements.inference.making import labelled
 from zkp_nb.statements.inference.makingtotals import group_table
 from zkp_nb.statements.inference.totals import Total
 from zkp_nb.statements.joins.left import InnerJoin, Join, LeftJoin
-from zkp_nb.statements.joins.many import pairs_of, repeats
+from zkp_nb.statements.joins.many_to_many import pairs_of, repeats
 from zkp_nb.statements.joins.outer import OuterJoin, RightJoin, state_any_join
 from zkp_nb.statements.joins.semi import state_semi_join
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.rows.duplicates import state_drop_duplicates
 from zkp_nb.statements.rows.filters import state_filter
 from zkp_nb.statements.rows.melting import state_melt
-from zkp_nb.statements.rows.missing import state_drop_nulls
+from zkp_nb.statements.rows.nulls import state_drop_nulls
 from zkp_nb.statements.rows.slicing import state_slice
 from zkp_nb.statements.rows.subsets import state_same_rows
 from zkp_nb.statements.statement import Statement

@@ -29,6 +29,7 @@ from zkp_nb.statements.gadgets.matching import (
     present,
     stacked,
 )
+from zkp_nb.statements.joins.asof_breakpoints import Moments, Turns, moments_of
 from zkp_nb.statements.joins.left import (
     Join,
     JoinTables,
@@ -39,8 +40,7 @@ from zkp_nb.statements.joins.left import (
     same_rows,
     state_by_names,
 )
-from zkp_nb.statements.joins.many import NUMBER
-from zkp_nb.statements.joins.turns import Moments, Turns, moments_of
+from zkp_nb.statements.joins.many_to_many import NUMBER
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.packing import Task

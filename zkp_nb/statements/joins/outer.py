@@ -40,7 +40,7 @@ from zkp_nb.statements.joins.left import (
     state_by_names,
     state_join,
 )
-from zkp_nb.statements.joins.many import repeats, state_many_join
+from zkp_nb.statements.joins.many_to_many import repeats, state_many_join
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
