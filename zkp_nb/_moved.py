@@ -45,6 +45,10 @@ MOVED: Final = {
     "statements.rows.missing": "statements.rows.nulls",
     "statements.joins.turns": "statements.joins.asof_breakpoints",
     "statements.joins.many": "statements.joins.many_to_many",
+    "statements.facts.within": "statements.facts.aggregate_bounds",
+    "statements.groups.beside": "statements.groups.window_aggregate",
+    "statements.groups.totals": "statements.groups.aggregates",
+    "statements.models.samples": "statements.models.t_test",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

@@ -12,7 +12,7 @@ import pytest
 
 from zkp_nb.notebook.code.hints import Hint, read_history
 from zkp_nb.notebook.tracking import current
-from zkp_nb.statements.groups.totals import Function
+from zkp_nb.statements.groups.aggregates import Function
 from zkp_nb.statements.inference.totals import Total
 
 if TYPE_CHECKING:

@@ -23,8 +23,8 @@ from zkp_nb.statements.claims import conforms
 from zkp_nb.statements.columns.derive import Derive, Derived
 from zkp_nb.statements.expressions.polynomials import constants_as_literals
 from zkp_nb.statements.facts.sums import Sums, Total
+from zkp_nb.statements.groups.aggregates import Aggregate
 from zkp_nb.statements.groups.tables import GroupTable
-from zkp_nb.statements.groups.totals import Aggregate
 from zkp_nb.statements.rows.subsets import SameRows
 from zkp_nb.table import Column, ColumnType, Part, Table
 from zkp_nb.table.cells import FIELD_MODULUS, Cells, wide_from_ints

@@ -12,8 +12,8 @@ import pytest
 from zkp_nb.errors import StatementError
 from zkp_nb.statements import Claim, Statement, Subject, claims, col, parse
 from zkp_nb.statements.columns.derive import Derive, Derived
+from zkp_nb.statements.groups.aggregates import Aggregate
 from zkp_nb.statements.groups.tables import GroupTable
-from zkp_nb.statements.groups.totals import Aggregate
 from zkp_nb.statements.rows.subsets import SameRows
 from zkp_nb.statements.statement import RESULT_LIMIT
 from zkp_nb.statements.windows.shifting import RunningSum, Shift

@@ -36,8 +36,8 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "facts.sums": ("sum", "mean", "null-count", "variance"),
     "facts.types": ("column-types",),
     "facts.weighted": ("weighted-mean",),
-    "facts.within": ("total-between",),
-    "groups.beside": ("with-totals",),
+    "facts.aggregate_bounds": ("total-between",),
+    "groups.window_aggregate": ("with-totals",),
     "groups.extremes": ("group-extremes",),
     "groups.pivoting": ("pivot",),
     "groups.published": ("group-by",),
@@ -74,7 +74,7 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "models.regression": ("regression",),
     "models.residuals": ("prediction-errors",),
     "models.roc": ("auc",),
-    "models.samples": ("t-test",),
+    "models.t_test": ("t-test",),
 }
 
 MODULE_OF: Final = {kind: f"{__package__}.{module}" for module, kinds in _MODULES.items() for kind in kinds}

@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.srs import table_depth
 from zkp_nb.statements import claims
+from zkp_nb.statements.groups.aggregates import Aggregate
 from zkp_nb.statements.groups.published import Group
 from zkp_nb.statements.groups.tables import GroupTable
-from zkp_nb.statements.groups.totals import Aggregate
 
 from ..forging import claimed, forged
 from ..frames import Case, committed, edited

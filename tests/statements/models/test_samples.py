@@ -14,7 +14,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import claims
 from zkp_nb.statements.models.contingency import ChiSquared
 from zkp_nb.statements.models.pvalues import of_chi_squared, of_t, p_text
-from zkp_nb.statements.models.samples import Sample, TTest
+from zkp_nb.statements.models.t_test import Sample, TTest
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -17,7 +17,7 @@ from typing import Any, Final, NamedTuple
 from zkp_nb.notebook.code.expressions import of_one_column, output_name
 from zkp_nb.notebook.code.replacing import Replaced, copied
 from zkp_nb.notebook.code.spelling import UnclearError, column_node, literal
-from zkp_nb.statements.groups.totals import Function
+from zkp_nb.statements.groups.aggregates import Function
 from zkp_nb.statements.inference.totals import Total
 
 FUNCTIONS: Final[dict[str, Function]] = {

@@ -12,7 +12,7 @@ from typing import Final
 
 from zkp_nb.notebook.code.aggregates import FUNCTIONS
 from zkp_nb.notebook.code.spelling import UnclearError, literal
-from zkp_nb.statements.groups.totals import Function
+from zkp_nb.statements.groups.aggregates import Function
 from zkp_nb.statements.inference.totals import Total
 
 _FUNCTIONS: Final[dict[str, Function]] = {**FUNCTIONS, "value_counts": "size"}

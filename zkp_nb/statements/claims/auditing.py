@@ -9,7 +9,8 @@ from zkp_nb.statements.claim import Claim, Keys, call, column_names, first_that_
 from zkp_nb.statements.expressions import formula as trees
 from zkp_nb.statements.expressions import parser as reading
 from zkp_nb.statements.expressions.formula import Predicate
-from zkp_nb.statements.facts import dependency, presence, within
+from zkp_nb.statements.facts import aggregate_bounds as within
+from zkp_nb.statements.facts import dependency, presence
 from zkp_nb.statements.facts import opening as openings
 from zkp_nb.statements.groups import extremes as groupextremes
 from zkp_nb.statements.groups import rates

@@ -11,11 +11,11 @@ from typing import Any, Literal, get_args
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.claim import Claim, Keys, call, column_names, first_that_holds, of_a_parent, resolved
 from zkp_nb.statements.claims.auditing import known_values
-from zkp_nb.statements.groups import beside as withtotals
+from zkp_nb.statements.groups import aggregates as grouptotals
 from zkp_nb.statements.groups import pivoting, unstacking
 from zkp_nb.statements.groups import published as groups
 from zkp_nb.statements.groups import tables as grouptables
-from zkp_nb.statements.groups import totals as grouptotals
+from zkp_nb.statements.groups import window_aggregate as withtotals
 from zkp_nb.statements.inference.makingtotals import total_beside
 from zkp_nb.statements.joins import asof
 from zkp_nb.statements.joins import flags as keyflags

@@ -9,8 +9,9 @@ from zkp_nb.statements.claims.auditing import known_values
 from zkp_nb.statements.expressions import formula as trees
 from zkp_nb.statements.expressions import parser as reading
 from zkp_nb.statements.expressions.formula import Predicate
-from zkp_nb.statements.models import contingency, residuals, roc, samples
+from zkp_nb.statements.models import contingency, residuals, roc
 from zkp_nb.statements.models import regression as regressions
+from zkp_nb.statements.models import t_test as samples
 
 __all__ = [
     "auc",

@@ -20,19 +20,7 @@ from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
-from zkp_nb.statements.groups.bounds import extreme
-from zkp_nb.statements.groups.means import rounded_mean, whole_quotient
-from zkp_nb.statements.groups.medians import (
-    Hidden,
-    hidden_tables,
-    in_halves,
-    in_the_middle,
-    may_be_half,
-    on_its_side,
-    on_its_way,
-    wrong_medians,
-)
-from zkp_nb.statements.groups.totals import (
+from zkp_nb.statements.groups.aggregates import (
     ADDED,
     EXTREMES,
     MEDIANS,
@@ -45,6 +33,18 @@ from zkp_nb.statements.groups.totals import (
     totalled,
     units_of,
     wrong_totals,
+)
+from zkp_nb.statements.groups.bounds import extreme
+from zkp_nb.statements.groups.means import rounded_mean, whole_quotient
+from zkp_nb.statements.groups.medians import (
+    Hidden,
+    hidden_tables,
+    in_halves,
+    in_the_middle,
+    may_be_half,
+    on_its_side,
+    on_its_way,
+    wrong_medians,
 )
 from zkp_nb.statements.groups.variances import Told, hidden_sums, told_sums, within_variance
 from zkp_nb.statements.hidden import HiddenTables

@@ -91,7 +91,7 @@ def _width(column: SourceColumn, rounding: Rounding) -> int:
     return (2 * rounding.over * column.source.extent.rows**2).bit_length()
 
 
-class Told(NamedTuple):
+class MomentColumns(NamedTuple):
     """The columns of the hidden table for a variance; squares take up to 150 bits, and stand there in two parts."""
 
     number: SourceColumn
@@ -100,7 +100,7 @@ class Told(NamedTuple):
     high: SourceColumn
 
     @classmethod
-    def of(cls, table: Source, at: int, count: int) -> Told:
+    def of(cls, table: Source, at: int, count: int) -> MomentColumns:
         """Those of the variance of that number.
 
         Args:
@@ -131,7 +131,7 @@ class Told(NamedTuple):
 
 
 def hidden_sums(by: Columns, keys: Columns, columns: Columns) -> Table:
-    """The table that `Told` reads, for variances of these columns."""
+    """The table that `MomentColumns` reads, for variances of these columns."""
     made = []
     for at, column in enumerate(columns):
         groups = _groups(by, keys, column)
@@ -148,7 +148,9 @@ def hidden_sums(by: Columns, keys: Columns, columns: Columns) -> Table:
     return Table(keys[0].source.extent.rows, tuple(made))
 
 
-def told_sums(builder: Builder, by: Columns, keys: Columns, column: SourceColumn, told: Told) -> None:
+def told_sums(
+    builder: Builder, by: Columns, keys: Columns, column: SourceColumn, told: MomentColumns
+) -> None:
     """The hidden table says what the values of each key add up to, which are two at least."""
     source, output = column.source, keys[0].source
     family = builder.family()
@@ -169,7 +171,7 @@ def told_sums(builder: Builder, by: Columns, keys: Columns, column: SourceColumn
 
 
 def within_variance(
-    builder: Builder, column: SourceColumn, total: SourceColumn, digits: int, told: Told, sign: int
+    builder: Builder, column: SourceColumn, total: SourceColumn, digits: int, told: MomentColumns, sign: int
 ) -> None:
     """The output's value for each key is not above the sample variance of the input's by more than half a unit, where
     the sign is 1; not below it where it is -1.

@@ -24,9 +24,9 @@ from zkp_nb.statements.columns.derive import Derive
 from zkp_nb.statements.columns.one_hot import OneHot
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.expressions.formula import Reference
+from zkp_nb.statements.groups.aggregates import Aggregate
 from zkp_nb.statements.groups.pivoting import Pivot
 from zkp_nb.statements.groups.tables import GroupTable
-from zkp_nb.statements.groups.totals import Aggregate
 from zkp_nb.statements.groups.unstacking import Unstack
 from zkp_nb.statements.inference.direct import tried
 from zkp_nb.statements.inference.paths import NO_STATEMENT, TOTALS_OF_ALL, path, why_none

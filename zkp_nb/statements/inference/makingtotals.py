@@ -16,9 +16,9 @@ import numpy.typing as npt
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.expressions.literals import exact_number, number_literal
 from zkp_nb.statements.gadgets.matching import active
+from zkp_nb.statements.groups.aggregates import Taken
 from zkp_nb.statements.groups.medians import HALF, in_order, middle
 from zkp_nb.statements.groups.published import Partition
-from zkp_nb.statements.groups.totals import Taken
 from zkp_nb.statements.groups.variances import sums_of
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.subject import Subject, source_of

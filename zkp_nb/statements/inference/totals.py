@@ -18,10 +18,10 @@ from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.resolved import MAX_MEMBERS
 from zkp_nb.statements.expressions.values import cells_of, document_of, equal_to, member_of, present_of
 from zkp_nb.statements.gadgets.matching import keyed
+from zkp_nb.statements.groups.aggregates import Taken
 from zkp_nb.statements.groups.pivoting import Function as PivotFunction
 from zkp_nb.statements.groups.pivoting import amounts, by_place, pivot_units, state_pivot
 from zkp_nb.statements.groups.tables import has_more_keys, holds_total, state_group_table
-from zkp_nb.statements.groups.totals import Taken
 from zkp_nb.statements.groups.unstacking import state_unstack
 from zkp_nb.statements.inference.direct import tried
 from zkp_nb.statements.programs.compare import hash_rows

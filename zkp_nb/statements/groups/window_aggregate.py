@@ -19,8 +19,8 @@ from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, different, known_in, taken_by_key
+from zkp_nb.statements.groups.aggregates import Aggregate, Taken, totalled
 from zkp_nb.statements.groups.tables import GroupTable, state_group_table
-from zkp_nb.statements.groups.totals import Aggregate, Taken, totalled
 from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
