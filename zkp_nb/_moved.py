@@ -49,6 +49,12 @@ MOVED: Final = {
     "statements.groups.beside": "statements.groups.window_aggregate",
     "statements.groups.totals": "statements.groups.aggregates",
     "statements.models.samples": "statements.models.t_test",
+    "statements.windows.ingroups": "statements.windows.partitioned",
+    "statements.windows.placelags": "statements.windows.partitioned_lag",
+    "statements.windows.groupextremesofar": "statements.windows.partitioned_cummax",
+    "statements.windows.groupfills": "statements.windows.partitioned_fill",
+    "statements.windows.runningextremes": "statements.windows.cummax",
+    "statements.windows.rankorder": "statements.windows.rank_order",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

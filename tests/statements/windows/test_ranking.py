@@ -19,7 +19,7 @@ from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.ranges import Ranges
-from zkp_nb.statements.windows.rankorder import Method
+from zkp_nb.statements.windows.rank_order import Method
 
 from .. import model
 from ..forging import witness_of, write_numbers

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import claims
-from zkp_nb.statements.windows import runningextremes
+from zkp_nb.statements.windows import cummax as runningextremes
 from zkp_nb.table import Column, ColumnType, Table
 
 from ..forging import forged

@@ -17,7 +17,7 @@ from zkp_nb.notebook.code.hint import Hint, Steps, elsewhere
 from zkp_nb.notebook.code.spelling import UnclearError, Writer, column_node, column_text
 from zkp_nb.notebook.code.totalhints import totals_of
 from zkp_nb.statements.expressions.formula import Formula, col, formula_of
-from zkp_nb.statements.windows.rankorder import Method
+from zkp_nb.statements.windows.rank_order import Method
 
 _ORDER: Final = {
     "shift": "lag", "diff": "difference", "cumsum": "running_sum", "cum_sum": "running_sum",

@@ -22,15 +22,12 @@ from zkp_nb.statements.inference import making, makingtotals
 from zkp_nb.statements.rows import nulls as missing
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject
-from zkp_nb.statements.windows import (
-    groupextremesofar,
-    ingroups,
-    placelags,
-    ranking,
-    runningextremes,
-    shifting,
-)
-from zkp_nb.statements.windows.rankorder import Method, ranked
+from zkp_nb.statements.windows import cummax as runningextremes
+from zkp_nb.statements.windows import partitioned as ingroups
+from zkp_nb.statements.windows import partitioned_cummax as groupextremesofar
+from zkp_nb.statements.windows import partitioned_lag as placelags
+from zkp_nb.statements.windows import ranking, shifting
+from zkp_nb.statements.windows.rank_order import Method, ranked
 from zkp_nb.table import Column
 
 __all__ = [

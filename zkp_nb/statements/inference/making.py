@@ -24,10 +24,10 @@ from zkp_nb.statements.expressions.values import data_of, document_of, member_of
 from zkp_nb.statements.gadgets.matching import active, known_in
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.windows.groupextremesofar import so_far_within
-from zkp_nb.statements.windows.groupfills import nearest_within
-from zkp_nb.statements.windows.placelags import Rows
-from zkp_nb.statements.windows.runningextremes import holding
+from zkp_nb.statements.windows.cummax import holding
+from zkp_nb.statements.windows.partitioned_cummax import so_far_within
+from zkp_nb.statements.windows.partitioned_fill import nearest_within
+from zkp_nb.statements.windows.partitioned_lag import Rows
 from zkp_nb.statements.windows.shifting import nearest
 from zkp_nb.table import Column, ColumnType, Table, vectors
 from zkp_nb.table.arrow import column_from_arrow

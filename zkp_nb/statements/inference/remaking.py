@@ -40,7 +40,7 @@ from zkp_nb.statements.rows.slicing import state_slice
 from zkp_nb.statements.rows.subsets import state_same_rows
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.subject import Subject, source_of, uncommitted
-from zkp_nb.statements.windows.rankorder import Order
+from zkp_nb.statements.windows.rank_order import Order
 from zkp_nb.table import Column, Table, vectors
 
 Remade = Iterator[tuple[Table, Callable[[Subject, Subject], Statement]]]

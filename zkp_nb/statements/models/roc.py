@@ -39,8 +39,8 @@ from zkp_nb.statements.statement import (
     register,
 )
 from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.windows.rank_order import ranked
 from zkp_nb.statements.windows.ranking import Rank
-from zkp_nb.statements.windows.rankorder import ranked
 from zkp_nb.table import Column, ColumnType, Table
 
 _RANK = "rank"

@@ -32,7 +32,7 @@ from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, commo
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.windows.rankorder import Method, Order
+from zkp_nb.statements.windows.rank_order import Method, Order
 from zkp_nb.statements.windows.shifting import whole
 from zkp_nb.table import Column, ColumnType, Table
 

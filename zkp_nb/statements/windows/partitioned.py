@@ -28,7 +28,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
 from zkp_nb.statements.subject import Subject, source_of
-from zkp_nb.statements.windows.groupfills import fill_nulls, keep_values, nearest_within
+from zkp_nb.statements.windows.partitioned_fill import fill_nulls, keep_values, nearest_within
 from zkp_nb.statements.windows.shifting import as_counted, as_lengths, whole
 from zkp_nb.table import Table
 
