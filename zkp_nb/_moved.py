@@ -55,6 +55,14 @@ MOVED: Final = {
     "statements.windows.groupfills": "statements.windows.partitioned_fill",
     "statements.windows.runningextremes": "statements.windows.cummax",
     "statements.windows.rankorder": "statements.windows.rank_order",
+    "statements.gadgets.places": "statements.gadgets.selector_encoding",
+    "statements.gadgets.answers": "statements.gadgets.predicate_witness",
+    "statements.hidden": "statements.witness_tables",
+    "statements.subject": "statements.bound_table",
+    "statements.claims.everyday": "statements.claims.basic",
+    "statements.claims.bytable": "statements.claims.data_dependent",
+    "statements.claims.modelsteps": "statements.claims.model_steps",
+    "statements.programs.inplace": "statements.programs.positional",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 

@@ -23,10 +23,10 @@ from zkp_nb.ledger.records import ProofEntry, canonical_json, sha256_hex
 from zkp_nb.proving.wire import read_table, table_chunks
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import LANES
+from zkp_nb.statements.bound_table import uncommitted
 from zkp_nb.statements.expressions.formula import predicate_text
 from zkp_nb.statements.expressions.parser import read_formula, read_predicate
 from zkp_nb.statements.expressions.resolved import holds, literals, resolve
-from zkp_nb.statements.subject import uncommitted
 from zkp_nb.table import from_frame
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import verify, verify_entry

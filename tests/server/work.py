@@ -17,7 +17,7 @@ from zkp_nb.proving import CommittedTable, Task
 from zkp_nb.proving.wire import table_chunks
 from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.srs import srs_id_of, table_depth
-from zkp_nb.statements import Subject
+from zkp_nb.statements import BoundTable
 from zkp_nb.table import Table, from_frame
 
 SEED = "5e" * 32
@@ -58,7 +58,7 @@ def task_of(prover: Any, claim: Any, context: str, table: Table | None = None, n
     """A claim about a table, `loans` where none is given, ready to prove."""
     table, seed = table or loans(), secrets.token_bytes(32)
     record = record_of(prover, table, name, seed)
-    statement = claim.state(Subject(record.id, record, table, parents=(), resolve=lambda _: None))
+    statement = claim.state(BoundTable(record.id, record, table, parents=(), resolve=lambda _: None))
     return Task(statement, context, {record.id: CommittedTable(record, table, seed)})
 
 

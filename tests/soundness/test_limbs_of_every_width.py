@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 import pandas as pd
 import pytest
 
-from zkp_nb.statements import Subject, claims, statement
+from zkp_nb.statements import BoundTable, claims, statement
 from zkp_nb.statements.programs.ranges import MAX_WIDTH, limb_widths
 from zkp_nb.verifiers.reference.field import ORDER, inverse
 
@@ -46,7 +46,7 @@ def ways(value: int, bits: int) -> Iterator[Limbs]:
 
 def violations(
     case: Case,
-    subject: Subject,
+    subject: BoundTable,
     values: Sequence[int | None],
     row_limbs: Sequence[Limbs],
     **columns: list[int],
@@ -61,7 +61,7 @@ def violations(
     """
     (program,), (witness,), table = case.programs, case.witness(), subject.table
     for row, cell in enumerate(columns.get("x", ())):
-        table = edited(Subject(subject.dataset_id, subject.record, table), "x", "value", row, cell)
+        table = edited(BoundTable(subject.dataset_id, subject.record, table), "x", "value", row, cell)
     aux = {each.label: model._ints(cells) for each, cells in zip(program.aux, witness, strict=True)} | columns
     size = program.aux[-1].extent.rows
     bits, counts = size.bit_length() - 1, Counter[int]()

@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements import Claim, Statement, Subject, claims, col, parse
+from zkp_nb.statements import BoundTable, Claim, Statement, claims, col, parse
 from zkp_nb.statements.columns.derive import Derive, Derived
 from zkp_nb.statements.groups.aggregates import Aggregate
 from zkp_nb.statements.groups.tables import GroupTable
@@ -94,14 +94,14 @@ def test_two_results_below_the_limit_are_not_the_same_modulo_r() -> None:
     assert 2 * RESULT_LIMIT < R
 
 
-def table(**columns: tuple[ColumnType, list[int]]) -> Subject:
+def table(**columns: tuple[ColumnType, list[int]]) -> BoundTable:
     made = [
         Column.of(name, type_, (wide_from_ints(cells),), None) for name, (type_, cells) in columns.items()
     ]
     return committed(Table(len(made[0].parts[0].cells), tuple(made)))
 
 
-def refused(statement: Statement, *subjects: Subject) -> None:
+def refused(statement: Statement, *subjects: BoundTable) -> None:
     with pytest.raises(StatementError, match="units too far apart"):
         statement.programs({each.dataset_id: each.record for each in subjects})
 

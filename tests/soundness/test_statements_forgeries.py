@@ -18,7 +18,7 @@ import pytest
 
 from zkp_nb.errors import StatementError, TableError, ZkpError
 from zkp_nb.ledger.records import DatasetRecord
-from zkp_nb.statements import Claim, Subject, claims, col, parse
+from zkp_nb.statements import BoundTable, Claim, claims, col, parse
 from zkp_nb.statements.statement import kinds
 from zkp_nb.table import ColumnType
 
@@ -126,7 +126,7 @@ def calculated(base: pd.DataFrame, into: str) -> Iterator[Case]:
     counted = base.assign(nth=base.groupby(k).cumcount())
     source, first = committed(counted), committed(counted.iloc[:2], "part")
 
-    def of(claim: Claim, values: pd.Series, *others: Subject) -> Case:
+    def of(claim: Claim, values: pd.Series, *others: BoundTable) -> Case:
         return Case(claim, committed(counted.assign(**{into: values}), "out", [source]), *others)
 
     yield of(claims.flag_known(into, first, k), counted[k].isin(counted[k].iloc[:2]), first)

@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from zkp_nb.statements import Program, Statement, Subject
+from zkp_nb.statements import BoundTable, Program, Statement
 
 from .frames import Case, edited
 from .model import check
 
 
-def forged(case: Case, *edits: tuple[Subject, str, str, int, Any]) -> list[str]:
+def forged(case: Case, *edits: tuple[BoundTable, str, str, int, Any]) -> list[str]:
     """What is refused where cells are edited behind everybody's back and the witness is made of them.
 
     Args:
@@ -20,7 +20,7 @@ def forged(case: Case, *edits: tuple[Subject, str, str, int, Any]) -> list[str]:
     """
     tables = dict(case.tables)
     for subject, *edit in edits:
-        held = Subject(subject.dataset_id, subject.record, tables[subject.dataset_id])
+        held = BoundTable(subject.dataset_id, subject.record, tables[subject.dataset_id])
         tables[subject.dataset_id] = edited(held, *edit)
     return _violations(case, tables)
 
@@ -41,7 +41,7 @@ def _violations(case: Case, tables: dict[str, Any]) -> list[str]:
     return case.violations(witness, tables)
 
 
-def witness_of(case: Case) -> Subject:
+def witness_of(case: Case) -> BoundTable:
     """The table that was committed for the proof alone."""
     (dataset,) = case.statement.witnesses
     return case.subjects[dataset]

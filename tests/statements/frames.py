@@ -12,7 +12,7 @@ import numpy as np
 from zkp_nb.benchmark.cases import CASES, numbers
 from zkp_nb.ledger.records import ColumnRecord, DatasetRecord
 from zkp_nb.srs import table_depth
-from zkp_nb.statements import Claim, Program, Statement, Subject, parse
+from zkp_nb.statements import BoundTable, Claim, Program, Statement, parse
 from zkp_nb.table import Column, Table, from_frame, to_ints
 from zkp_nb.table.cells import wide_from_ints
 
@@ -20,8 +20,8 @@ from . import model
 
 
 def committed(
-    frame: Any, name: str = "table", parents: Sequence[Subject] = (), aligned: bool = True, **declared: Any
-) -> Subject:
+    frame: Any, name: str = "table", parents: Sequence[BoundTable] = (), aligned: bool = True, **declared: Any
+) -> BoundTable:
     """A subject of a frame; its columns take the types of its first parent where they can."""
     table = frame if isinstance(frame, Table) else from_frame(frame, **declared)
     if parents and aligned:
@@ -45,10 +45,10 @@ def committed(
         ),
         created="2026-01-01T00:00:00Z",
     )
-    return Subject(record.id, record, table, parents=tuple(parents))
+    return BoundTable(record.id, record, table, parents=tuple(parents))
 
 
-def stated_case(name: str, rows: int) -> tuple[Statement, dict[str, Subject]]:
+def stated_case(name: str, rows: int) -> tuple[Statement, dict[str, BoundTable]]:
     """The statement of a case of `zkp bench`, with the tables that it names."""
     frame = numbers(rows)
     case = CASES[name](frame)
@@ -56,11 +56,11 @@ def stated_case(name: str, rows: int) -> tuple[Statement, dict[str, Subject]]:
     others = [committed(each, f"other {at}") for at, each in enumerate(case.others)]
     subjects = [parent, *others]
 
-    def commit(table: Table, name: str) -> Subject:
+    def commit(table: Table, name: str) -> BoundTable:
         subjects.append(committed(table, name))
         return subjects[-1]
 
-    def resolve(frame: object) -> Subject:
+    def resolve(frame: object) -> BoundTable:
         same = (each for it, each in zip(case.others, others, strict=True) if it.equals(frame))
         return next(same, parent)
 
@@ -72,11 +72,11 @@ def stated_case(name: str, rows: int) -> tuple[Statement, dict[str, Subject]]:
 class Case:
     """A statement with everything that is needed to check it."""
 
-    def __init__(self, claim: Claim, subject: Subject, *others: Subject) -> None:
+    def __init__(self, claim: Claim, subject: BoundTable, *others: BoundTable) -> None:
         self.subjects = {each.dataset_id: each for each in (subject, *subject.parents, *others)}
         by_table = {id(each): each for each in others}
 
-        def commit(table: Table, name: str) -> Subject:
+        def commit(table: Table, name: str) -> BoundTable:
             made = committed(table, name)
             self.subjects[made.dataset_id] = made
             return made
@@ -125,7 +125,7 @@ class Case:
         return model.check(program, self.tables, [columns[each.label] for each in program.aux])
 
 
-def edited(subject: Subject, column: str, part: str, row: int, value: Any) -> Table:
+def edited(subject: BoundTable, column: str, part: str, row: int, value: Any) -> Table:
     """The table with one cell changed behind the back of everything that checks tables."""
     assert part in {each.label for each in subject.table.column(column).parts}
     columns = []

@@ -19,7 +19,7 @@ from hypothesis import strategies as st
 from zkp_nb.errors import ZkpError
 from zkp_nb.project import Project
 from zkp_nb.statements import Claim, claims, col
-from zkp_nb.statements.statement import Part
+from zkp_nb.statements.statement import DocumentModel
 
 
 def cycled(*values: Any, dtype: Any = None) -> Callable[[int], pd.Series]:
@@ -133,7 +133,7 @@ def values(kind: Any, columns: Sequence[Any], tables: Sequence[pd.DataFrame]) ->
         )
     if origin in (Sequence, Iterable, tuple):
         return st.lists(values(inner[0], columns, tables), max_size=3).map(tuple if origin is tuple else list)
-    if isinstance(origin, type) and issubclass(origin, Part):
+    if isinstance(origin, type) and issubclass(origin, DocumentModel):
         return st.sampled_from(FORMULAS)
     return constants | st.integers(0, len(tables) - 1).map(tables.__getitem__)
 

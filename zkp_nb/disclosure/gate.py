@@ -22,11 +22,11 @@ from zkp_nb.errors import StatementError, TableError, VaultError, ZkpError
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, ProofEntry, canonical_json, sha256_hex
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.exactness import parts_of
 from zkp_nb.statements.naming import fenced
 from zkp_nb.statements.statement import Statement, count_of, parse
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table import Table
 from zkp_nb.vault import Vault
 
@@ -41,20 +41,20 @@ class Gate:
         policy: the user's settings.
     """
 
-    def __init__(self, vault: Vault, policy: Policy, at_hand: Callable[[], Sequence[Subject]]) -> None:
+    def __init__(self, vault: Vault, policy: Policy, at_hand: Callable[[], Sequence[BoundTable]]) -> None:
         self.policy = policy
         self._vault, self._at_hand = vault, at_hand
         self._claimed: set[str] = set()
         self._cleared: dict[str, Notes] = {}
         self._namings: dict[tuple[str, ...], Naming] = {}
 
-    def copy(self, vault: Vault, at_hand: Callable[[], Sequence[Subject]]) -> Gate:
+    def copy(self, vault: Vault, at_hand: Callable[[], Sequence[BoundTable]]) -> Gate:
         """A gate that decides the same, and keeps what it learns in another vault."""
         other = Gate(vault, self.policy, at_hand)
         other._claimed = {*self._claimed}
         return other
 
-    def screen(self, written: Written, parents: Sequence[Subject], *others: str) -> Screen:
+    def screen(self, written: Written, parents: Sequence[BoundTable], *others: str) -> Screen:
         """The rule for one step; `others` are the ids of the tables that it makes."""
         ids = [*(each.dataset_id for each in parents), *others]
         hidden = [name for each in ids for name in self.naming_of(each).hidden]
@@ -67,7 +67,7 @@ class Gate:
         self,
         table: Table,
         written: Written,
-        parents: Sequence[Subject],
+        parents: Sequence[BoundTable],
         hints: Sequence[Claim],
     ) -> Naming:
         """Which column names of a new table are private.
@@ -119,9 +119,9 @@ class Gate:
 
     def find_origin(
         self,
-        subject: Subject,
+        subject: BoundTable,
         written: Written,
-        tables: Callable[[str], Subject],
+        tables: Callable[[str], BoundTable],
         hints: Sequence[Claim],
         chosen: Collection[str] | None,
         *,
@@ -143,7 +143,7 @@ class Gate:
 
     def asserted(
         self,
-        subject: Subject,
+        subject: BoundTable,
         inputs: Sequence[str],
         code: str,
         found: Found,

@@ -12,19 +12,19 @@ from zkp_nb.disclosure.constants import Role, Use, constants_of
 from zkp_nb.disclosure.report import Basis
 from zkp_nb.disclosure.screen import Screen, sort_key
 from zkp_nb.disclosure.witnesses import hidden_flags, with_witness
+from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.binning import Cut
 from zkp_nb.statements.columns.case_when import Choice
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.expressions.formula import And
-from zkp_nb.statements.gadgets.answers import with_bits
+from zkp_nb.statements.gadgets.predicate_witness import with_bits
 from zkp_nb.statements.inference.chance import origin
 from zkp_nb.statements.inference.direct import vetoing
 from zkp_nb.statements.inference.empty import empty_origin
 from zkp_nb.statements.inference.paths import path
 from zkp_nb.statements.rows.filters import Filter
 from zkp_nb.statements.statement import Statement, count_of, listed, quoted
-from zkp_nb.statements.subject import Subject, uncommitted
 from zkp_nb.table import Table
 
 _ROUNDS: Final = 4
@@ -72,7 +72,11 @@ class Search:
     """
 
     def __init__(
-        self, subject: Subject, screen: Screen, tables: Callable[[str], Subject], hidden: Collection[str]
+        self,
+        subject: BoundTable,
+        screen: Screen,
+        tables: Callable[[str], BoundTable],
+        hidden: Collection[str],
     ) -> None:
         self._subject, self._screen, self._tables = subject, screen, tables
         self._hidden = [name for name in hidden if name not in screen.public]
@@ -124,7 +128,7 @@ class Search:
         tests = [each.where for each in ordered.cases] if isinstance(ordered, Choice) else [ordered.predicate]
         return with_bits(ordered.model_copy(update={"witnesses": ()}), tests, *self._sides(statement))
 
-    def _sides(self, statement: Statement) -> tuple[Subject, Subject]:
+    def _sides(self, statement: Statement) -> tuple[BoundTable, BoundTable]:
         """The first input of a step, and its output, which can commit witness tables."""
         before, after = self._tables(statement.inputs[0]), self._tables(statement.outputs[0])
         return before, replace(after, commit=self._subject.commit)
@@ -249,7 +253,7 @@ def _sorted(model: Any, screen: Screen) -> Any:
 
 
 def proven_labels(
-    table: Table, parents: Sequence[Subject], hints: Sequence[Claim], screen: Screen
+    table: Table, parents: Sequence[BoundTable], hints: Sequence[Claim], screen: Screen
 ) -> dict[str, bool]:
     """For each column that a statement would show to be named after a value, whether that value may be public.
 
@@ -259,7 +263,7 @@ def proven_labels(
         return {}
     known = {each.dataset_id: each.table for each in parents}
 
-    def trial(table: Table, name: str) -> Subject:
+    def trial(table: Table, name: str) -> BoundTable:
         made = uncommitted(table, f"{name} {len(known)}", parents[0])
         known[made.dataset_id] = table
         return made

@@ -14,6 +14,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.clip_replace_cast import Replace
 from zkp_nb.statements.columns.derive import state_derive
@@ -31,7 +32,6 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.rows.filters import Filter, state_filter
 from zkp_nb.statements.rows.subsets import state_rows_of
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table import Column, Table
 
 MAX_FLAGS: Final = 24
@@ -42,9 +42,9 @@ Steps = Sequence[Statement]
 
 def with_witness(
     statement: Statement,
-    before: Subject,
-    after: Subject,
-    parents: Sequence[Subject],
+    before: BoundTable,
+    after: BoundTable,
+    parents: Sequence[BoundTable],
     public: Sequence[Predicate],
 ) -> Steps:
     """Statements without its private constants that lead from its input to its output; empty if there are none.
@@ -67,14 +67,14 @@ def with_witness(
     return ()
 
 
-def _committed(table: Table, name: str, after: Subject) -> Subject:
+def _committed(table: Table, name: str, after: BoundTable) -> BoundTable:
     assert after.commit is not None
     return replace(after.commit(table, f"{after.name}: {name}"), commit=after.commit)
 
 
 def _witness(
-    source: Subject, keys: Sequence[str], rows: Mask, after: Subject, more: Sequence[str] = ()
-) -> tuple[Subject, Statement]:
+    source: BoundTable, keys: Sequence[str], rows: Mask, after: BoundTable, more: Sequence[str] = ()
+) -> tuple[BoundTable, Statement]:
     """One row of a table for each key among some of its rows, and the statement that these are its rows."""
     columns = [source.source.column(name) for name in keys]
     first = different(columns, rows & active(columns))
@@ -84,7 +84,9 @@ def _witness(
     return witness, state_rows_of(source, witness)
 
 
-def _filtered(before: Subject, after: Subject, predicate: Predicate, public: Sequence[Predicate]) -> Steps:
+def _filtered(
+    before: BoundTable, after: BoundTable, predicate: Predicate, public: Sequence[Predicate]
+) -> Steps:
     """The terms without private constants as a filter, and the others as a semi-join."""
     steps: list[Statement] = []
     if public and isinstance(predicate, And):
@@ -103,18 +105,18 @@ def _all(terms: Sequence[Predicate]) -> Predicate:
     return terms[0] if len(terms) == 1 else And(op="and", terms=tuple(terms))
 
 
-def _where(table: Subject, predicate: Predicate) -> Mask:
+def _where(table: BoundTable, predicate: Predicate) -> Mask:
     return holds(resolve(predicate, table.source), table.table.n_rows)
 
 
-def _flagged(before: Subject, after: Subject, into: str, keys: Sequence[str]) -> Steps:
+def _flagged(before: BoundTable, after: BoundTable, into: str, keys: Sequence[str]) -> Steps:
     flags = after.table.column(into).data[0].astype(np.bool_)
     anti = bool((flags & ~active([before.source.column(name) for name in keys])).any())
     witness, chosen = _witness(before, keys, flags != anti, after)
     return [chosen, state_key_flagged(before, witness, after, into, keys, keys, anti=anti)]
 
 
-def _looked_up(before: Subject, after: Subject, column: str, tables: Sequence[Subject]) -> Steps:
+def _looked_up(before: BoundTable, after: BoundTable, column: str, tables: Sequence[BoundTable]) -> Steps:
     """A left join with rows of a table that has, in two of its columns, every pair of an old and a new value."""
     old, new = before.source.column(column), after.source.column(column)
     pairs = (
@@ -140,7 +142,9 @@ def _looked_up(before: Subject, after: Subject, column: str, tables: Sequence[Su
     return ()
 
 
-def hidden_flags(parent: Subject, child: Subject, hidden: Sequence[str], hints: Sequence[Claim]) -> Steps:
+def hidden_flags(
+    parent: BoundTable, child: BoundTable, hidden: Sequence[str], hints: Sequence[Claim]
+) -> Steps:
     """Flags that are added one by one, as `get_dummies` makes them, where some are of private values.
 
     A flag of a label is stated with it; the caller still has to judge that label.
@@ -169,7 +173,7 @@ def hidden_flags(parent: Subject, child: Subject, hidden: Sequence[str], hints: 
     return [*steps, last] if last is not None else ()
 
 
-def _flag_of(parent: Subject, flag: Column) -> str | None:
+def _flag_of(parent: BoundTable, flag: Column) -> str | None:
     """The column of which a flag marks exactly the rows with one value; of several, the one with the fewest values."""
     cells = flag.data[0]
     if (

@@ -41,13 +41,13 @@ from zkp_nb.proving import LocalProver, Prover, Task
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
-from zkp_nb.statements import Claim, Statement, Subject, conjunction, path
+from zkp_nb.statements import BoundTable, Claim, Statement, conjunction, path
+from zkp_nb.statements.bound_table import uncommitted
 from zkp_nb.statements.claims import conforms
 from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.statements.inference.empty import check_provable, with_rows
 from zkp_nb.statements.inference.precision import rounded_where_said
 from zkp_nb.statements.sentences import stated
-from zkp_nb.statements.subject import uncommitted
 from zkp_nb.storage.sqlite import make_private_folder
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.cells import float_values
@@ -519,13 +519,17 @@ class Project:
         return self._receipt(max(logged)) if logged else None
 
     def _as_calculated(
-        self, table: Table, parents: tuple[Subject, ...], claims: Sequence[Claim], hints: Sequence[Claim]
+        self, table: Table, parents: tuple[BoundTable, ...], claims: Sequence[Claim], hints: Sequence[Claim]
     ) -> Table:
         """The table, with its new floats rounded where only that proves how they were calculated."""
         return rounded_where_said(table, parents, lambda tried: self._tried(tried, parents, claims, hints))
 
     def _tried(
-        self, table: Table, parents: Sequence[Subject], claims: Sequence[Claim], hints: Sequence[Claim] = ()
+        self,
+        table: Table,
+        parents: Sequence[BoundTable],
+        claims: Sequence[Claim],
+        hints: Sequence[Claim] = (),
     ) -> Sequence[Statement]:
         """The claims about a table that is not committed, or the steps that lead to it."""
         alone = uncommitted(table, "tried", parents[0])
@@ -538,9 +542,9 @@ class Project:
         found = [claim.state(subject) for claim in claims] or path(subject, hints)
         return [part for each in found for part in each.parts]
 
-    def _subject(self, dataset_id: str, parents: Sequence[str], frame: object) -> Subject:
+    def _subject(self, dataset_id: str, parents: Sequence[str], frame: object) -> BoundTable:
         held = self._tables[dataset_id]
-        return Subject(
+        return BoundTable(
             dataset_id,
             held.record,
             held.table,
@@ -550,14 +554,14 @@ class Project:
             frame=frame,
         )
 
-    def _subject_alone(self, dataset_id: str) -> Subject:
+    def _subject_alone(self, dataset_id: str) -> BoundTable:
         held = self._tables[dataset_id]
-        return Subject(dataset_id, held.record, held.table)
+        return BoundTable(dataset_id, held.record, held.table)
 
-    def _at_hand(self) -> list[Subject]:
+    def _at_hand(self) -> list[BoundTable]:
         return [*map(self._subject_alone, self._tables)]
 
-    def _subject_of(self, frame: object) -> Subject:
+    def _subject_of(self, frame: object) -> BoundTable:
         return with_rows(self._subject_alone(self._resolve(frame)))
 
     def _resolve(self, frame: object) -> str:

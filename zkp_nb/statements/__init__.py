@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from zkp_nb.statements import claims
     from zkp_nb.statements.arguments import col
+    from zkp_nb.statements.bound_table import BoundTable
     from zkp_nb.statements.claim import Claim
     from zkp_nb.statements.conjunctions import conjunction
     from zkp_nb.statements.inference.direct import infer
@@ -18,14 +19,13 @@ if TYPE_CHECKING:
     from zkp_nb.statements.inference.paths import path
     from zkp_nb.statements.programs.program import Program, ProgramTooLarge
     from zkp_nb.statements.statement import Statement, parse
-    from zkp_nb.statements.subject import Subject
 
 _HOMES = {
     "Claim": "claim",
     "Program": "programs.program",
     "ProgramTooLarge": "programs.program",
     "Statement": "statement",
-    "Subject": "subject",
+    "BoundTable": "bound_table",
     "col": "arguments",
     "conjunction": "conjunctions",
     "infer": "inference.direct",
@@ -39,7 +39,7 @@ __all__ = [
     "Program",
     "ProgramTooLarge",
     "Statement",
-    "Subject",
+    "BoundTable",
     "claims",
     "col",
     "conjunction",
@@ -51,6 +51,8 @@ __all__ = [
 
 
 def __getattr__(name: str) -> Any:
+    if name == "Subject":  # its name in the first release
+        return __getattr__("BoundTable")
     if name not in _HOMES:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     value = globals()[name] = getattr(import_module(f"{__name__}.{_HOMES[name]}"), name)

@@ -19,7 +19,7 @@ import numpy as np
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.expressions import formula
 from zkp_nb.statements.expressions.formula import Col
-from zkp_nb.statements.statement import Part
+from zkp_nb.statements.statement import DocumentModel
 from zkp_nb.table.scalars import is_numpy
 
 P = ParamSpec("P")
@@ -150,7 +150,7 @@ def _wanted(kind: Any) -> str:
         return " or ".join(dict.fromkeys(_wanted(each) for each in inner if each is not NoneType))
     if origin is Literal:
         return " or ".join(f'"{each}"' for each in inner)
-    if issubclass(origin, Part):
+    if issubclass(origin, DocumentModel):
         return "a predicate"
     if origin is Mapping and inner[1] not in (Any, object):
         return f"a dictionary with {_wanted(inner[1])} for each key"

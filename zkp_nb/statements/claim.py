@@ -8,16 +8,18 @@ from itertools import product
 from typing import NamedTuple
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.expressions.formula import Formula, Predicate
 from zkp_nb.statements.statement import Statement, count_of
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table import Column, Table
 
 Keys = str | Sequence[str]
 """Columns as a user names them."""
 
-State = Callable[[Subject], Statement]
-Remakes = Callable[[Subject, Subject], Iterable[tuple[Table, Callable[[Subject, Subject], Statement]]]]
+State = Callable[[BoundTable], Statement]
+Remakes = Callable[
+    [BoundTable, BoundTable], Iterable[tuple[Table, Callable[[BoundTable, BoundTable], Statement]]]
+]
 """Of a table and of the frame that the changes lead to."""
 
 
@@ -28,7 +30,7 @@ class JoinKeys(NamedTuple):
     right: tuple[str, ...]
 
 
-class Beside(NamedTuple):
+class JoinSubplan(NamedTuple):
     """A table that no frame holds, and with which another one is joined.
 
     Attributes:
@@ -37,7 +39,9 @@ class Beside(NamedTuple):
     """
 
     changes: Sequence[Claim]
-    joined: Callable[[Subject, Subject], tuple[Table, Callable[[Subject, Subject, Subject], Statement]]]
+    joined: Callable[
+        [BoundTable, BoundTable], tuple[Table, Callable[[BoundTable, BoundTable, BoundTable], Statement]]
+    ]
 
 
 @dataclass(frozen=True)
@@ -73,14 +77,14 @@ class Claim:
     predicate: Predicate | None = None
     formulas: Mapping[str, Formula] = field(default_factory=dict)
     changes: tuple[str, ...] = ()
-    makes: Callable[[Subject], Column] | None = None
-    rounds: Callable[[Subject, int], Column] | None = None
+    makes: Callable[[BoundTable], Column] | None = None
+    rounds: Callable[[BoundTable, int], Column] | None = None
     remakes: Remakes | None = None
-    beside: Beside | None = None
+    beside: JoinSubplan | None = None
     steps: tuple[Claim, ...] = ()
     drops: tuple[str, ...] = ()
-    found: Callable[[Subject, Subject], Sequence[Claim]] | None = None
-    around: Callable[[Sequence[Subject]], Sequence[Claim]] | None = None
+    found: Callable[[BoundTable, BoundTable], Sequence[Claim]] | None = None
+    around: Callable[[Sequence[BoundTable]], Sequence[Claim]] | None = None
     only: bool = False
     again: bool = False
     orders: bool = False
@@ -90,7 +94,7 @@ class Claim:
     keys: JoinKeys | None = None
     others: tuple[object, ...] = ()
 
-    def state(self, subject: Subject) -> Statement:
+    def state(self, subject: BoundTable) -> Statement:
         """The statement, with its results computed from the data.
 
         Raises:
@@ -112,22 +116,22 @@ def one_by_one(column: str, steps: Sequence[Claim]) -> Claim:
     text = ", then ".join(map(repr, steps))
     if any(each.around for each in steps):
 
-        def around(frames: Sequence[Subject]) -> list[Claim]:
+        def around(frames: Sequence[BoundTable]) -> list[Claim]:
             return [one_by_one(column, way) for way in product(*(among([each], frames) for each in steps))]
 
         return Claim(text, first.state, around=around)
     return Claim(text, first.state, formulas=first.formulas, changes=(column,), steps=tuple(steps))
 
 
-def among(hints: Sequence[Claim], frames: Sequence[Subject]) -> list[Claim]:
+def among(hints: Sequence[Claim], frames: Sequence[BoundTable]) -> list[Claim]:
     """The hints, and in place of those that ask another frame what they ask of each that may be meant."""
     return [each for hint in hints for each in (hint.around(frames) if hint.around else [hint])]
 
 
-def found_in(text: str, found: Callable[[Subject, Subject], Sequence[Claim]]) -> Claim:
+def found_in(text: str, found: Callable[[BoundTable, BoundTable], Sequence[Claim]]) -> Claim:
     """Changes row by row that only a parent and the frame tell; stated where there is one alone."""
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         claims = found(parent, child) if parent.table.n_rows == child.table.n_rows else ()
         if len(claims) != 1:
             raise StatementError(f"{text} is {count_of(len(claims), 'change')}, and one is stated at a time.")
@@ -136,16 +140,16 @@ def found_in(text: str, found: Callable[[Subject, Subject], Sequence[Claim]]) ->
     return Claim(text, of_a_parent(state), found=found)
 
 
-def of_a_parent(state: Callable[[Subject, Subject], Statement]) -> State:
+def of_a_parent(state: Callable[[BoundTable, BoundTable], Statement]) -> State:
     """States something about a parent and the subject."""
     return lambda subject: first_that_holds(subject.parent(), subject, state)
 
 
 def first_that_holds(
-    parents: Sequence[Subject], subject: Subject, state: Callable[[Subject, Subject], Statement]
+    parents: Sequence[BoundTable], subject: BoundTable, state: Callable[[BoundTable, BoundTable], Statement]
 ) -> Statement:
     """The statement about the first parent of which it holds; else the complaint about the likeliest one."""
-    complaints: list[tuple[Subject, StatementError]] = []
+    complaints: list[tuple[BoundTable, StatementError]] = []
     for parent in parents:
         try:
             return state(parent, subject)
@@ -183,7 +187,7 @@ def call(name: str, /, *values: object, **words: object) -> str:
     return f"{name}({', '.join(given)})"
 
 
-def resolved(subject: Subject, frame: object) -> Subject:
+def resolved(subject: BoundTable, frame: object) -> BoundTable:
     """The subject of another frame that a claim names, with the texts that the frame holds.
 
     Raises:

@@ -18,8 +18,8 @@ from zkp_nb.statements.statement import Records, Statement, listed, name_of, nam
 from zkp_nb.table import ColumnType
 
 if TYPE_CHECKING:
+    from zkp_nb.statements.bound_table import BoundTable
     from zkp_nb.statements.claim import Claim
-    from zkp_nb.statements.subject import Subject
 
 _OF_NULLS: Final = ("null-count", "not-null", "drop-nulls")
 """Statements that no value has a part in."""
@@ -113,7 +113,7 @@ def _terms(document: object) -> Iterator[Mapping[str, Any]]:
             yield from _terms(each)
 
 
-def stated(claim: Claim, subject: Subject) -> Statement:
+def stated(claim: Claim, subject: BoundTable) -> Statement:
     """The statement of a claim. One that is false only of numbers as they were committed gets told that they are."""
     try:
         return claim.state(subject)

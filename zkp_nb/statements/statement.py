@@ -82,7 +82,7 @@ class UnknownStatement(StatementError):
     """A statement of a kind or version that this release cannot check, which says nothing about its truth."""
 
 
-class Part(Frozen):
+class DocumentModel(Frozen):
     """Base of what statements are made of.
 
     Raises:
@@ -133,7 +133,7 @@ class ColumnSum(NamedTuple):
     rows: int | None = None
 
 
-class Statement(Part):
+class Statement(DocumentModel):
     """A claim about committed datasets.
 
     Attributes:
@@ -253,7 +253,7 @@ class Statement(Part):
         Raises:
             StatementError: the statement does not fit the records, or not into proofs of 1,024 bytes.
         """
-        return fastest(_Alike(self._source(records)))
+        return fastest(LayoutCacheKey(self._source(records)))
 
     def absorbed(self, layouts: Sequence[Layout]) -> bytes:
         """What the transcripts of its proofs absorb: its canonical JSON, and behind it that of the layouts."""
@@ -309,10 +309,10 @@ class Statement(Part):
 
     def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Compiled:
         source = self._source(records)
-        return compiled(source, tuple(layouts) or fastest(_Alike(source)))
+        return compiled(source, tuple(layouts) or fastest(LayoutCacheKey(source)))
 
 
-class Told(NamedTuple):
+class ProgramTasks(NamedTuple):
     """What a builder is told for one program, for its witness to be made."""
 
     tasks: Sequence[Task]
@@ -322,7 +322,7 @@ class Told(NamedTuple):
 class Compiled(NamedTuple):
     """The programs of a statement, each with the tasks that it was built from."""
 
-    programs: Sequence[tuple[Program, Told]]
+    programs: Sequence[tuple[Program, ProgramTasks]]
     usage: TypeUsage
 
 
@@ -357,7 +357,7 @@ _SHAPE: Final[dict[str, Any]] = {
 """What of a record layouts depend on."""
 
 
-class _Alike:
+class LayoutCacheKey:
     """A source, equal to all that differ in ids and commitments alone: they have the same layouts.
 
     So these are looked for once, though a statement is tried before its hidden tables are committed.
@@ -375,14 +375,14 @@ class _Alike:
         return text, *shapes
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, _Alike) and self._key == other._key
+        return isinstance(other, LayoutCacheKey) and self._key == other._key
 
     def __hash__(self) -> int:
         return hash(self._key)
 
 
 @lru_cache(maxsize=64)
-def fastest(alike: _Alike) -> tuple[Layout, ...]:
+def fastest(alike: LayoutCacheKey) -> tuple[Layout, ...]:
     """The layouts that a prover takes: of large tables after a closer look at what a proof takes."""
     empty = Builder(alike.source.records)
     tasks = alike.source.statement.tasks(empty)
@@ -403,7 +403,7 @@ def compiled(source: _Source, layouts: tuple[Layout, ...]) -> Compiled:
     programs = []
     for layout in layouts:
         builder = empty.other(layout.limb_bits)
-        told = Told([tasks[number] for number in layout.tasks], layout.limb_bits)
+        told = ProgramTasks([tasks[number] for number in layout.tasks], layout.limb_bits)
         for task in told.tasks:
             task(builder)
         programs.append((builder.build(layout.helpers), told))

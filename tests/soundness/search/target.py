@@ -19,7 +19,7 @@ import numpy as np
 from tests.compatibility.examples import Frames
 from tests.statements.frames import committed
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Statement, Subject, conjunction
+from zkp_nb.statements import BoundTable, Statement, conjunction
 from zkp_nb.statements.facts.types import ColumnTypes
 from zkp_nb.table import Column, ColumnType, Table, to_ints
 from zkp_nb.table.cells import float_codes, float_values, signed, wide_from_ints
@@ -42,7 +42,7 @@ class Target:
     _redeclared = False
 
     def __init__(self, frames: Frames) -> None:
-        def commit(frame: Any, name: str) -> Subject:
+        def commit(frame: Any, name: str) -> BoundTable:
             return committed(frame, name, widths=frames.widths(frame))
 
         self._claims = frames.claims
@@ -54,7 +54,7 @@ class Target:
         everything = [*self._parents, *self._others.values(), self._child, *witnesses]
         self._hold({each.dataset_id: each for each in everything if each.dataset_id in named})
 
-    def _hold(self, subjects: dict[str, Subject]) -> None:
+    def _hold(self, subjects: dict[str, BoundTable]) -> None:
         self.subjects = subjects
         self.records = {name: each.record for name, each in subjects.items()}
         self.honest: Cells = {
@@ -68,7 +68,7 @@ class Target:
         other = copy.copy(self)
         record = committed(table, self.records[dataset].name).record
         other._redeclared = self._redeclared or dataset in self.visible
-        other._hold(self.subjects | {dataset: Subject(dataset, record, table)})
+        other._hold(self.subjects | {dataset: BoundTable(dataset, record, table)})
         return other
 
     def columns(self, datasets: Sequence[str]) -> list[tuple[str, int, Column]]:
@@ -216,15 +216,15 @@ class Target:
         fitting = [each for each in present if all(is_well_typed(place[2], each) for place in where)]
         return [*fitting[:1], *fitting[1:][-2:], *([null] if value[-1] else [])]
 
-    def _state(self, tables: dict[str, Table]) -> tuple[Statement, list[Subject]]:
+    def _state(self, tables: dict[str, Table]) -> tuple[Statement, list[BoundTable]]:
         """What an honest prover states of the tables, and its witness tables."""
         witnesses = []
 
-        def now(subject: Subject) -> Subject:
+        def now(subject: BoundTable) -> BoundTable:
             name = subject.dataset_id
-            return Subject(name, self.records[name], tables[name]) if name in tables else subject
+            return BoundTable(name, self.records[name], tables[name]) if name in tables else subject
 
-        def commit(table: Table, name: str) -> Subject:
+        def commit(table: Table, name: str) -> BoundTable:
             witnesses.append(committed(table, name))
             return witnesses[-1]
 

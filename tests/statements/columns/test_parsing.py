@@ -9,7 +9,7 @@ import polars as pl
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Claim, Subject, claims
+from zkp_nb.statements import BoundTable, Claim, claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed
@@ -27,7 +27,7 @@ DAYS = claims.parsed("day", low="2020-01-04", high="2020-01-09", into="when")
 PRICES = claims.parsed("price", low=1199, high=1205)
 
 
-def read(claim: Claim, raw: Any = RAW, **columns: Any) -> tuple[Case, Subject]:
+def read(claim: Claim, raw: Any = RAW, **columns: Any) -> tuple[Case, BoundTable]:
     child = committed(raw.assign(**columns), "child", [committed(raw)], aligned=False)
     return Case(claim, child), child
 

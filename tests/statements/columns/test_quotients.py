@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims, parse
+from zkp_nb.statements import BoundTable, claims, parse
 
 from ..forging import claimed, forged
 from ..frames import Case, committed
@@ -25,7 +25,7 @@ def case_of(frame: pd.DataFrame, into: pd.Series[float], digits: int = 1, **word
     return Case(claims.quotient("km", "hours", into="speed", digits=digits, **words), child)
 
 
-def ends(case: Case) -> tuple[Subject, Subject]:
+def ends(case: Case) -> tuple[BoundTable, BoundTable]:
     """The table that is divided, and the one with the quotients."""
     (source,), (output,) = case.statement.inputs, case.statement.outputs
     return case.subjects[source], case.subjects[output]

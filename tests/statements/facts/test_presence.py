@@ -11,7 +11,7 @@ import pyarrow as pa
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 from zkp_nb.statements.facts.opening import Opened
 from zkp_nb.statements.facts.presence import MAX_ABSENT, Row
 
@@ -31,11 +31,11 @@ FRAME = pd.DataFrame(
 
 def of(claim: Any, frame: Any = FRAME) -> Case:
     made = committed(frame, "t")
-    subject = Subject(made.dataset_id, made.record, made.table, frame=frame)
+    subject = BoundTable(made.dataset_id, made.record, made.table, frame=frame)
     return Case(claim, subject)
 
 
-def subject_of(case: Case) -> Subject:
+def subject_of(case: Case) -> BoundTable:
     (dataset,) = case.statement.inputs
     return case.subjects[dataset]
 
@@ -200,7 +200,7 @@ def test_what_cannot_be_shown() -> None:
     with pytest.raises(StatementError, match="1 to 1,000 rows"):
         of(claims.opening([]))
     made = committed(FRAME, "t")
-    other = Subject(made.dataset_id, made.record, made.table, frame=FRAME.assign(name="Eve"))
+    other = BoundTable(made.dataset_id, made.record, made.table, frame=FRAME.assign(name="Eve"))
     with pytest.raises(StatementError, match="is not what was committed"):
         claims.opening(0, "name").state(other)
 

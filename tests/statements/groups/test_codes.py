@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 from zkp_nb.statements.inference.paths import path
 
 from ..forging import forged, witness_of
@@ -19,7 +19,7 @@ from ..frames import Case, committed, edited
 ORDERS = pd.DataFrame({"city": ["x", "y", "x", "z", "y"], "n": [7, 1, 7, 7, 1], "v": [1, 2, 3, 4, 5]})
 
 
-def coded(column: Any, by: Any = "city", frame: pd.DataFrame = ORDERS) -> tuple[Case, Subject]:
+def coded(column: Any, by: Any = "city", frame: pd.DataFrame = ORDERS) -> tuple[Case, BoundTable]:
     child = committed(frame.assign(code=column), "child", [committed(frame)])
     return Case(claims.codes(by, into="code"), child), child
 

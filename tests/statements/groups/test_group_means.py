@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed
@@ -30,7 +30,7 @@ def case_of(frame: pd.DataFrame, column: str = "income", digits: int = 3, by: st
     return Case(claims.grouped(by, m=(column, "mean")), committed(means, "means", [parent]))
 
 
-def output_of(case: Case) -> Subject:
+def output_of(case: Case) -> BoundTable:
     return case.subjects[case.statement.outputs[0]]
 
 

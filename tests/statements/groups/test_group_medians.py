@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 from zkp_nb.statements.programs.packing import Pack
 
 from ..forging import claimed, forged
@@ -38,7 +38,7 @@ def case_of(
     )
 
 
-def output_of(case: Case) -> Subject:
+def output_of(case: Case) -> BoundTable:
     return case.subjects[case.statement.outputs[0]]
 
 

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 from zkp_nb.table import to_ints
 
 from ..forging import claimed, forged
@@ -33,7 +33,7 @@ def case_of(frame: pd.DataFrame, column: str = "income", digits: int = 3, by: st
     return Case(claims.grouped(by, v=(column, "var")), committed(found, "spreads", [parent]))
 
 
-def output_of(case: Case) -> Subject:
+def output_of(case: Case) -> BoundTable:
     return case.subjects[case.statement.outputs[0]]
 
 
@@ -79,7 +79,7 @@ def test_other_variances_are_refused() -> None:
     assert claimed(case, aggregates=tuple(changed))
 
 
-def hidden_of(case: Case) -> Subject:
+def hidden_of(case: Case) -> BoundTable:
     return case.subjects[case.statement.witnesses[-1]]
 
 
@@ -115,9 +115,9 @@ def test_a_hidden_table_of_another_form_is_refused() -> None:
         (case.statement.inputs[0], "does not have the columns"),
         (committed(hidden_of(case).table.take(np.arange(2)), "shorter"), "tables of different size"),
     ):
-        if isinstance(other, Subject):
+        if isinstance(other, BoundTable):
             case.records[other.dataset_id] = other.record
-        named = other.dataset_id if isinstance(other, Subject) else other
+        named = other.dataset_id if isinstance(other, BoundTable) else other
         with pytest.raises(StatementError, match=words):
             case.statement.model_copy(update={"witnesses": (named,)}).programs(case.records)
     with pytest.raises(StatementError, match="variances one"):

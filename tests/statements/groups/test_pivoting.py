@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed
@@ -72,7 +72,7 @@ def test_counts_and_sums_of_decimals() -> None:
     assert case.holds()
 
 
-def _of_bools() -> Subject:
+def _of_bools() -> BoundTable:
     frame = FRAME.assign(b=FRAME.n > 2)
     table = frame.pivot_table(
         index="shop", columns="month", values="b", aggfunc="sum", fill_value=0

@@ -8,7 +8,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementFalse
-from zkp_nb.statements import Subject
+from zkp_nb.statements import BoundTable
 from zkp_nb.statements.inference.totals import Total, state_totals
 from zkp_nb.table import Table
 
@@ -29,13 +29,13 @@ PIVOT = A.pivot_table(index="shop", columns="kind", values="price", aggfunc="sum
 
 def told(frame: pd.DataFrame, said: Sequence[Total] = ()) -> str:
     parent, child = committed(A, "a"), committed(frame, "child")
-    made: list[Subject] = []
+    made: list[BoundTable] = []
 
-    def commit(table: Table, name: str) -> Subject:
+    def commit(table: Table, name: str) -> BoundTable:
         made.append(committed(table, name))
         return made[-1]
 
-    child = Subject(child.dataset_id, child.record, child.table, commit=commit)
+    child = BoundTable(child.dataset_id, child.record, child.table, commit=commit)
     statement = state_totals(parent, child, said)
     subjects = (parent, child, *made)
     assert statement.programs({each.dataset_id: each.record for each in subjects})

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 from zkp_nb.statements.groups.unstacking import MAX_CELLS
 
 from ..forging import claimed, forged
@@ -34,7 +34,7 @@ def widened(long: pd.DataFrame, by: str, across: str, value: str, **words: Any) 
     return Case(claim, committed(wide, "out", [committed(long, "in")]))
 
 
-def output_of(case: Case) -> Subject:
+def output_of(case: Case) -> BoundTable:
     (output,) = (case.subjects[each] for each in case.statement.outputs)
     return output
 

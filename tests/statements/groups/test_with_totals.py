@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed
@@ -26,7 +26,7 @@ def totalled(frame: pd.DataFrame = FRAME, by: str | list[str] = "g", function: s
     return Case(claims.with_totals(by, t=("x", function)), child)
 
 
-def output(case: Case) -> Subject:
+def output(case: Case) -> BoundTable:
     return case.subjects[case.statement.outputs[0]]
 
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pandas as pd
 import pytest
 
-from zkp_nb.statements import Claim, Statement, Subject, claims, strongest
+from zkp_nb.statements import BoundTable, Claim, Statement, claims, strongest
 
 from ..frames import committed
 
@@ -25,12 +25,12 @@ R = pd.DataFrame({"k": [1, 2, 3, 9], "w": [10, 20, 30, 90]})
 
 def origin(
     frame: pd.DataFrame, *parents: pd.DataFrame, hints: Sequence[Claim] = ()
-) -> tuple[Statement | None, list[Subject]]:
+) -> tuple[Statement | None, list[BoundTable]]:
     subjects = [committed(parent, f"p{at}") for at, parent in enumerate(parents)]
     child = committed(frame, "child", subjects)
-    made: list[Subject] = []
+    made: list[BoundTable] = []
 
-    def commit(table: object, name: str) -> Subject:
+    def commit(table: object, name: str) -> BoundTable:
         made.append(committed(table, name))
         return made[-1]
 

@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.project import Project
-from zkp_nb.statements import Claim, Subject, claims, path
+from zkp_nb.statements import BoundTable, Claim, claims, path
 from zkp_nb.statements.claim import one_by_one
 from zkp_nb.table import Table
 from zkp_nb.verification.verdict import verify
@@ -36,9 +36,9 @@ def then(*steps: Claim) -> Claim:
 
 def kinds(frame: pd.DataFrame, *parents: pd.DataFrame, hints: Sequence[Claim] = ()) -> list[str]:
     subjects = [committed(parent, f"p{at}") for at, parent in enumerate(parents)]
-    made: list[Subject] = []
+    made: list[BoundTable] = []
 
-    def commit(table: Table, name: str) -> Subject:
+    def commit(table: Table, name: str) -> BoundTable:
         made.append(committed(table, name))
         return made[-1]
 

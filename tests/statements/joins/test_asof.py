@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Program, Subject, claims
+from zkp_nb.statements import BoundTable, Program, claims
 from zkp_nb.table import ColumnType, Table
 
 from ..forging import claimed, forged, write_numbers
@@ -30,14 +30,14 @@ def joined(trades: pd.DataFrame = TRADES, quotes: pd.DataFrame = QUOTES, **how: 
     return Case(claims.asof_join(other, "at", by or (), **how), child, other)
 
 
-def parts(case: Case) -> tuple[Subject, Subject, Subject]:
+def parts(case: Case) -> tuple[BoundTable, BoundTable, BoundTable]:
     """The output, the turns, and for each row the number of its turn and its own behind that."""
     found = [*case.statement.outputs, *case.statement.witnesses]
     output, turns, rows = (case.subjects[each] for each in found)
     return output, turns, rows
 
 
-def row_of(subject: Subject, column: str, value: int) -> int:
+def row_of(subject: BoundTable, column: str, value: int) -> int:
     return int(np.flatnonzero(subject.table.column(column).data[0] == value)[0])
 
 
@@ -131,7 +131,7 @@ def test_a_row_that_follows_itself_is_refused() -> None:
     output, turns, _ = parts(case)
     row, newer = row_of(output, "at", 25), row_of(turns, "right 0", 200)
     for column, value in (("size", 1), ("last", 20)):
-        held = Subject(turns.dataset_id, turns.record, case.tables[turns.dataset_id])
+        held = BoundTable(turns.dataset_id, turns.record, case.tables[turns.dataset_id])
         case.tables[turns.dataset_id] = edited(held, column, "value", newer + 1, value)
     ((part, number),) = {
         (part, int(each.label.split("/")[1]))
@@ -225,7 +225,7 @@ def test_no_row_is_behind_a_turn_for_longer_than_allowed() -> None:
         for at, side in enumerate(turns.table.column("side").data[0]):
             after = (at + 1) % turns.table.n_rows
             if side:
-                held = Subject(turns.dataset_id, turns.record, case.tables[turns.dataset_id])
+                held = BoundTable(turns.dataset_id, turns.record, case.tables[turns.dataset_id])
                 until = int(turns.table.column("until").data[0][after])
                 case.tables[turns.dataset_id] = edited(held, "until", "value", after, until - 1)
         return claimed(case, tolerance=4)

@@ -12,10 +12,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Claim, Subject, claims
+from zkp_nb.statements import BoundTable, Claim, claims
+from zkp_nb.statements.bound_table import source_of
 from zkp_nb.statements.gadgets.matching import known_in
 from zkp_nb.statements.joins.left import LeftJoin, Taken, state_looked_up
-from zkp_nb.statements.subject import source_of
 from zkp_nb.table import Column, Part, Table
 
 from ..forging import claimed, forged, witness_of
@@ -35,7 +35,7 @@ def joined(
     return Case(claim(other, "k"), committed(result, "out", [parent]), other)
 
 
-def parts(case: Case) -> tuple[Subject, Subject, Subject]:
+def parts(case: Case) -> tuple[BoundTable, BoundTable, BoundTable]:
     left, right = (case.subjects[each] for each in case.statement.inputs)
     return left, right, case.subjects[case.statement.outputs[0]]
 

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed, edited
@@ -20,7 +20,7 @@ PEOPLE = pd.DataFrame({"id": [1, 1, 9, 2], "name": ["a", None, "z", "a"]})
 KNOWN = [False, True, True, False, True]
 
 
-def flagged(column: Any, on: Any = "id", other_on: Any = None, **words: Any) -> tuple[Case, Subject]:
+def flagged(column: Any, on: Any = "id", other_on: Any = None, **words: Any) -> tuple[Case, BoundTable]:
     parent, other = committed(ORDERS, "orders"), committed(PEOPLE, "people")
     child = committed(ORDERS.assign(flag=column), "child", [parent])
     return Case(claims.flag_known("flag", other, on, other_on, **words), child, other), child

@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 from zkp_nb.statements.inference.paths import path
 
 from ..forging import claimed, forged
@@ -29,7 +29,7 @@ def joined(
     return Case(claim(other, "id"), committed(result.convert_dtypes(), "out", [parent, other]), other)
 
 
-def parts(case: Case) -> tuple[Subject, Subject, Subject, Subject]:
+def parts(case: Case) -> tuple[BoundTable, BoundTable, BoundTable, BoundTable]:
     """The output, the table of keys, and the numbers of the right rows and of the output's."""
     found = [*case.statement.outputs, *case.statement.witnesses]
     output, keys, rows, pairs = (case.subjects[each] for each in found)

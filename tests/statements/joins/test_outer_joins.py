@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 from zkp_nb.statements.expressions.values import data_of
 from zkp_nb.statements.gadgets import matching
 from zkp_nb.table import ColumnType, Table
@@ -40,7 +40,7 @@ def joined(how: str, left: Any = ORDERS, right: Any = CUSTOMERS, on: str = "k", 
     return Case(CLAIMS[how](other, "k", on), committed(child, "out", [parent], aligned=False), other)
 
 
-def tables(case: Case) -> tuple[Subject, ...]:
+def tables(case: Case) -> tuple[BoundTable, ...]:
     """Left, right, output, and hidden ones."""
     statement = case.statement
     return tuple(
@@ -147,7 +147,7 @@ def test_nothing_is_committed_for_a_join_that_does_not_fit() -> None:
     child = left.merge(right, on=["k", "j"], how="outer")
     other, made = committed(right, "customers"), []
 
-    def commit(table: Table, name: str) -> Subject:
+    def commit(table: Table, name: str) -> BoundTable:
         made.append(name)
         return committed(table, name)
 
@@ -247,13 +247,13 @@ def test_a_key_that_neither_table_has_adds_no_row(how: str) -> None:
     more = {}
     for subject, column in ((output, "k"), (keys, keys.table.names[0])):
         longer = subject.table.take(np.append(np.arange(subject.table.n_rows), 0))
-        held = Subject(subject.dataset_id, subject.record, longer)
+        held = BoundTable(subject.dataset_id, subject.record, longer)
         more[subject.dataset_id] = committed(edited(held, column, "value", -1, 7), subject.record.name)
     for old, new in more.items():
         case.records[new.dataset_id], case.tables[new.dataset_id] = new.record, new.table
         for column, part in (("x", "value"), ("x", "null"), ("w", "value"), ("w", "null")):
             if old == output.dataset_id:
-                held = Subject(new.dataset_id, new.record, case.tables[new.dataset_id])
+                held = BoundTable(new.dataset_id, new.record, case.tables[new.dataset_id])
                 case.tables[new.dataset_id] = edited(held, column, part, -1, part == "null")
     case.statement = case.statement.model_copy(
         update={

@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims, parse
+from zkp_nb.statements import BoundTable, claims, parse
 from zkp_nb.statements.models.regression import Regression
 
 from ..forging import claimed
@@ -107,7 +107,7 @@ def test_companions_that_cancel_each_other(there: bool) -> None:
     case = Case(claims.regression("income", ["age", "hours"]), subject)
     tables = dict(case.tables)
     for name, value in (("age", 1), ("hours", -1)):
-        held = Subject(subject.dataset_id, subject.record, tables[subject.dataset_id])
+        held = BoundTable(subject.dataset_id, subject.record, tables[subject.dataset_id])
         tables[subject.dataset_id] = edited(held, name, "null", 0, value)
     ((complete, *others),) = case.witness()
     complete[0] = there

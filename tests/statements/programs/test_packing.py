@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError
 from zkp_nb.ledger.records import Layout
-from zkp_nb.statements import Claim, ProgramTooLarge, Statement, Subject, claims, parse
+from zkp_nb.statements import BoundTable, Claim, ProgramTooLarge, Statement, claims, parse
 from zkp_nb.statements.conjunctions import Conjunction, conjunction
 from zkp_nb.statements.facts.extremes import Extreme, Minimum
 from zkp_nb.statements.facts.sums import Sums, Total
@@ -65,7 +65,7 @@ FALSE: dict[str, tuple[str, str, int, Any]] = {
 """By claim, an edit of a cell that makes it false."""
 
 
-def stated(*given: Claim, subject: Subject | None = None) -> Case:
+def stated(*given: Claim, subject: BoundTable | None = None) -> Case:
     subject = subject or committed(SORTED, "people", widths=NARROW)
     case = Case(given[0], subject)
     case.statement = conjunction([claim.state(subject) for claim in given])

@@ -13,8 +13,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
-from zkp_nb.statements.programs import inplace
+from zkp_nb.statements import BoundTable, claims
+from zkp_nb.statements.programs import positional as inplace
 
 from ..forging import claimed, forged
 from ..frames import Case, committed
@@ -23,15 +23,15 @@ WIDE = pd.DataFrame({"id": [1, 2, 3], "q1": [1, 2, None], "q2": [0.25, 5, 7], "n
 PARENT = committed(WIDE, "wide")
 
 
-def melted(frame: pd.DataFrame, *names: str, parent: Subject = PARENT, **words: Any) -> Case:
+def melted(frame: pd.DataFrame, *names: str, parent: BoundTable = PARENT, **words: Any) -> Case:
     return Case(claims.melt(*names, **words), committed(frame, "long", [parent]))
 
 
-def output_of(case: Case) -> Subject:
+def output_of(case: Case) -> BoundTable:
     return case.subjects[case.statement.outputs[0]]
 
 
-def many(columns: int) -> tuple[pd.DataFrame, Subject]:
+def many(columns: int) -> tuple[pd.DataFrame, BoundTable]:
     """A table with that many columns beside a key, all of them different."""
     frame = pd.DataFrame({"id": range(4)} | {f"c{at}": np.arange(4) + 10 * at for at in range(columns)})
     return frame, committed(frame, "wide")

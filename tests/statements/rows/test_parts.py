@@ -11,7 +11,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed, edited
@@ -27,7 +27,7 @@ FRAME = pd.DataFrame(
 )
 
 
-def replaced(case: Case, **others: Subject) -> None:
+def replaced(case: Case, **others: BoundTable) -> None:
     """Makes other tables known to a case."""
     for each in others.values():
         case.subjects[each.dataset_id] = each
@@ -35,7 +35,7 @@ def replaced(case: Case, **others: Subject) -> None:
         case.tables[each.dataset_id] = each.table
 
 
-def parted(count: int, frame: pd.DataFrame = FRAME) -> tuple[Subject, list[Subject]]:
+def parted(count: int, frame: pd.DataFrame = FRAME) -> tuple[BoundTable, list[BoundTable]]:
     """Folds by blocks of rows: no patient is in two."""
     parent = committed(frame, "t")
     blocks = np.array_split(np.arange(len(frame) // 4), count)
@@ -67,7 +67,7 @@ def test_more_folds_than_one_proof_holds(count: int, proofs: int) -> None:
     assert case.holds()
 
 
-def with_rests(count: int, key: str | None = None) -> tuple[Case, list[Subject]]:
+def with_rests(count: int, key: str | None = None) -> tuple[Case, list[BoundTable]]:
     parent, (first, *others) = parted(count)
     rests = [
         committed(FRAME[~FRAME.id.isin(fold.table.column("id").data[0])], f"r{at}", [parent])
@@ -395,7 +395,7 @@ def test_a_row_of_both_tables_is_refused() -> None:
     replaced(case, kept=kept, twice=twice, once=once)
     honest = case.statement
 
-    def refused(rows: Subject, **counts: int) -> list[list[str]]:
+    def refused(rows: BoundTable, **counts: int) -> list[list[str]]:
         case.statement = type(honest).model_validate(
             dict(honest) | {"outputs": (kept.dataset_id,), "witnesses": (rows.dataset_id,)}
         )

@@ -12,7 +12,7 @@ import pytest
 
 from zkp_nb.benchmark.cases import CASES
 from zkp_nb.srs import table_depth
-from zkp_nb.statements import Claim, Subject, claims
+from zkp_nb.statements import BoundTable, Claim, claims
 from zkp_nb.statements.conjunctions import Conjunction
 from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound, follow, of_cells
 from zkp_nb.statements.programs.sources import Source
@@ -22,7 +22,7 @@ from zkp_nb.table.cells import FIELD_MODULUS, to_ints
 from ..frames import Case, committed, stated_case
 
 
-def held(subject: Subject, named: Collection[str] | None = None) -> TableBounds:
+def held(subject: BoundTable, named: Collection[str] | None = None) -> TableBounds:
     """How far the numbers of a table do go; those of columns that are not named nowhere."""
     source = Source(subject.dataset_id, subject.record)
     found = {}
@@ -41,7 +41,7 @@ OF_THEIR_TYPE = {
 """Kinds that set values of their own: constants and flags. All others have to say how far their numbers go."""
 
 
-def nothing(subject: Subject) -> TableBounds:
+def nothing(subject: BoundTable) -> TableBounds:
     """A table whose types say nothing."""
     source = Source(subject.dataset_id, subject.record)
     return TableBounds(source, dict.fromkeys(source.names, ValueBound(0)))

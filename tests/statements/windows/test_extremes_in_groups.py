@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Subject, claims
+from zkp_nb.statements import BoundTable, claims
 
 from ..forging import forged
 from ..frames import Case, committed
@@ -27,7 +27,7 @@ def peaks(which: str = "max") -> Case:
     return Case(claim, committed(PRICES.assign(peak=column), "out", [PARENT]))
 
 
-def tables_of(case: Case) -> tuple[Subject, Subject, Subject]:
+def tables_of(case: Case) -> tuple[BoundTable, BoundTable, BoundTable]:
     """The output, the keys, and what stands before each row."""
     output, keys, before = (*case.statement.outputs, *case.statement.witnesses)
     return case.subjects[output], case.subjects[keys], case.subjects[before]

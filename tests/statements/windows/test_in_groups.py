@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Claim, Subject, claims
+from zkp_nb.statements import BoundTable, Claim, claims
 
 from ..forging import claimed, witness_of, write_numbers
 from ..forging import forged as forged_cells
@@ -152,7 +152,7 @@ def forged(claim: Claim, column: Any, lie: Any) -> tuple[Case, Any]:
     return case, other
 
 
-def put(case: Case, honest: Subject, other: Subject) -> None:
+def put(case: Case, honest: BoundTable, other: BoundTable) -> None:
     """Another table in place of one that the statement names."""
     case.records[honest.dataset_id] = other.record
     case.tables[honest.dataset_id] = other.table

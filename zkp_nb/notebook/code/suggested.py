@@ -12,9 +12,10 @@ import numpy as np
 
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.notebook.code.hint import MAX_VALUES, Hint
-from zkp_nb.statements import Claim, Statement, Subject, claims
-from zkp_nb.statements.claim import Beside, JoinKeys, found_in, of_a_parent, one_by_one
-from zkp_nb.statements.claims.bytable import by_table, stated_of, to_its_digits
+from zkp_nb.statements import BoundTable, Claim, Statement, claims
+from zkp_nb.statements.bound_table import source_of
+from zkp_nb.statements.claim import JoinKeys, JoinSubplan, found_in, of_a_parent, one_by_one
+from zkp_nb.statements.claims.data_dependent import by_table, stated_of, to_its_digits
 from zkp_nb.statements.claims.predicting import NotPublished, read_from_code
 from zkp_nb.statements.columns.flags import flags
 from zkp_nb.statements.columns.parsing import Parsed
@@ -48,7 +49,6 @@ from zkp_nb.statements.inference.totals import state_totals
 from zkp_nb.statements.joins.flags import state_key_flagged
 from zkp_nb.statements.joins.left import state_looked_up
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.subject import source_of
 
 _ROUNDED: Final = 40
 """Columns that one statement rounds: each may take a proof."""
@@ -239,7 +239,7 @@ def _claim(hint: Hint, published: Container[str]) -> Claim:
             merge = Merge(*hint.values)
             keys = JoinKeys(merge.left, merge.right) if merge.left else None
             made = [_claim(each, published) for each in hint.beside]
-            beside = Beside(made, partial(matched, merge=merge)) if made else None
+            beside = JoinSubplan(made, partial(matched, merge=merge)) if made else None
             remakes = partial(joined, merge=merge)
             return Claim(f"{merge}", _unsaid, keys=keys, remakes=remakes, beside=beside)
         case "nearest":
@@ -300,11 +300,11 @@ _IN_ORDER: Final[dict[str, Callable[..., Claim]]] = {
 }
 
 
-def _unsaid(subject: Subject) -> Statement:
+def _unsaid(subject: BoundTable) -> Statement:
     raise StatementError("The data say what this change is.")
 
 
-def _unknown(subject: Subject) -> Statement:
+def _unknown(subject: BoundTable) -> Statement:
     raise StatementError("No statement of the catalogue is about what the code takes of each group.")
 
 
@@ -323,7 +323,7 @@ def _choice(name: str, cases: Sequence[tuple[str, Formula]], otherwise: Formula)
 def _put(name: str, text: str, value: Formula) -> Claim:
     """A value in some rows; the others stay as they are, and are null where there was no such column."""
 
-    def claim(table: Subject) -> Claim:
+    def claim(table: BoundTable) -> Claim:
         otherwise = col(name).formula if name in table.table.names else formula_of(None)
         return _choice(name, [(text, value)], otherwise)
 
@@ -336,7 +336,7 @@ def _floor(name: str, into: str, divide: object, rule: Rule = "down") -> Claim:
     number = claims.derive(into, col(name) * 1)
     cast = replace(claims.cast(name), makes=number.makes) if name == into else number
 
-    def claim(table: Subject) -> Claim:
+    def claim(table: BoundTable) -> Claim:
         is_flag = source_of(table).column(name).type.kind == "bool"
         return cast if is_flag and divide == 1 else rounded
 
@@ -346,17 +346,17 @@ def _floor(name: str, into: str, divide: object, rule: Rule = "down") -> Claim:
 def _first_that_holds(ways: Sequence[Claim]) -> Claim:
     """The first of some readings that holds."""
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         said = (tried(partial(stated_of, way, parent, child)) for way in ways)
         return next(filter(None, said), None) or stated_of(ways[-1], parent, child)
 
     return replace(ways[-1], _state=of_a_parent(state))
 
 
-def _of_the_named(text: str, table: str, of: Callable[[Subject], Claim]) -> Claim:
+def _of_the_named(text: str, table: str, of: Callable[[BoundTable], Claim]) -> Claim:
     """What is asked of another frame: of that which the code names."""
 
-    def around(frames: Sequence[Subject]) -> list[Claim]:
+    def around(frames: Sequence[BoundTable]) -> list[Claim]:
         return [of(each) for each in frames if each.name.partition(",")[0] == table]
 
     return Claim(text, _unsaid, around=around)
@@ -366,8 +366,8 @@ def _looked_up(into: str, merge: Merge) -> Claim:
     """What another frame has for the key of each row."""
     (column,) = merge.taken
 
-    def of(other: Subject) -> Claim:
-        def state(parent: Subject, child: Subject) -> Statement:
+    def of(other: BoundTable) -> Claim:
+        def state(parent: BoundTable, child: BoundTable) -> Statement:
             return state_looked_up(parent, other, child, merge.left, merge.right, column, into)
 
         return Claim(
@@ -383,7 +383,7 @@ def _looked_up(into: str, merge: Merge) -> Claim:
 def _known(into: str, keys: Merge) -> Claim:
     """Whether a key occurs in another frame."""
 
-    def of(other: Subject) -> Claim:
+    def of(other: BoundTable) -> Claim:
         anti = keys.how == "anti"
         state = partial(state_key_flagged, into=into, on=keys.left, other_on=keys.right, anti=anti)
         return Claim(
@@ -401,7 +401,7 @@ def _fill(hint: Hint) -> Claim:
     show where the code calculates it.
     """
 
-    def found(parent: Subject, child: Subject) -> list[Claim]:
+    def found(parent: BoundTable, child: BoundTable) -> list[Claim]:
         filled = _with_nulls(parent) & set(child.table.names) - _with_nulls(child)
         names = [name for name in child.table.names if name in filled and hint.column in (name, "")]
         values = {name: hint.values[0] if hint.values else _filling(parent, child, name) for name in names}
@@ -413,7 +413,7 @@ def _fill(hint: Hint) -> Claim:
 def _replaced(hint: Hint) -> Claim:
     """Values replaced in every column that changed."""
 
-    def found(parent: Subject, child: Subject) -> list[Claim]:
+    def found(parent: BoundTable, child: BoundTable) -> list[Claim]:
         return [claims.replace(name, dict(hint.values), others=hint.text) for name in _changed(parent, child)]
 
     return found_in(f"replace({dict(hint.values)!r})", found)
@@ -422,7 +422,7 @@ def _replaced(hint: Hint) -> Claim:
 def _rounded(digits: int) -> Claim:
     """Every column that changed, as many at a time as one receipt has proofs for."""
 
-    def found(parent: Subject, child: Subject) -> list[Claim]:
+    def found(parent: BoundTable, child: BoundTable) -> list[Claim]:
         names = _changed(parent, child)
         return [
             claims.rounded(*names[at : at + _ROUNDED], digits=digits) for at in range(0, len(names), _ROUNDED)
@@ -431,7 +431,7 @@ def _rounded(digits: int) -> Claim:
     return found_in(f"rounded(digits={digits!r})", found)
 
 
-def _changed(parent: Subject, child: Subject) -> list[str]:
+def _changed(parent: BoundTable, child: BoundTable) -> list[str]:
     """The columns that hold other values than the parent's of the same name."""
     known = {*parent.table.column_digests}
     columns = zip(child.table.names, child.table.column_digests, strict=True)
@@ -442,7 +442,7 @@ def _filled_along(method: str) -> Claim:
     """Nulls of every column that lost some, filled from other rows."""
     fill = claims.ffill if method == "ffill" else claims.bfill
 
-    def found(parent: Subject, child: Subject) -> list[Claim]:
+    def found(parent: BoundTable, child: BoundTable) -> list[Claim]:
         filled, known = _with_nulls(parent), {*parent.table.column_digests}
         columns = zip(child.table.names, child.table.column_digests, strict=True)
         return [fill(name) for name, digest in columns if name in filled and digest not in known]
@@ -450,11 +450,11 @@ def _filled_along(method: str) -> Claim:
     return found_in(f"{method}()", found)
 
 
-def _with_nulls(subject: Subject) -> set[str]:
+def _with_nulls(subject: BoundTable) -> set[str]:
     return {each.name for each in subject.table.columns if each.null is not None and each.null.any()}
 
 
-def _filling(parent: Subject, child: Subject, name: str) -> object:
+def _filling(parent: BoundTable, child: BoundTable, name: str) -> object:
     """What stands in the first row that was null. That it stands in all of them is for the claim to say."""
     null = parent.table.column(name).null
     assert null is not None
@@ -464,7 +464,7 @@ def _filling(parent: Subject, child: Subject, name: str) -> object:
 def _reworded(name: str) -> Claim:
     """A column of few texts or numbers of which a function was taken, as a dictionary: of texts, those that changed."""
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         theirs, ours = (source_of(each).column(name) for each in (parent, child))
         aligned(theirs.source, ours.source)
         texts, pairs = ours.type == theirs.type, {}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim, Keys, call, column_names, first_that_holds, resolved
 from zkp_nb.statements.expressions import formula as trees
 from zkp_nb.statements.expressions import parser as reading
@@ -19,7 +20,6 @@ from zkp_nb.statements.rows import folds as crossed
 from zkp_nb.statements.rows import stratified
 from zkp_nb.statements.rows.subsets import is_split
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject
 
 __all__ = [
     "contains",
@@ -147,7 +147,7 @@ def rows_without(other: object) -> Claim:
     is made for the proof.
     """
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         right = resolved(subject, other)
         parents = [each for each in subject.parent() if each.dataset_id != right.dataset_id]
         return first_that_holds(
@@ -181,7 +181,7 @@ def folds(*others: object, rests: Sequence[object] = (), key: Keys | None = None
     """
     names, outside = None if key is None else column_names(key), tuple(rests)
 
-    def state(parent: Subject, parts: Sequence[Subject]) -> Statement:
+    def state(parent: BoundTable, parts: Sequence[BoundTable]) -> Statement:
         trained = [resolved(parts[0], rest) for rest in outside]
         return crossed.state_folds(parent, parts, trained, names)
 
@@ -191,14 +191,14 @@ def folds(*others: object, rests: Sequence[object] = (), key: Keys | None = None
 
 def of_parts(
     others: Sequence[object],
-    state: Callable[[Subject, Sequence[Subject]], Statement],
+    state: Callable[[BoundTable, Sequence[BoundTable]], Statement],
     besides: Sequence[object] = (),
-) -> Callable[[Subject], Statement]:
+) -> Callable[[BoundTable], Statement]:
     """States something about a whole and its parts: the subject is the whole where the others are all of it, else the
     first part of a parent.
     """
 
-    def stated(subject: Subject) -> Statement:
+    def stated(subject: BoundTable) -> Statement:
         parts = [resolved(subject, other) for other in others]
         if is_split(subject, parts):
             first = replace(parts[0], resolve=subject.resolve, commit=subject.commit)

@@ -9,6 +9,7 @@ from math import isfinite
 from typing import Any, Literal, get_args
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim, Keys, call, column_names, first_that_holds, of_a_parent, resolved
 from zkp_nb.statements.claims.auditing import known_values
 from zkp_nb.statements.groups import aggregates as grouptotals
@@ -28,7 +29,6 @@ from zkp_nb.statements.rows import hconcat as sidebyside
 from zkp_nb.statements.rows import labelled_concat as labelled
 from zkp_nb.statements.rows import nulls as missing
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject
 
 __all__ = [
     "anti_join",
@@ -67,7 +67,7 @@ def concat(*frames: object) -> Claim:
         frames: 2 to 8 frames or datasets.
     """
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         return together.state_concat([resolved(subject, frame) for frame in frames], subject)
 
     return Claim(f"concat(<{len(frames)} frames>)", state)
@@ -81,7 +81,7 @@ def labelled_concat(*frames: object, into: str) -> Claim:
         into: a column that has one value beside the rows of each frame, which the proof then tells.
     """
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         return labelled.state_labelled([resolved(subject, frame) for frame in frames], subject, into)
 
     return Claim(f"labelled_concat(<{len(frames)} frames>, into={into!r})", state)
@@ -94,7 +94,7 @@ def side_by_side(*frames: object) -> Claim:
         frames: 2 to 8 frames or datasets with as many rows.
     """
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         return sidebyside.state_side_by_side([resolved(subject, frame) for frame in frames], subject)
 
     return Claim(f"side_by_side(<{len(frames)} frames>)", state)
@@ -154,7 +154,7 @@ def class_balance(label: str, *others: object, values: Iterable[object] | None =
     """
     known = None if values is None else list(values)
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         parts = [subject, *(resolved(subject, other) for other in others)]
         return balance.state_balance(parts, label, known)
 
@@ -380,7 +380,7 @@ def flag_known(
     """
     ours, theirs = _keys(on, other_on)
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         second = resolved(child, other)
         return keyflags.state_key_flagged(parent, second, child, into, ours, theirs, anti=anti)
 
@@ -398,7 +398,7 @@ def disjoint_keys(other: object, on: Keys, other_on: Keys | None = None) -> Clai
     """
     ours, theirs = _keys(on, other_on)
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         return semijoins.state_disjoint_keys(subject, resolved(subject, other), ours, theirs)
 
     return Claim(f"disjoint_keys(<frame>, {on!r})", state)
@@ -428,10 +428,12 @@ def _semi_join(name: str, right: object, on: Keys, right_on: Keys | None, *, ant
     )
 
 
-def _with_parent(text: str, right: object, state: Callable[[Subject, Subject, Subject], Statement]) -> Claim:
+def _with_parent(
+    text: str, right: object, state: Callable[[BoundTable, BoundTable, BoundTable], Statement]
+) -> Claim:
     """A claim about the subject, its first fitting parent and another frame."""
 
-    def stated(subject: Subject) -> Statement:
+    def stated(subject: BoundTable) -> Statement:
         other = resolved(subject, right)
         parents = [each for each in subject.parent() if each.dataset_id != other.dataset_id]
         return first_that_holds(parents, subject, lambda left, child: state(left, other, child))

@@ -11,15 +11,15 @@ from contextlib import suppress
 from dataclasses import replace
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim
-from zkp_nb.statements.claims.bytable import made_of, stated_of
+from zkp_nb.statements.claims.data_dependent import made_of, stated_of
 from zkp_nb.statements.claims.estimators import ModelUnclear
-from zkp_nb.statements.claims.modelsteps import Method, steps_of
+from zkp_nb.statements.claims.model_steps import Method, steps_of
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.inference.columnsteps import digests, with_columns
 from zkp_nb.statements.inference.paths import path
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Table
 
 
@@ -39,7 +39,7 @@ def predicted(column: str, model: object, *, method: Method = "predict") -> Clai
     """
     steps = steps_of(column, model, method)
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         *before, parent = _without_column(subject, column)
         statement = _stated(parent, subject, column, steps)
         return conjunction([*before, statement])
@@ -74,7 +74,7 @@ def _text(model: object, method: Method) -> str:
     return "\n".join(map(repr, steps_of("", model, method)))
 
 
-def _without_column(subject: Subject, column: str) -> tuple[*tuple[Statement, ...], Subject]:
+def _without_column(subject: BoundTable, column: str) -> tuple[*tuple[Statement, ...], BoundTable]:
     """The table without its predictions, and before it how that came from the parents where none of them is it.
 
     Raises:
@@ -96,12 +96,12 @@ def _without_column(subject: Subject, column: str) -> tuple[*tuple[Statement, ..
     )
 
 
-def _rest(subject: Subject, column: str) -> dict[str, bytes]:
+def _rest(subject: BoundTable, column: str) -> dict[str, bytes]:
     """What stands for the values of all other columns."""
     return {name: digest for name, digest in digests(subject.table).items() if name != column}
 
 
-def _stated(parent: Subject, child: Subject, column: str, steps: Sequence[Claim]) -> Statement:
+def _stated(parent: BoundTable, child: BoundTable, column: str, steps: Sequence[Claim]) -> Statement:
     """All steps in one statement, with the tables in between committed; a number may need no rounding at last."""
     *before, last = steps
     if last.rounds and source_of(child).column(column).type.kind == "float64":

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.statements.columns import abs as magnitudes
 from zkp_nb.statements.columns import binning, flagged, parsing, quotients, roots, scaling
@@ -21,7 +22,6 @@ from zkp_nb.statements.expressions.parser import read_predicate
 from zkp_nb.statements.inference import making, makingtotals
 from zkp_nb.statements.rows import nulls as missing
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject
 from zkp_nb.statements.windows import cummax as runningextremes
 from zkp_nb.statements.windows import partitioned as ingroups
 from zkp_nb.statements.windows import partitioned_cummax as groupextremesofar
@@ -191,7 +191,7 @@ def parsed(
     written = (formats,) if isinstance(formats, str) else tuple(formats)
     told = None if missing is None else tuple(missing)
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         names = columns or parsing.became_values(parent, child)
         if not names:
             raise StatementError(
@@ -395,7 +395,7 @@ def _running_extreme(
 ) -> Claim:
     target, keys = into or column, column_names(within)
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         if keys:
             return groupextremesofar.state_extreme_in_groups(
                 parent, child, keys, column, target, greatest=greatest
@@ -454,7 +454,7 @@ def _in_groups(
     keys = column_names(within)
     target = into or column or ""
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         # Not before: code that does so is told why nothing is proven of it.
         if not {1, -1}.issuperset(periods):
             raise StatementError(
@@ -466,7 +466,7 @@ def _in_groups(
     given = [] if column is None else [column]
     text = call(name, *given, *periods, within=list(keys), into=target)
 
-    def makes(table: Subject) -> Column:
+    def makes(table: BoundTable) -> Column:
         if column is None:
             return making.numbered(table, keys, target)
         if function == "running-sum":
@@ -487,7 +487,7 @@ def _shift(name: str, column: str, periods: int, into: str | None, *, difference
         )
     )
 
-    def makes(table: Subject) -> Column:
+    def makes(table: BoundTable) -> Column:
         other = making.shifted(table, column, target, periods)
         return making.less(table, column, other) if difference else other
 

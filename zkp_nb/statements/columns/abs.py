@@ -11,6 +11,7 @@ from typing import ClassVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
@@ -19,7 +20,6 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import quoted, register
-from zkp_nb.statements.subject import Subject
 
 _KINDS = ("int", "decimal", "duration")
 
@@ -61,7 +61,7 @@ class Abs(OneColumn):
         return wrong
 
 
-def state_magnitude(parent: Subject, child: Subject, column: str, into: str) -> OneColumn:
+def state_magnitude(parent: BoundTable, child: BoundTable, column: str, into: str) -> OneColumn:
     """States that a column of the child is the parent's without its sign. Raises as `checked`."""
     statement = Abs(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into)
     return checked(statement, parent, child)

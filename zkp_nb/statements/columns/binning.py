@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.literals import value_of
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
@@ -36,7 +37,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import LIMB_BITS
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table.cells import Cells
 
 MAX_BINS: Final = 12
@@ -238,8 +238,8 @@ def _bounds(column: SourceColumn, bins: Sequence[Bin], side: str) -> Cells:
 
 
 def state_cut(
-    parent: Subject,
-    child: Subject,
+    parent: BoundTable,
+    child: BoundTable,
     name: str,
     into: str,
     edges: Sequence[object],

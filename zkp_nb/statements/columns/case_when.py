@@ -12,6 +12,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.columns.derive import differing, equations_of, written
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.formula import Constant, Formula, Predicate, formula_text, predicate_text
@@ -19,22 +20,21 @@ from zkp_nb.statements.expressions.polynomials import apart, constants_as_litera
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, of_any
 from zkp_nb.statements.expressions.resolved import Tree, holds, literals, parts_of, resolve
 from zkp_nb.statements.expressions.values import document_of, holding, member_of
-from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
+from zkp_nb.statements.gadgets.predicate_witness import answered, with_bits
 from zkp_nb.statements.naming import spelled
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Part, Statement, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, Statement, name_of, quoted, register
 
 MAX_CASES: Final = 12
 
 
-class Chosen(Part):
+class Chosen(DocumentModel):
     """A value, and where it stands.
 
     Attributes:
@@ -125,7 +125,11 @@ def value_text(value: Formula) -> str:
 
 
 def state_choice(
-    parent: Subject, child: Subject, into: str, cases: Sequence[tuple[Predicate, Formula]], otherwise: Formula
+    parent: BoundTable,
+    child: BoundTable,
+    into: str,
+    cases: Sequence[tuple[Predicate, Formula]],
+    otherwise: Formula,
 ) -> Choice:
     """States that a column of the child has the value of the first predicate that holds of the parent's row.
 

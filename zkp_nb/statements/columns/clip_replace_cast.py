@@ -14,6 +14,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name, Names, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, of_any, ranged
 from zkp_nb.statements.expressions.resolved import (
@@ -42,8 +43,7 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.statement import Part, Statement, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import DocumentModel, Statement, listed, name_of, quoted, register
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import scaled
@@ -86,7 +86,7 @@ class Rewriting(Statement):
         equations.close()
 
 
-class Clipped(Part):
+class Clipped(DocumentModel):
     """A column and its bounds, literals; None for none."""
 
     column: Name
@@ -196,7 +196,7 @@ class _End(NamedTuple):
         return cls(cell, cell * right)
 
 
-class Replacement(Part):
+class Replacement(DocumentModel):
     """A value and what stands in its place, literals; None is null."""
 
     old: Any
@@ -418,7 +418,7 @@ def _word(value: object) -> str:
 R = TypeVar("R", bound=Rewriting)
 
 
-def checked(statement: R, parent: Subject, child: Subject) -> R:
+def checked(statement: R, parent: BoundTable, child: BoundTable) -> R:
     """The statement, if it holds.
 
     Raises:
@@ -432,7 +432,7 @@ def checked(statement: R, parent: Subject, child: Subject) -> R:
     return statement
 
 
-def state_clip(parent: Subject, child: Subject, bounds: Mapping[str, tuple[object, object]]) -> Clip:
+def state_clip(parent: BoundTable, child: BoundTable, bounds: Mapping[str, tuple[object, object]]) -> Clip:
     """States that the child is the parent with columns cut off at bounds. Raises as `checked`."""
     source = source_of(parent)
     columns = []
@@ -456,7 +456,7 @@ def _bound(value: object, theirs: SourceColumn, output: Source) -> Any:
 
 
 def state_replace(
-    parent: Subject, child: Subject, name: str, values: Mapping[Any, object], keep_others: bool
+    parent: BoundTable, child: BoundTable, name: str, values: Mapping[Any, object], keep_others: bool
 ) -> Replace:
     """States that the child is the parent with values replaced by a dictionary. Raises as `checked`."""
     theirs, ours = source_of(parent).column(name), source_of(child).column(name)
@@ -485,7 +485,7 @@ def state_replace(
     return checked(statement, parent, child)
 
 
-def state_cast(parent: Subject, child: Subject, names: Sequence[str]) -> Cast:
+def state_cast(parent: BoundTable, child: BoundTable, names: Sequence[str]) -> Cast:
     """States that columns of the child are the parent's in other types; all whose types differ where none is named.
 
     Raises as `checked`.

@@ -13,19 +13,19 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import groups, places, taken
@@ -115,7 +115,7 @@ def _numbers(output: Source, name: str, *, nulls: bool) -> SourceColumn:
     return column
 
 
-def state_codes(parent: Subject, child: Subject, by: Sequence[str], into: str) -> Codes:
+def state_codes(parent: BoundTable, child: BoundTable, by: Sequence[str], into: str) -> Codes:
     """States that a column of the child numbers the different keys of the parent, from 0 on and each by itself.
 
     Raises:
@@ -141,7 +141,7 @@ def state_codes(parent: Subject, child: Subject, by: Sequence[str], into: str) -
     )
     check_follows(parent, child, {into: wrong})
     known = Table(len(rows), tuple(data_of(key).take(rows).never_null() for key in keys))
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     hidden.add(known, f"{child.name}: keys")
     statement = Codes(
         inputs=(parent.dataset_id,),

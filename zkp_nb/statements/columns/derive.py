@@ -16,6 +16,7 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions import polynomials
 from zkp_nb.statements.expressions.formula import (
     Arithmetic,
@@ -36,14 +37,13 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.statement import Part, Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import FIELD_MODULUS, Cells, blocks
 from zkp_nb.table.types import MAX_SCALE, UNITS
 
 
-class Derived(Part):
+class Derived(DocumentModel):
     """A column of the output: its name, and the formula that gives it."""
 
     name: str
@@ -203,7 +203,7 @@ def calculated(source: Source, output: SourceColumn, formula: Formula) -> list[S
     return columns
 
 
-def state_derive(parent: Subject, child: Subject, formulas: Mapping[str, Formula]) -> Derive:
+def state_derive(parent: BoundTable, child: BoundTable, formulas: Mapping[str, Formula]) -> Derive:
     """States how the columns of the child follow from those of the parent, row by row.
 
     Args:

@@ -8,21 +8,21 @@ from typing import ClassVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.formula import Predicate, columns_of, predicate_text
 from zkp_nb.statements.expressions.polynomials import apart
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import Tree, holds, literals, resolve
 from zkp_nb.statements.expressions.values import cells_of, present_of
-from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits, any_null
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
+from zkp_nb.statements.gadgets.predicate_witness import answered, with_bits
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 
 
 @register
@@ -88,7 +88,7 @@ def flag_column(output: Source, name: str, *, nulls: bool) -> SourceColumn:
     return column
 
 
-def state_flagged(parent: Subject, child: Subject, into: str, predicate: Predicate) -> Flagged:
+def state_flagged(parent: BoundTable, child: BoundTable, into: str, predicate: Predicate) -> Flagged:
     """States that a column of the child says whether the predicate holds of the parent's row.
 
     Raises:

@@ -7,12 +7,12 @@ from typing import Any, Final
 
 import numpy as np
 
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim, call, found_in, of_a_parent
 from zkp_nb.statements.columns import one_hot as onehot
 from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.values import COMMON, cells_of, present_of, value_at
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.subject import Subject, source_of
 
 
 def flags(prefixes: Mapping[str, str], *, first_dropped: bool) -> Claim:
@@ -24,7 +24,7 @@ def flags(prefixes: Mapping[str, str], *, first_dropped: bool) -> Claim:
         first_dropped: one value of each column has no flag, and may be named.
     """
 
-    def found(parent: Subject, child: Subject) -> Sequence[Claim]:
+    def found(parent: BoundTable, child: BoundTable) -> Sequence[Claim]:
         source, output = source_of(parent), source_of(child)
         before = {name: f"{prefix}_" if (prefix := prefixes.get(name, name)) else "" for name in source.names}
         claims = []

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.gadgets.equations import Equations, check_follows
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, name_of, quoted
-from zkp_nb.statements.subject import Subject, records_of, source_of
 
 
 class OneColumn(Statement):
@@ -69,7 +69,7 @@ def keep_nulls(builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> No
         builder.require(theirs.source, null * builder.column(ours))
 
 
-def checked(statement: OneColumn, parent: Subject, child: Subject, *witnesses: Subject) -> OneColumn:
+def checked(statement: OneColumn, parent: BoundTable, child: BoundTable, *witnesses: BoundTable) -> OneColumn:
     """The statement, if it holds.
 
     Raises:

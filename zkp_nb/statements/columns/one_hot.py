@@ -17,6 +17,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import MAX_MEMBERS, Member, OneOf, holds
@@ -28,7 +29,7 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import (
-    Part,
+    DocumentModel,
     Statement,
     count_of,
     listed,
@@ -37,7 +38,6 @@ from zkp_nb.statements.statement import (
     register,
     value_text,
 )
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells
 
@@ -47,7 +47,7 @@ GROUP: Final = MAX_MEMBERS
 MAX_FLAGS: Final = 120
 
 
-class Flag(Part):
+class Flag(DocumentModel):
     """A column of the output that is 1 where the column holds a value, else 0.
 
     Attributes:
@@ -171,7 +171,11 @@ def text_number(builder: Builder, member: Member) -> Expr:
 
 
 def state_one_hot(
-    parent: Subject, child: Subject, name: str, flags: Mapping[Any, str] | None, others: Sequence[object]
+    parent: BoundTable,
+    child: BoundTable,
+    name: str,
+    flags: Mapping[Any, str] | None,
+    others: Sequence[object],
 ) -> OneHot:
     """States that a column of the parent stands in the child as flags.
 

@@ -20,6 +20,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
 from zkp_nb.srs import table_depth
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.columns.format_inference import Value, bounds_of, formats_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.formats import Listing, Rule, listing
@@ -33,8 +34,15 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import Extent
 from zkp_nb.statements.programs.sources import Listed, Source, SourceColumn
-from zkp_nb.statements.statement import Part, Statement, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import (
+    DocumentModel,
+    Statement,
+    listed,
+    name_of,
+    quoted,
+    register,
+    value_text,
+)
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import hash_scalar
 from zkp_nb.table.vectors import Places, places
@@ -47,7 +55,7 @@ _NOTHING: Final = ("", "na", "n/a", "nan", "null", "none", "nil", "unknown", "mi
 Text = Annotated[str, Field(max_length=80)]
 
 
-class Parsed(Part):
+class Parsed(DocumentModel):
     """A column of the output that says what the texts of one of the input mean.
 
     Attributes:
@@ -84,7 +92,7 @@ class Parsed(Part):
         ours = output.column(self.into)
         return _Sides(text_column(source, self.column), ours, listing(self.rule, ours.type))
 
-    def holds(self, parent: Subject, child: Subject) -> bool:
+    def holds(self, parent: BoundTable, child: BoundTable) -> bool:
         """Whether it is true of every row; raises as `sides`."""
         return not self.sides(source_of(parent), source_of(child)).wrong().any()
 
@@ -194,7 +202,7 @@ class Parsing(Statement):
         )
 
 
-def state_parsed(parent: Subject, child: Subject, columns: Sequence[Parsed]) -> Parsing:
+def state_parsed(parent: BoundTable, child: BoundTable, columns: Sequence[Parsed]) -> Parsing:
     """States that columns of the child are what texts of the parent say.
 
     Raises:
@@ -209,7 +217,7 @@ def state_parsed(parent: Subject, child: Subject, columns: Sequence[Parsed]) -> 
     return statement
 
 
-def made(table: Subject, column: Parsed, type_: ColumnType) -> Column:
+def made(table: BoundTable, column: Parsed, type_: ColumnType) -> Column:
     """The column that the texts of a table say.
 
     Raises:
@@ -224,7 +232,7 @@ def made(table: Subject, column: Parsed, type_: ColumnType) -> Column:
     return Column.of(column.into, type_, (allowed.cells(3)[at],), null if null.any() else None)
 
 
-def became_values(parent: Subject, child: Subject) -> list[str]:
+def became_values(parent: BoundTable, child: BoundTable) -> list[str]:
     """Texts that became numbers, dates or times under the same names."""
     texts = {each.name for each in parent.table.columns if each.type.kind == "text"}
     return [each.name for each in child.table.columns if each.name in texts and each.type.kind in _READ]
@@ -255,7 +263,7 @@ class Asked(NamedTuple):
     high: object = None
     missing: tuple[str, ...] | None = None
 
-    def of(self, parent: Subject, child: Subject) -> Parsed:
+    def of(self, parent: BoundTable, child: BoundTable) -> Parsed:
         """The part of a document, with bounds that tell little of the values.
 
         Raises:

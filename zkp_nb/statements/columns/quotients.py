@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, rounding
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.literals import exact_number, number_literal
@@ -32,7 +33,6 @@ from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import Statement, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table.cells import FIELD_MODULUS, blocks, to_ints
 
 _NARROW: Final = 32
@@ -203,7 +203,7 @@ class Quotient(Statement):
 
 
 def state_quotient(
-    parent: Subject, child: Subject, left: str, right: str, into: str, multiply: object, digits: int
+    parent: BoundTable, child: BoundTable, left: str, right: str, into: str, multiply: object, digits: int
 ) -> Quotient:
     """States that a column of the child is the rounded quotient of two of the parent's.
 

@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, rounding
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
@@ -28,7 +29,6 @@ from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import quoted, register
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table.cells import FIELD_MODULUS
 
 
@@ -153,7 +153,7 @@ class Root(OneColumn):
         return wrong
 
 
-def state_root(parent: Subject, child: Subject, column: str, into: str, digits: int) -> OneColumn:
+def state_root(parent: BoundTable, child: BoundTable, column: str, into: str, digits: int) -> OneColumn:
     """States that a column of the child is the square root of the parent's, rounded. Raises as `checked`."""
     if type(digits) is not int or not 0 <= digits <= MAX_DIGITS:
         raise StatementError(f"Digits are a whole number from 0 to {MAX_DIGITS}.")

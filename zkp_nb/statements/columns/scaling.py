@@ -20,6 +20,7 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.literals import exact_number, number_literal
 from zkp_nb.statements.expressions.number_format import unit_text
@@ -34,8 +35,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words
-from zkp_nb.statements.statement import Part, Statement, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import DocumentModel, Statement, listed, name_of, quoted, register
 from zkp_nb.table.cells import FIELD_MODULUS, to_ints
 
 Rule = OneOf["nearest", "down", "up", "remainder"]
@@ -54,7 +54,7 @@ Numbers: TypeAlias = "npt.NDArray[Any]"
 """Integers of one row each, int64 or, where these could overflow, Python's own."""
 
 
-class Scaled(Part):
+class Scaled(DocumentModel):
     """A column of the output that follows from one of the input.
 
     Attributes:
@@ -326,7 +326,7 @@ def _quotient(builder: Builder, division: Division, y: Expr) -> Expr:
     return y if division.step == 1 else y * builder.inverse(builder.constant(division.step))
 
 
-def state_scaled(parent: Subject, child: Subject, columns: Sequence[Scaled]) -> Scaling:
+def state_scaled(parent: BoundTable, child: BoundTable, columns: Sequence[Scaled]) -> Scaling:
     """States that columns of the child are scaled and rounded ones of the parent.
 
     Raises:
@@ -343,7 +343,9 @@ def state_scaled(parent: Subject, child: Subject, columns: Sequence[Scaled]) -> 
     return statement
 
 
-def state_rounded(parent: Subject, child: Subject, names: Sequence[str], digits: int, rule: Rule) -> Scaling:
+def state_rounded(
+    parent: BoundTable, child: BoundTable, names: Sequence[str], digits: int, rule: Rule
+) -> Scaling:
     """States that columns of the child are the parent's, rounded; all that have more digits where none is named.
 
     Raises as `state_scaled`.

@@ -14,6 +14,7 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.columns.time_part import column_with, parts, state_time_part
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -25,7 +26,6 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 
 TimeUnit = OneOf["week", "day", "hour", "minute", "second"]
 Month = OneOf["month"]
@@ -140,7 +140,7 @@ def started(source: Source, name: str, unit: TimeUnit | Month, *, dates: bool) -
 
 
 def state_time_floor(
-    parent: Subject, child: Subject, column: str, into: str, unit: TimeUnit | Month
+    parent: BoundTable, child: BoundTable, column: str, into: str, unit: TimeUnit | Month
 ) -> OneColumn:
     """States that a column of the child is the parent's, cut off at the start of a unit. Raises as `checked`."""
     if unit == "month":

@@ -16,6 +16,7 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.columns.calendar import (
     FIRST,
     DatePart,
@@ -29,14 +30,13 @@ from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ranged
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, present_of
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table
 
 TimePart = OneOf["year", "quarter", "month", "day", "yearday", "weekday", "hour", "minute", "second"]
@@ -198,7 +198,7 @@ def parts(column: SourceColumn, part: TimePart | MonthStart) -> npt.NDArray[np.i
 
 
 def state_time_part(
-    parent: Subject, child: Subject, column: str, into: str, part: TimePart | MonthStart
+    parent: BoundTable, child: BoundTable, column: str, into: str, part: TimePart | MonthStart
 ) -> OneColumn:
     """States that a column of the child is a part of a time of the parent's.
 
@@ -208,7 +208,7 @@ def state_time_part(
     if of_calendar(part):
         check(units(times, part)[present_of(times)], part)
     passed = Column.of("units", ColumnType.integer(), (units(times, part),), None)
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     tried = hidden.add(Table(parent.table.n_rows, (passed,)), f"{child.name}: {part}s")
 
     def counted_from(first: int) -> OneColumn:

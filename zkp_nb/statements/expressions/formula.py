@@ -20,7 +20,7 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.naming import spelled
-from zkp_nb.statements.statement import Part, quoted
+from zkp_nb.statements.statement import DocumentModel, quoted
 
 Comparison = OneOf["<", "<=", ">", ">=", "==", "!="]
 
@@ -46,7 +46,7 @@ def too_deep() -> StatementError:
     )
 
 
-class _Node(Part):
+class _Node(DocumentModel):
     """Base of predicates and formulas. Their depth is limited as they are built, so that no traversal overflows."""
 
     def __init__(self, /, **fields: Any) -> None:
@@ -54,7 +54,7 @@ class _Node(Part):
         if self._depth > MAX_DEPTH:
             raise too_deep()
 
-    # As in `Part`: documents are not read through this function. The JSON parser limits their depth.
+    # As in `DocumentModel`: documents are not read through this function. The JSON parser limits their depth.
     __init__.__pydantic_base_init__ = True  # type: ignore[attr-defined]
 
     @cached_property

@@ -15,17 +15,17 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, check_numeric
 from zkp_nb.statements.expressions.literals import exact_number, number_literal
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.values import cells_of
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum
 from zkp_nb.statements.statement import RESULT_LIMIT, Statement, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import wide_from_ints
 
@@ -117,7 +117,7 @@ def _summable(source: Source, name: str, measure: Measure) -> SourceColumn:
     return column
 
 
-def state_within(subject: Subject, measure: Measure, name: str, low: object, high: object) -> Within:
+def state_within(subject: BoundTable, measure: Measure, name: str, low: object, high: object) -> Within:
     """States that a sum or mean lies between two bounds.
 
     Raises:
@@ -134,7 +134,7 @@ def state_within(subject: Subject, measure: Measure, name: str, low: object, hig
             f"The {measure} of {name!r} in `{subject.name}` is not between {low} and {high}."
         )
     held = Column.of("total", _HIDDEN, (np.ascontiguousarray(wide_from_ints([total])),), None)
-    hidden = HiddenTables(subject)
+    hidden = WitnessTables(subject)
     hidden.add(Table(1, (held,)), f"{subject.name}: {measure}")
     statement = Within(
         inputs=(subject.dataset_id,),

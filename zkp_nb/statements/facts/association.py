@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
 from zkp_nb.statements.expressions.number_format import SHOWN_DIGITS, plain, shown
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -28,7 +29,7 @@ from zkp_nb.statements.programs.witness import integer_dot, power_sums
 from zkp_nb.statements.statement import (
     ColumnSum,
     Digits,
-    Part,
+    DocumentModel,
     count_of,
     decimal_number,
     decimal_text,
@@ -37,14 +38,13 @@ from zkp_nb.statements.statement import (
     quoted,
     register,
 )
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table.vectors import taken
 
 _MOMENTS: Final = ((1, 0), (0, 1), (2, 0), (0, 2), (1, 1))
 """Powers of x and y in the sums, in the order in which a program weights them; the count comes last."""
 
 
-class Pair(Part):
+class Pair(DocumentModel):
     """Sums over the rows in which both columns have values, exactly, with all digits of their scales."""
 
     x: Name
@@ -209,7 +209,7 @@ def _scale(column: SourceColumn) -> int:
     return column.type.scale or 0
 
 
-def state_covariances(subject: Subject, names: Sequence[str], ddof: int) -> Covariances:
+def state_covariances(subject: BoundTable, names: Sequence[str], ddof: int) -> Covariances:
     """Computes and states covariances of every pair of the columns.
 
     Raises:
@@ -222,7 +222,7 @@ def state_covariances(subject: Subject, names: Sequence[str], ddof: int) -> Cova
     return Covariances(inputs=(subject.dataset_id,), columns=tuple(names), pairs=pairs, ddof=ddof)
 
 
-def state_correlations(subject: Subject, names: Sequence[str]) -> Correlations:
+def state_correlations(subject: BoundTable, names: Sequence[str]) -> Correlations:
     """Computes and states Pearson correlations of every pair; raises as `state_covariances`."""
     pairs = pairs_of(subject, names, least=2)
     for pair in pairs:
@@ -230,7 +230,7 @@ def state_correlations(subject: Subject, names: Sequence[str]) -> Correlations:
     return Correlations(inputs=(subject.dataset_id,), columns=tuple(names), pairs=pairs)
 
 
-def pairs_of(subject: Subject, names: Sequence[str], least: int) -> tuple[Pair, ...]:
+def pairs_of(subject: BoundTable, names: Sequence[str], least: int) -> tuple[Pair, ...]:
     """The sums of every pair of the columns; raises as `state_covariances`.
 
     Args:

@@ -8,13 +8,13 @@ from typing import Any, ClassVar
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.literals import literal, value_of
 from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound, of_cells
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 
 
 @register
@@ -81,7 +81,7 @@ def bounds_of(column: SourceColumn, low: object, high: object) -> tuple[int, int
     return least, greatest
 
 
-def state_between(subject: Subject, name: str, low: object, high: object) -> Between:
+def state_between(subject: BoundTable, name: str, low: object, high: object) -> Between:
     """States bounds of a column.
 
     Raises:

@@ -16,18 +16,18 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name, Names, distinct
 from zkp_nb.statements.expressions.values import data_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, different, keyed, occurrences, present
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table, vectors
 
 
@@ -92,7 +92,7 @@ class Dependency(Statement):
         family.among(theirs[0].source, right, "occurrences", counts)
 
 
-def state_dependency(subject: Subject, names: Sequence[str], dependents: Sequence[str]) -> Dependency:
+def state_dependency(subject: BoundTable, names: Sequence[str], dependents: Sequence[str]) -> Dependency:
     """States that some columns determine others.
 
     Raises:
@@ -118,7 +118,7 @@ def state_dependency(subject: Subject, names: Sequence[str], dependents: Sequenc
         with suppress(ProgramTooLarge):
             statement.programs(records_of(subject))
             return statement
-    hidden = HiddenTables(subject)
+    hidden = WitnessTables(subject)
     hidden.add(_witness(columns, len(names)), f"{subject.name}: keys")
     return hidden.committed(statement.model_copy(update={"witnesses": hidden.ids}))
 

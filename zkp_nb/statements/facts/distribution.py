@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name
 from zkp_nb.statements.expressions.formula import Predicate, predicate_text
 from zkp_nb.statements.expressions.literals import value_of
@@ -32,15 +33,14 @@ from zkp_nb.statements.expressions.values import (
     published,
     slots,
 )
-from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
+from zkp_nb.statements.gadgets.predicate_witness import answered, with_bits
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Entry, Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.table import column_of, vectors
 from zkp_nb.table.cells import Cells, to_ints
 from zkp_nb.table.scalars import is_null
@@ -61,7 +61,7 @@ Count = Annotated[int, Field(ge=0)]
 Several = Annotated[int, Field(gt=0)]
 
 
-class ValueCount(Part):
+class ValueCount(DocumentModel):
     """How many rows hold a value."""
 
     value: Any
@@ -312,7 +312,7 @@ class Share(Fact):
 # -- results from the data ------------------------------------------------------------------------
 
 
-def state_value_counts(subject: Subject, name: str, values: Iterable[object] | None) -> ValueCounts:
+def state_value_counts(subject: BoundTable, name: str, values: Iterable[object] | None) -> ValueCounts:
     """Counts and states how often each value occurs, the most frequent first.
 
     Args:
@@ -398,7 +398,7 @@ def _check_number(number: int, name: str) -> None:
         )
 
 
-def state_histogram(subject: Subject, name: str, edges: Sequence[object]) -> Histogram:
+def state_histogram(subject: BoundTable, name: str, edges: Sequence[object]) -> Histogram:
     """Counts and states how many values lie in each bin.
 
     Raises:
@@ -430,7 +430,7 @@ def state_histogram(subject: Subject, name: str, edges: Sequence[object]) -> His
     )
 
 
-def state_share(subject: Subject, predicate: Predicate) -> Share:
+def state_share(subject: BoundTable, predicate: Predicate) -> Share:
     """Counts and states how many rows satisfy the predicate.
 
     Raises:

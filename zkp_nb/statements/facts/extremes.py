@@ -13,21 +13,21 @@ from typing import Any, ClassVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, distinct
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cell_of, cells_of, marked, present_of, published, some_values
-from zkp_nb.statements.gadgets.places import Places, marks, placed, pointed, sides
+from zkp_nb.statements.gadgets.selector_encoding import Places, marks, placed, pointed, sides
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import halves
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import Part, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, listed, name_of, quoted, register
 
 
-class Extreme(Part):
+class Extreme(DocumentModel):
     """The least or greatest value of a column."""
 
     column: Name
@@ -79,7 +79,7 @@ class Maximum(_Extremes):
     word: ClassVar[str] = "maximum"
 
 
-class Ends(Part):
+class Ends(DocumentModel):
     """The least and the greatest value of a column."""
 
     column: Name
@@ -156,7 +156,9 @@ def _one_at(column: SourceColumn, cell: int) -> Mask:
     return marked(column.source.extent.rows, found[:1])
 
 
-def state_extremes(subject: Subject, names: Sequence[str], kind: type[Minimum] | type[Maximum]) -> _Extremes:
+def state_extremes(
+    subject: BoundTable, names: Sequence[str], kind: type[Minimum] | type[Maximum]
+) -> _Extremes:
     """Computes and states least or greatest values.
 
     Raises:
@@ -172,7 +174,7 @@ def state_extremes(subject: Subject, names: Sequence[str], kind: type[Minimum] |
     return kind(inputs=(subject.dataset_id,), columns=tuple(found))
 
 
-def state_min_max(subject: Subject, names: Sequence[str]) -> MinMax:
+def state_min_max(subject: BoundTable, names: Sequence[str]) -> MinMax:
     """Computes and states least and greatest values; raises as `state_extremes`."""
     found = []
     for column in distinct(source_of(subject), names):

@@ -9,6 +9,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, Names, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, distance
 from zkp_nb.statements.gadgets.distinct import SMALLER_KEY, Key, compile_distinct
@@ -18,7 +19,6 @@ from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 
@@ -48,7 +48,7 @@ class Unique(Fact):
         compile_distinct(builder, source, columns)
 
 
-def state_unique(subject: Subject, names: Sequence[str]) -> Unique:
+def state_unique(subject: BoundTable, names: Sequence[str]) -> Unique:
     """States that no key occurs twice.
 
     Raises:
@@ -142,7 +142,7 @@ def _occurrences(columns: Sequence[SourceColumn], key: Sequence[SourceColumn]) -
     return vectors.occurrences(keys, hashes)
 
 
-def state_in_key(subject: Subject, names: Sequence[str], other: Subject, key: Sequence[str]) -> InKey:
+def state_in_key(subject: BoundTable, names: Sequence[str], other: BoundTable, key: Sequence[str]) -> InKey:
     """States that every value occurs in another table's columns.
 
     Raises:

@@ -16,6 +16,7 @@ from typing import Annotated, ClassVar, TypeVar
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import SUM_BITS, Fact, Name, check_numeric, distinct
 from zkp_nb.statements.expressions.number_format import grouped, root, shown
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, decimal_digits
@@ -28,7 +29,7 @@ from zkp_nb.statements.statement import (
     RESULT_LIMIT,
     ColumnSum,
     Digits,
-    Part,
+    DocumentModel,
     count_of,
     decimal_number,
     decimal_text,
@@ -37,11 +38,10 @@ from zkp_nb.statements.statement import (
     quoted,
     register,
 )
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table.vectors import taken
 
 
-class Moments(Part):
+class Moments(DocumentModel):
     """Sums of powers of the values of a column that are not null.
 
     Attributes:
@@ -208,7 +208,7 @@ def check_fourths(column: SourceColumn, squares: int) -> None:
 S = TypeVar("S", Skewness, Kurtosis)
 
 
-def state_shape(cls: type[S], subject: Subject, names: Sequence[str], bias: bool) -> S:
+def state_shape(cls: type[S], subject: BoundTable, names: Sequence[str], bias: bool) -> S:
     """Computes and states skewness or kurtosis.
 
     Raises:

@@ -9,6 +9,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Fact, Names, distinct
 from zkp_nb.statements.expressions.values import (
     data_of,
@@ -22,13 +23,12 @@ from zkp_nb.statements.expressions.values import (
 from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import Part, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import DocumentModel, name_of, quoted, register, value_text
 from zkp_nb.table import column_of
 from zkp_nb.table.cells import to_ints
 
 
-class Opened(Part):
+class Opened(DocumentModel):
     """A row by its number, from 0, and its values; None for null."""
 
     row: Annotated[int, Field(ge=0)]
@@ -78,7 +78,7 @@ class Opening(Fact):
         )
 
 
-def state_opening(subject: Subject, rows: Sequence[int], names: Sequence[str]) -> Opening:
+def state_opening(subject: BoundTable, rows: Sequence[int], names: Sequence[str]) -> Opening:
     """Shows rows.
 
     Args:
@@ -113,7 +113,7 @@ def state_opening(subject: Subject, rows: Sequence[int], names: Sequence[str]) -
     return statement
 
 
-def _values(subject: Subject, column: SourceColumn, rows: Sequence[int]) -> list[Any]:
+def _values(subject: BoundTable, column: SourceColumn, rows: Sequence[int]) -> list[Any]:
     """The column's values in some rows, as statements write them."""
     data, present = data_of(column), present_of(column)[list(rows)].tolist()
     if not column.type.is_hashed:

@@ -18,6 +18,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Fact, Names, distinct
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, present_of
@@ -26,7 +27,6 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import Words, words
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table.cells import Cells
 
 
@@ -139,7 +139,7 @@ class _Order:
         return levels, gaps, wrong
 
 
-def longest_order(subject: Subject, names: Sequence[str], descending: Sequence[bool]) -> Sorted:
+def longest_order(subject: BoundTable, names: Sequence[str], descending: Sequence[bool]) -> Sorted:
     """The order of all columns; or of the first ones, where the others have none or a proof has no room for them.
 
     Raises as `state_sorted` does of the first column.
@@ -152,7 +152,7 @@ def longest_order(subject: Subject, names: Sequence[str], descending: Sequence[b
     return state_sorted(subject, names[:1], descending[:1])
 
 
-def state_sorted(subject: Subject, names: Sequence[str], descending: bool | Sequence[bool]) -> Sorted:
+def state_sorted(subject: BoundTable, names: Sequence[str], descending: bool | Sequence[bool]) -> Sorted:
     """States that the rows are in the order of some columns.
 
     Args:

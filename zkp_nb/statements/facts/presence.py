@@ -14,6 +14,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, distinct
 from zkp_nb.statements.expressions.resolved import MAX_MEMBERS
 from zkp_nb.statements.expressions.values import (
@@ -32,8 +33,7 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import Part, count_of, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import DocumentModel, count_of, name_of, quoted, register, value_text
 from zkp_nb.table.cells import FIELD_MODULUS, Cells, to_ints, wide_from_ints
 from zkp_nb.table.scalars import is_null
 
@@ -47,7 +47,7 @@ _DEGREE: Final = 13
 """Rows and nullable columns in one product."""
 
 
-class Row(Part):
+class Row(DocumentModel):
     """Values of the columns; None for null."""
 
     values: tuple[Any, ...]
@@ -268,7 +268,7 @@ def _places(columns: Sequence[SourceColumn], members: Sequence[Members]) -> Cell
 R = TypeVar("R", Contains, Lacks)
 
 
-def state_rows(cls: type[R], subject: Subject, given: Sequence[Mapping[str, object]]) -> R:
+def state_rows(cls: type[R], subject: BoundTable, given: Sequence[Mapping[str, object]]) -> R:
     """States that rows are in a table, or that they are not.
 
     Args:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.conjunctions import MAX_CLAIMS, conjunction
 from zkp_nb.statements.expressions.columns import check_squares, distinct
 from zkp_nb.statements.expressions.values import present_of
@@ -14,10 +15,9 @@ from zkp_nb.statements.facts.keys import state_unique
 from zkp_nb.statements.facts.sums import state_nulls, state_variances
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
 
 
-def state_profile(subject: Subject, names: Sequence[str]) -> Statement:
+def state_profile(subject: BoundTable, names: Sequence[str]) -> Statement:
     """States what is known of columns: nulls; least and greatest values; means and deviations; distinctness.
 
     Each where it exists or holds; distinctness of as many columns as one receipt has room for.
@@ -44,7 +44,7 @@ def state_profile(subject: Subject, names: Sequence[str]) -> Statement:
     return conjunction(statements)
 
 
-def _has_ends(subject: Subject, name: str) -> bool:
+def _has_ends(subject: BoundTable, name: str) -> bool:
     try:
         state_min_max(subject, [name])
     except StatementError:

@@ -20,6 +20,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name
 from zkp_nb.statements.expressions.number_format import plain, shown
 from zkp_nb.statements.expressions.resolved import interval
@@ -31,12 +32,11 @@ from zkp_nb.statements.expressions.values import (
     published,
     some_values,
 )
-from zkp_nb.statements.gadgets.places import Places, placed, sides
+from zkp_nb.statements.gadgets.selector_encoding import Places, placed, sides
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register
 
 SHARE: Final = r"^(0|1|0\.[0-9]{0,30}[1-9])$"
 """A number between 0 and 1 as text."""
@@ -47,7 +47,7 @@ _LONGEST: Final = 30
 Method = OneOf["linear", "nearest-rank"]
 
 
-class Point(Part):
+class Point(DocumentModel):
     """A quantile: p as decimal text, and the values of the one or two ranks that p falls on."""
 
     p: Annotated[str, Field(pattern=SHARE)]
@@ -173,7 +173,7 @@ def _places(column: SourceColumn, values: tuple[int, int], ranks: tuple[int, int
     return placed(lowest, cells == low, (cells == high) & present & (rank < next_rank))
 
 
-def state_quantiles(subject: Subject, name: str, shares: Sequence[object], method: Method) -> Quantiles:
+def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], method: Method) -> Quantiles:
     """Computes and states quantiles.
 
     Raises:

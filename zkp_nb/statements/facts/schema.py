@@ -14,6 +14,7 @@ import numpy as np
 from pydantic import Field, JsonValue
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, distinct
 from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound, of_cells
 from zkp_nb.statements.expressions.resolved import MAX_MEMBERS, Member, OneOf, holds
@@ -27,8 +28,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import Property
-from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.table import ColumnType
 
 _CHALLENGE: Final = "schema/alpha"
@@ -65,7 +65,7 @@ def no_nulls(builder: Builder, source: Source, columns: Sequence[SourceColumn]) 
         column.proven(Property.BOOLEAN_NULLS | Property.ZERO_BEHIND_NULLS)
 
 
-class Rule(Part):
+class Rule(DocumentModel):
     """What the values of a column that are not null are.
 
     Attributes:
@@ -229,7 +229,7 @@ def _have(number: int) -> str:
 # -- from the data --------------------------------------------------------------------------------
 
 
-def state_not_null(subject: Subject, names: Sequence[str]) -> NotNull:
+def state_not_null(subject: BoundTable, names: Sequence[str]) -> NotNull:
     """States that columns have no nulls; all columns where none is named.
 
     Raises:
@@ -242,7 +242,7 @@ def state_not_null(subject: Subject, names: Sequence[str]) -> NotNull:
     return NotNull(inputs=(subject.dataset_id,), columns=tuple(column.name for column in columns))
 
 
-def state_conforms(subject: Subject, schema: Mapping[str, object] | None) -> Conforms:
+def state_conforms(subject: BoundTable, schema: Mapping[str, object] | None) -> Conforms:
     """States that columns hold what their types and a schema allow.
 
     Args:

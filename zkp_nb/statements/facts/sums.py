@@ -15,6 +15,7 @@ from typing import Literal as OneOf
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import (
     Fact,
     Name,
@@ -31,21 +32,20 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum, power_sums
-from zkp_nb.statements.statement import ColumnSum, Part, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import ColumnSum, DocumentModel, count_of, listed, name_of, quoted, register
 
 Number = Annotated[str, Field(pattern=r"^-?[0-9]{1,120}(\.[0-9]{1,80})?( s)?$")]
 """A decimal number as text, durations with their unit."""
 
 
-class Total(Part):
+class Total(DocumentModel):
     """The sum of a column."""
 
     column: Name
     sum: Number
 
 
-class Average(Part):
+class Average(DocumentModel):
     """Sum and number of the values of a column that are not null."""
 
     column: Name
@@ -69,7 +69,7 @@ class Spread(Average):
         return (Fraction(self.squares) - total * total / self.count) / (self.count - ddof)
 
 
-class NullCount(Part):
+class NullCount(DocumentModel):
     """How many values of a column are null."""
 
     column: Name
@@ -276,7 +276,7 @@ def counted(source: Source, column: SourceColumn, count: int, cells: list[Cell],
 # -- results from the data ------------------------------------------------------------------------
 
 
-def state_sums(subject: Subject, names: Sequence[str]) -> Sums:
+def state_sums(subject: BoundTable, names: Sequence[str]) -> Sums:
     """Computes and states sums. Raises StatementError for columns without one."""
     return Sums(
         inputs=(subject.dataset_id,),
@@ -287,7 +287,7 @@ def state_sums(subject: Subject, names: Sequence[str]) -> Sums:
     )
 
 
-def state_means(subject: Subject, names: Sequence[str]) -> Means:
+def state_means(subject: BoundTable, names: Sequence[str]) -> Means:
     """Computes and states means. Raises StatementError for columns without one."""
     return Means(
         inputs=(subject.dataset_id,),
@@ -303,7 +303,7 @@ def state_means(subject: Subject, names: Sequence[str]) -> Means:
 
 
 def state_variances(
-    subject: Subject, names: Sequence[str], ddof: int, measure: OneOf["variance", "standard deviation"]
+    subject: BoundTable, names: Sequence[str], ddof: int, measure: OneOf["variance", "standard deviation"]
 ) -> Variances:
     """Computes and states variances or standard deviations. Raises StatementError for columns without one."""
     if ddof not in (0, 1):
@@ -324,7 +324,7 @@ def state_variances(
     return Variances(inputs=(subject.dataset_id,), measure=measure, ddof=ddof, columns=tuple(spreads))
 
 
-def state_nulls(subject: Subject, names: Sequence[str]) -> NullCounts:
+def state_nulls(subject: BoundTable, names: Sequence[str]) -> NullCounts:
     """Counts and states nulls; of every column where none is named."""
     source = source_of(subject)
     return NullCounts(
@@ -336,18 +336,18 @@ def state_nulls(subject: Subject, names: Sequence[str]) -> NullCounts:
     )
 
 
-def _numeric(subject: Subject, names: Sequence[str]) -> list[SourceColumn]:
+def _numeric(subject: BoundTable, names: Sequence[str]) -> list[SourceColumn]:
     columns = distinct(source_of(subject), names)
     for column in columns:
         check_numeric(column)
     return columns
 
 
-def _sum(subject: Subject, column: SourceColumn) -> int:
+def _sum(subject: BoundTable, column: SourceColumn) -> int:
     return integer_sum(subject.table.columns[column.number].data[0])
 
 
-def _values(subject: Subject, column: SourceColumn, least: int) -> int:
+def _values(subject: BoundTable, column: SourceColumn, least: int) -> int:
     null = subject.table.columns[column.number].null
     count = subject.table.n_rows - (0 if null is None else int(null.sum()))
     if count < least:

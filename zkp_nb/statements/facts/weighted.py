@@ -10,6 +10,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
 from zkp_nb.statements.expressions.number_format import grouped, shown
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
@@ -21,7 +22,7 @@ from zkp_nb.statements.programs.witness import integer_dot, integer_sum
 from zkp_nb.statements.statement import (
     ColumnSum,
     Digits,
-    Part,
+    DocumentModel,
     count_of,
     decimal_number,
     decimal_text,
@@ -30,11 +31,10 @@ from zkp_nb.statements.statement import (
     quoted,
     register,
 )
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table.vectors import taken
 
 
-class Weighted(Part):
+class Weighted(DocumentModel):
     """A column over the rows in which it and the weight have values.
 
     Attributes:
@@ -121,7 +121,7 @@ def _scale(column: SourceColumn) -> int:
     return column.type.scale or 0
 
 
-def state_weighted(subject: Subject, weight: str, names: Sequence[str]) -> WeightedMeans:
+def state_weighted(subject: BoundTable, weight: str, names: Sequence[str]) -> WeightedMeans:
     """Computes and states weighted means.
 
     Raises:

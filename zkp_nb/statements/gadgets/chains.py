@@ -25,10 +25,10 @@ from zkp_nb.table.vectors import Places, neighbours, places
 
 Terms: TypeAlias = list[tuple[Expr, Cell]]
 SLOTS: Final = 4
-"""Powers of a chain's `alpha` that are left to the values of `Told`."""
+"""Powers of a chain's `alpha` that are left to the values of `ChainPayload`."""
 
 
-class Told(NamedTuple):
+class ChainPayload(NamedTuple):
     """What goes along a chain, besides the key: sums of terms, each with a power of `alpha` below `SLOTS`.
 
     Attributes:
@@ -56,7 +56,7 @@ class Chains:
     def __init__(self, keys: Sequence[SourceColumn], *, forward: bool) -> None:
         self._keys, self._forward = keys, forward
 
-    def compile(self, builder: Builder, known: Source, told: Callable[[Expr], Told]) -> Expr:
+    def compile(self, builder: Builder, known: Source, told: Callable[[Expr], ChainPayload]) -> Expr:
         """Says that the rows of each key form one chain, and what goes along it.
 
         Args:

@@ -11,12 +11,12 @@ from collections.abc import Collection, Mapping, Sequence
 import numpy as np
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.statements.statement import count_of
-from zkp_nb.statements.subject import Subject, source_of
 
 _BETA = "rows/beta"
 
@@ -110,7 +110,7 @@ def _null_difference(ours: SourceColumn, theirs: SourceColumn) -> list[tuple[int
     return [(sign, cell) for sign, cell in ((1, ours.null), (-1, theirs.null)) if cell]
 
 
-def check_follows(parent: Subject, child: Subject, wrong: Mapping[str, Mask]) -> None:
+def check_follows(parent: BoundTable, child: BoundTable, wrong: Mapping[str, Mask]) -> None:
     """An honest prover's check of a change row by row; all columns without a mask are carried over.
 
     Args:

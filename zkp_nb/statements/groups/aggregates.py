@@ -22,7 +22,7 @@ from zkp_nb.statements.groups.published import Partition
 from zkp_nb.statements.groups.variances import check_variance, wrong_variances
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.statement import Part, quoted
+from zkp_nb.statements.statement import DocumentModel, quoted
 from zkp_nb.table.cells import to_ints
 
 Function = OneOf["sum", "count", "mean", "median", "size", "min", "max", "var", "quantile"]
@@ -35,7 +35,7 @@ ROUNDED: Final = ("mean", "median", "var", "quantile")
 MEDIANS: Final = ("median", "quantile")
 
 
-class Aggregate(Part):
+class Aggregate(DocumentModel):
     """A column of the output.
 
     Attributes:

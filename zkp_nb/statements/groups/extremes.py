@@ -15,6 +15,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, Names, distinct
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import (
@@ -43,12 +44,11 @@ from zkp_nb.statements.programs.expr import Entry
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import limb_widths
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.table.cells import Cells, to_ints
 
 
-class GroupRange(Part):
+class GroupRange(DocumentModel):
     """One group of rows, with a result for each value column.
 
     Attributes:
@@ -254,7 +254,7 @@ class _Ends:
 
 
 def state_group_extremes(
-    subject: Subject,
+    subject: BoundTable,
     by: Sequence[str],
     values: Sequence[str],
     known: Known,

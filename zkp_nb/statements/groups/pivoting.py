@@ -15,6 +15,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.columns.one_hot import read_names, text_number, text_value
 from zkp_nb.statements.expressions.columns import Name, check_numeric, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -32,7 +33,6 @@ from zkp_nb.statements.expressions.values import (
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
 from zkp_nb.statements.groups.published import Partition
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
@@ -40,7 +40,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import (
-    Part,
+    DocumentModel,
     Statement,
     count_of,
     listed,
@@ -49,14 +49,14 @@ from zkp_nb.statements.statement import (
     register,
     value_text,
 )
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table, vectors
 from zkp_nb.table.cells import Cells, to_ints
 
 Function = OneOf["sum", "count", "size"]
 
 
-class Across(Part):
+class Across(DocumentModel):
     """A column of the output, and the value that it stands for."""
 
     value: Any
@@ -227,8 +227,8 @@ def pivot_units(function: Function, column: SourceColumn | None, total: SourceCo
 
 
 def state_pivot(
-    parent: Subject,
-    child: Subject,
+    parent: BoundTable,
+    child: BoundTable,
     by: Sequence[str],
     across: str,
     function: Function,
@@ -274,7 +274,7 @@ def state_pivot(
             )
     type_ = _hidden_type(function, measured)
     columns = [Column.of(f"cell{at}", type_, (vector,), None) for at, vector in enumerate(spread)]
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     hidden.add(Table(source.extent.rows, tuple(columns)), f"{child.name}: cells")
     statement = Pivot(
         inputs=(parent.dataset_id,),
@@ -289,7 +289,7 @@ def state_pivot(
     return hidden.committed(statement, parent)
 
 
-def by_place(parent: Subject, child: Subject, by: Sequence[str], across: str) -> dict[Any, str] | None:
+def by_place(parent: BoundTable, child: BoundTable, by: Sequence[str], across: str) -> dict[Any, str] | None:
     """The child's columns for the values of a column in their order, as pandas makes them and code then renames them;
     None where they are not as many, or few rows hold one: the statement tells them.
     """

@@ -15,6 +15,7 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, check_numeric, distinct
 from zkp_nb.statements.expressions.literals import number_cell, number_text
 from zkp_nb.statements.expressions.number_format import grouped, shown, unit_of
@@ -35,7 +36,7 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.statement import (
     ColumnSum,
-    Part,
+    DocumentModel,
     count_of,
     listed,
     name_of,
@@ -43,7 +44,6 @@ from zkp_nb.statements.statement import (
     register,
     value_text,
 )
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells, to_ints
 from zkp_nb.table.scalars import is_null
@@ -53,7 +53,7 @@ Known = Mapping[str, Iterable[object]]
 """The values of columns of text, by name."""
 
 
-class Group(Part):
+class Group(DocumentModel):
     """One group of rows.
 
     Attributes:
@@ -226,7 +226,7 @@ def partition_by(keys: Sequence[SourceColumn]) -> Partition:
 
 
 def published_keys(
-    subject: Subject, keys: Sequence[SourceColumn], rows: npt.NDArray[np.int64], known: Known
+    subject: BoundTable, keys: Sequence[SourceColumn], rows: npt.NDArray[np.int64], known: Known
 ) -> list[tuple[Any, ...]]:
     """The keys of some rows as statements write them; texts from those named, else from the frame at hand.
 
@@ -254,7 +254,7 @@ def key_text(key: Sequence[Any]) -> str:
 
 
 def state_grouped(
-    subject: Subject,
+    subject: BoundTable,
     by: Sequence[str],
     values: Sequence[str],
     known: Known,

@@ -15,6 +15,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Names, distinct
 from zkp_nb.statements.expressions.formula import IsNull, Not, Predicate, predicate_text
 from zkp_nb.statements.expressions.number_format import percent_of
@@ -22,8 +23,8 @@ from zkp_nb.statements.expressions.polynomials import apart
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import Tree, holds, literals, resolve
 from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
-from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
+from zkp_nb.statements.gadgets.predicate_witness import answered, with_bits
 from zkp_nb.statements.groups.published import (
     Known,
     by_key,
@@ -35,11 +36,10 @@ from zkp_nb.statements.groups.published import (
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Entry
 from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.statement import Part, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, listed, name_of, quoted, register
 
 
-class Rate(Part):
+class Rate(DocumentModel):
     """One group: its key (None for null), its rows, and how many of them have the outcome."""
 
     key: tuple[Any, ...]
@@ -129,7 +129,9 @@ class GroupRates(Fact):
         return [((group.rows, group.count), key) for group, key in zip(self.groups, keys, strict=True)]
 
 
-def state_group_rates(subject: Subject, by: Sequence[str], predicate: Predicate, known: Known) -> GroupRates:
+def state_group_rates(
+    subject: BoundTable, by: Sequence[str], predicate: Predicate, known: Known
+) -> GroupRates:
     """Counts and states how often an outcome occurs in each group.
 
     Args:

@@ -15,6 +15,7 @@ from typing import Annotated, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, builder_of, source_of
 from zkp_nb.statements.expressions.columns import Name, check_numeric, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
@@ -47,7 +48,6 @@ from zkp_nb.statements.groups.medians import (
     wrong_medians,
 )
 from zkp_nb.statements.groups.variances import Told, hidden_sums, told_sums, within_variance
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.expr import Expr
@@ -55,7 +55,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, builder_of, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table, vectors
 from zkp_nb.table.cells import Cells
 
@@ -320,7 +320,10 @@ def _sizes(totals: _Totals) -> Cells:
 
 
 def state_group_table(
-    parent: Subject, child: Subject, by: Sequence[str], aggregates: Sequence[tuple[str, Taken, str | None]]
+    parent: BoundTable,
+    child: BoundTable,
+    by: Sequence[str],
+    aggregates: Sequence[tuple[str, Taken, str | None]],
 ) -> GroupTable:
     """States that the child is the parent, grouped.
 
@@ -333,7 +336,7 @@ def state_group_table(
             commit what they need.
     """
     said = tuple(_aggregate(parent, child, by, *each) for each in aggregates)
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     for name, table in _hidden_tables(parent, child, by, said).items():
         hidden.add(table, name)
     statement = GroupTable(
@@ -359,7 +362,7 @@ def state_group_table(
 
 
 def _hidden_tables(
-    parent: Subject, child: Subject, by: Sequence[str], aggregates: Sequence[Aggregate]
+    parent: BoundTable, child: BoundTable, by: Sequence[str], aggregates: Sequence[Aggregate]
 ) -> dict[str, Table]:
     """What medians and variances need, by names for it; nothing where there are none."""
     source, output = source_of(parent), source_of(child)
@@ -387,7 +390,7 @@ def _hidden_tables(
 
 
 def _aggregate(
-    parent: Subject, child: Subject, by: Sequence[str], name: str, taken: Taken, column: str | None
+    parent: BoundTable, child: BoundTable, by: Sequence[str], name: str, taken: Taken, column: str | None
 ) -> Aggregate:
     """What is said of a column: a mean or median that is not exact has as many digits as the column."""
     function: Function = "quantile" if isinstance(taken, Fraction) else taken
@@ -421,7 +424,7 @@ def _check_keys(totals: _Totals, parent: str, child: str) -> None:
         )
 
 
-def has_more_keys(parent: Subject, child: Subject, by: Sequence[str]) -> bool:
+def has_more_keys(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> bool:
     """Whether the child has every key of the parent once, and others.
 
     Raises:
@@ -435,7 +438,7 @@ def has_more_keys(parent: Subject, child: Subject, by: Sequence[str]) -> bool:
 
 
 def holds_total(
-    parent: Subject, child: Subject, by: Sequence[str], aggregate: tuple[str, Taken, str | None]
+    parent: BoundTable, child: BoundTable, by: Sequence[str], aggregate: tuple[str, Taken, str | None]
 ) -> bool:
     """Whether a column of the child is that total of the parent's rows with the same key.
 
@@ -445,7 +448,7 @@ def holds_total(
     return _holds(parent, child, by, _aggregate(parent, child, by, *aggregate))
 
 
-def _holds(parent: Subject, child: Subject, by: Sequence[str], aggregate: Aggregate) -> bool:
+def _holds(parent: BoundTable, child: BoundTable, by: Sequence[str], aggregate: Aggregate) -> bool:
     source, output = source_of(parent), source_of(child)
     total = AggregateColumns.of(aggregate, source, output)
     check_aggregate(total)

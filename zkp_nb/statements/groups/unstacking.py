@@ -15,6 +15,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
@@ -29,7 +30,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 
@@ -174,8 +174,8 @@ def _values(columns: Sequence[SourceColumn]) -> Cells:
 
 
 def state_unstack(
-    parent: Subject,
-    child: Subject,
+    parent: BoundTable,
+    child: BoundTable,
     by: Sequence[str],
     across: str,
     value: str,

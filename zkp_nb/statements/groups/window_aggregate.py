@@ -14,6 +14,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.values import present_of
@@ -21,13 +22,12 @@ from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follow
 from zkp_nb.statements.gadgets.matching import active, different, known_in, taken_by_key
 from zkp_nb.statements.groups.aggregates import Aggregate, Taken, totalled
 from zkp_nb.statements.groups.tables import GroupTable, state_group_table
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
 
 
@@ -104,7 +104,10 @@ class WithTotals(Statement):
 
 
 def state_with_totals(
-    parent: Subject, child: Subject, by: Sequence[str], aggregates: Sequence[tuple[str, Taken, str | None]]
+    parent: BoundTable,
+    child: BoundTable,
+    by: Sequence[str],
+    aggregates: Sequence[tuple[str, Taken, str | None]],
 ) -> WithTotals:
     """States that the child is the parent, row by row, with totals of groups.
 
@@ -128,7 +131,7 @@ def state_with_totals(
     rows = child.table.select([*by, *names]).take(different(keys, grouped))
     full = (each if each.null is None or each.null.any() else each.never_null() for each in rows.columns)
     groups = Table(rows.n_rows, tuple(full))
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     made = hidden.add(groups, f"{child.name}: groups")
     said = state_group_table(parent, replace(made, commit=hidden.add), by, aggregates)
     known = source_of(made)

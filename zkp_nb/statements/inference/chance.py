@@ -18,6 +18,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.clip_replace_cast import Cast, Rewriting
 from zkp_nb.statements.columns.derive import Derive
@@ -40,7 +41,6 @@ from zkp_nb.statements.rows.hconcat import SideBySide
 from zkp_nb.statements.rows.melting import Melt
 from zkp_nb.statements.rows.subsets import RowsOf, RowsStatement, SameRows
 from zkp_nb.statements.statement import Statement, listed
-from zkp_nb.statements.subject import Subject, source_of, uncommitted
 from zkp_nb.table import vectors
 
 _TELLING: Final = 6
@@ -57,7 +57,7 @@ _SAMPLED: Final = 2**16
 
 
 def origin(
-    subject: Subject,
+    subject: BoundTable,
     hints: Sequence[Claim] = (),
     chosen: Collection[str] | None = None,
     *,
@@ -72,7 +72,7 @@ def origin(
         made_from: the table is known to be made from its parents, however that was.
     """
 
-    def is_sure(parent: Subject) -> bool:
+    def is_sure(parent: BoundTable) -> bool:
         return parent.dataset_id in (chosen or ()) or _are_telling(parent, subject)
 
     def doubt(found: Sequence[Statement]) -> str:
@@ -151,14 +151,14 @@ def _deciding(found: Sequence[Statement]) -> Statement:
     return last
 
 
-def _rows_of(parent: Subject) -> str:
+def _rows_of(parent: BoundTable) -> str:
     return (
         f"It has rows of `{parent.name}`, but perhaps by chance: they are few, or repeat the same values. If they were "
         "chosen from there, name it as the parent: prove(parents=...)."
     )
 
 
-def _made_of(parents: Sequence[Subject]) -> str:
+def _made_of(parents: Sequence[BoundTable]) -> str:
     names = listed(f"`{each.name}`" for each in parents)
     return (
         f"It could be made of {names}, but perhaps by chance: rows are few, or repeat the same values. If it was, name "
@@ -166,7 +166,7 @@ def _made_of(parents: Sequence[Subject]) -> str:
     )
 
 
-def _totals_of(parents: Sequence[Subject], child: Subject) -> str:
+def _totals_of(parents: Sequence[BoundTable], child: BoundTable) -> str:
     if child.table.n_rows == 1:
         return NO_STATEMENT + TOTALS_OF_ALL
     names = listed(f"`{each.name}`" for each in parents)
@@ -176,7 +176,7 @@ def _totals_of(parents: Sequence[Subject], child: Subject) -> str:
     )
 
 
-def _unchanged(parent: Subject, child: Subject) -> Subject:
+def _unchanged(parent: BoundTable, child: BoundTable) -> BoundTable:
     """The columns of a table that have values of its parent's alone."""
     source, output = source_of(parent), source_of(child)
     names = []
@@ -195,7 +195,7 @@ def _is_choice(statement: Statement) -> bool:
     return isinstance(statement, (RowsStatement, DropDuplicates, RowsWithout, SemiJoin, Cast))
 
 
-def _is_told(statement: Statement, parents: Sequence[Subject], child: Subject) -> bool:
+def _is_told(statement: Statement, parents: Sequence[BoundTable], child: BoundTable) -> bool:
     """Whether a table that seems to be made of others hardly agrees with them by chance."""
     telling = (_are_telling(each, child) for each in parents)
     if isinstance(statement, (Together, SideBySide)):
@@ -208,7 +208,9 @@ def _is_told(statement: Statement, parents: Sequence[Subject], child: Subject) -
     return child.table.n_rows * _bits(hash_rows([columns])[0]) >= _TELLING
 
 
-def _are_telling_totals(found: Sequence[Statement], parent: Subject, child: Subject, *, named: bool) -> bool:
+def _are_telling_totals(
+    found: Sequence[Statement], parent: BoundTable, child: BoundTable, *, named: bool
+) -> bool:
     """Whether totals that nobody said anything of are hardly others: they are called so, and their different values are
     many, or have many digits.
 
@@ -249,7 +251,7 @@ def _words(name: str) -> set[str]:
     return {*re.split(r"[\W_]+", name.lower())}
 
 
-def _are_telling(parent: Subject, child: Subject) -> bool:
+def _are_telling(parent: BoundTable, child: BoundTable) -> bool:
     """Whether the rows that a child has of a parent are hardly there by chance: each is there once, and many others
     could be put together from the values of their columns.
     """

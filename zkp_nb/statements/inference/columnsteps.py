@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.clip_replace_cast import state_cast
 from zkp_nb.statements.columns.flags import FLAGS
@@ -14,10 +15,9 @@ from zkp_nb.statements.inference.direct import infer, tried
 from zkp_nb.statements.inference.readtexts import PARSED
 from zkp_nb.statements.inference.remaking import FINER
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, uncommitted
 from zkp_nb.table import Table
 
-State = Callable[[Subject, Subject], Statement | None]
+State = Callable[[BoundTable, BoundTable], Statement | None]
 
 
 @dataclass(frozen=True)
@@ -31,11 +31,11 @@ class Step:
 
     after: Table
     state: State
-    beside: tuple[Subject, Sequence[Step]] | None = None
-    joins: Callable[[Subject], State] = field(default=lambda other: lambda before, after: None)
+    beside: tuple[BoundTable, Sequence[Step]] | None = None
+    joins: Callable[[BoundTable], State] = field(default=lambda other: lambda before, after: None)
 
 
-def by_columns(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def by_columns(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """The same rows in the same order, each hint changing columns of its own."""
     if parent.table.n_rows != child.table.n_rows:
         return
@@ -56,7 +56,7 @@ def by_columns(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Itera
     yield steps
 
 
-def _told(hint: Claim, parent: Subject, child: Subject) -> Sequence[Claim]:
+def _told(hint: Claim, parent: BoundTable, child: BoundTable) -> Sequence[Claim]:
     """The hint, or the changes that it finds in the tables."""
     try:
         return [hint] if hint.found is None else hint.found(parent, child)
@@ -64,12 +64,12 @@ def _told(hint: Claim, parent: Subject, child: Subject) -> Sequence[Claim]:
         return ()
 
 
-def _first(table: Table, child: Subject, hints: Sequence[Claim]) -> list[Step]:
+def _first(table: Table, child: BoundTable, hints: Sequence[Claim]) -> list[Step]:
     """The steps of the first hint that brings a table nearer to the child."""
     return next(filter(None, (_changed(table, child, hint) for hint in hints)), [])
 
 
-def _finished(table: Table, child: Subject, hints: Sequence[Claim]) -> list[Step]:
+def _finished(table: Table, child: BoundTable, hints: Sequence[Claim]) -> list[Step]:
     """One step to the child: types, which need no hint, or formulas and columns left out."""
     cast = with_columns(table, child.table, _differing(table, child.table))
     if _differing(table, cast) and _cast(trial(table, child), trial(cast, child)) is not None:
@@ -78,7 +78,7 @@ def _finished(table: Table, child: Subject, hints: Sequence[Claim]) -> list[Step
     return [last] if last.state(trial(table, child), child) is not None else []
 
 
-def _changed(table: Table, child: Subject, hint: Claim) -> list[Step]:
+def _changed(table: Table, child: BoundTable, hint: Claim) -> list[Step]:
     """The steps that a hint takes from a table towards the child; none where it does not hold, or changes nothing."""
     after = with_columns(table, child.table, hint.changes, hint.drops)
     if not set(hint.changes) <= set(child.table.names) or digests(after) == digests(table):
@@ -88,7 +88,7 @@ def _changed(table: Table, child: Subject, hint: Claim) -> list[Step]:
     )
 
 
-def _steps(table: Table, after: Table, child: Subject, hint: Claim, digits: int) -> list[Step]:
+def _steps(table: Table, after: Table, child: BoundTable, hint: Claim, digits: int) -> list[Step]:
     """The same, with what has no last digit rounded to so many in between."""
     start, steps = table, list[Step]()
     for claim in hint.steps or (hint,):
@@ -105,7 +105,7 @@ def _steps(table: Table, after: Table, child: Subject, hint: Claim, digits: int)
     return []
 
 
-def precisions(child: Subject, hint: Claim) -> Sequence[int]:
+def precisions(child: BoundTable, hint: Claim) -> Sequence[int]:
     """Digits to try: those of the result, so that what is added to a mean shows it as it is; and then more. Where the
     result is no number, or in no column of the frame, only many show what it came of.
     """
@@ -120,7 +120,7 @@ def precisions(child: Subject, hint: Claim) -> Sequence[int]:
     return (*([max(scales)] if scales else []), *finer) or (0,)
 
 
-def made_by(table: Table, child: Subject, claim: Claim, digits: int) -> list[Step] | None:
+def made_by(table: Table, child: BoundTable, claim: Claim, digits: int) -> list[Step] | None:
     """The step of a claim from a table alone, nothing where it changes nothing; None where nobody can say. That
     it holds is looked at once the way to the child is found.
     """
@@ -135,7 +135,7 @@ def made_by(table: Table, child: Subject, claim: Claim, digits: int) -> list[Ste
     return [] if digests(after) == digests(table) else [Step(after, stated_by(claim))]
 
 
-def all_hold(table: Table, child: Subject, steps: Sequence[Step]) -> bool:
+def all_hold(table: Table, child: BoundTable, steps: Sequence[Step]) -> bool:
     """Whether each step can be stated, from a table on."""
     for step in steps:
         # Some need a table of groups beside them.
@@ -150,7 +150,7 @@ def stated_by(hint: Claim) -> State:
     return lambda before, after: tried(partial(hint.state, replace(after, parents=(before,))))
 
 
-def _cast(before: Subject, after: Subject) -> Statement | None:
+def _cast(before: BoundTable, after: BoundTable) -> Statement | None:
     return tried(lambda: state_cast(before, after, ()))
 
 
@@ -173,6 +173,6 @@ def with_columns(before: Table, after: Table, names: Sequence[str], dropped: Seq
     return Table(before.n_rows, tuple(columns.values()))
 
 
-def trial(table: Table, child: Subject) -> Subject:
+def trial(table: Table, child: BoundTable) -> BoundTable:
     """A subject to try statements about; tables that differ in their rows alone are different ones."""
     return uncommitted(table, f"{child.name} {id(table):x}", child)

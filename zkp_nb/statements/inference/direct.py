@@ -13,6 +13,7 @@ from contextvars import ContextVar
 from functools import partial
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.derive import differing, state_derive
 from zkp_nb.statements.expressions.formula import (
@@ -32,10 +33,9 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.rows.filters import state_filter
 from zkp_nb.statements.rows.subsets import state_rows_of, state_same_rows
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
 
 
-def infer(parent: Subject, child: Subject, hints: Sequence[Claim] = ()) -> Statement | None:
+def infer(parent: BoundTable, child: BoundTable, hints: Sequence[Claim] = ()) -> Statement | None:
     """The strongest statement that holds between two tables; None where none of the catalogue does.
 
     Args:
@@ -63,7 +63,7 @@ def infer(parent: Subject, child: Subject, hints: Sequence[Claim] = ()) -> State
     return selection
 
 
-def _formulas(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Mapping[str, Formula] | None:
+def _formulas(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Mapping[str, Formula] | None:
     """A formula for each column of the child: a column of the parent with its values, or a hinted one."""
     digests = dict(zip(parent.table.names, parent.table.column_digests, strict=True))
     source, output = source_of(parent), source_of(child)

@@ -7,9 +7,9 @@ from contextlib import suppress
 from typing import Final
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject
 
 _NO_FILTER: Final = (
     "It has no rows, and no filter of its parent was found that leaves none. "
@@ -17,7 +17,7 @@ _NO_FILTER: Final = (
 )
 
 
-def check_provable(subject: Subject, claims: Sequence[Claim]) -> None:
+def check_provable(subject: BoundTable, claims: Sequence[Claim]) -> None:
     """Refuses claims other than filters about a table without rows.
 
     Raises:
@@ -30,7 +30,7 @@ def check_provable(subject: Subject, claims: Sequence[Claim]) -> None:
         )
 
 
-def with_rows(other: Subject) -> Subject:
+def with_rows(other: BoundTable) -> BoundTable:
     """Another table that a claim names.
 
     Raises:
@@ -41,7 +41,7 @@ def with_rows(other: Subject) -> Subject:
     return other
 
 
-def empty_origin(subject: Subject, hints: Sequence[Claim]) -> tuple[Sequence[Statement], str]:
+def empty_origin(subject: BoundTable, hints: Sequence[Claim]) -> tuple[Sequence[Statement], str]:
     """As `origin`, where the table or all its parents are empty: the filter among the hints that leaves no row."""
     if subject.table.n_rows:
         return (), "The tables that it was made from have no rows."

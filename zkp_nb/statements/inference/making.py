@@ -13,6 +13,7 @@ import numpy as np
 import pyarrow as pa
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
 from zkp_nb.statements.columns.derive import calculate
 from zkp_nb.statements.columns.scaling import Scaled
 from zkp_nb.statements.columns.time_floor import Month, TimeUnit, started
@@ -23,7 +24,6 @@ from zkp_nb.statements.expressions.resolved import holds, literals, parts_of, re
 from zkp_nb.statements.expressions.values import data_of, document_of, member_of, present_of
 from zkp_nb.statements.gadgets.matching import active, known_in
 from zkp_nb.statements.programs.compare import Mask, hash_rows
-from zkp_nb.statements.subject import Subject, source_of, uncommitted
 from zkp_nb.statements.windows.cummax import holding
 from zkp_nb.statements.windows.partitioned_cummax import so_far_within
 from zkp_nb.statements.windows.partitioned_fill import nearest_within
@@ -36,18 +36,18 @@ from zkp_nb.table.types import MAX_SCALE
 from zkp_nb.table.vectors import Words
 
 
-def filled(table: Subject, name: str, value: object) -> Column:
+def filled(table: BoundTable, name: str, value: object) -> Column:
     """The column with a constant in place of nulls."""
     return _put(table, name, [(IsNull(op="null", column=name), value)])
 
 
-def clipped(table: Subject, name: str, low: object, high: object) -> Column:
+def clipped(table: BoundTable, name: str, low: object, high: object) -> Column:
     """The column with values cut off at bounds."""
     ends = [("<", low), (">", high)]
     return _put(table, name, [(_compare(name, op, end), end) for op, end in ends if end is not None])
 
 
-def replaced(table: Subject, name: str, values: Mapping[Any, object], *, keep: bool) -> Column:
+def replaced(table: BoundTable, name: str, values: Mapping[Any, object], *, keep: bool) -> Column:
     """The column with values replaced by a dictionary; others are kept, or become null."""
     pairs = [(_compare(name, "==", old), new) for old, new in values.items()]
     if keep:
@@ -57,7 +57,7 @@ def replaced(table: Subject, name: str, values: Mapping[Any, object], *, keep: b
 
 
 def binned(
-    table: Subject, name: str, into: str, edges: Sequence[object], labels: Sequence[object], *, right: bool
+    table: BoundTable, name: str, into: str, edges: Sequence[object], labels: Sequence[object], *, right: bool
 ) -> Column:
     """The label of the bin of each value of a column, null where it is null."""
     above = [_where(table, _compare(name, ">" if right else ">=", edge)) for edge in edges[1:-1]]
@@ -66,7 +66,7 @@ def binned(
     return labelled(into, labels, np.where(missing, len(labels), places))
 
 
-def divided(table: Subject, part: Scaled) -> Column:
+def divided(table: BoundTable, part: Scaled) -> Column:
     """The column scaled and rounded, ties to even as in numpy; or what a division leaves."""
     column = table.table.column(part.column)
     if column.type.kind not in ("int", "decimal") or column.type.wide:
@@ -91,7 +91,7 @@ def divided(table: Subject, part: Scaled) -> Column:
     return Column.of(part.into, type_, (cells,), column.null)
 
 
-def shifted(table: Subject, name: str, into: str, periods: int) -> Column:
+def shifted(table: BoundTable, name: str, into: str, periods: int) -> Column:
     """The value some rows before, or after where negative; null where there is none."""
     column = table.table.column(name)
     gap = np.zeros(table.table.n_rows, np.bool_)
@@ -103,7 +103,7 @@ def shifted(table: Subject, name: str, into: str, periods: int) -> Column:
     return Column.of(into, column.type, vectors, null, column.texts)
 
 
-def shifted_within(table: Subject, by: Sequence[str], name: str, into: str, *, forward: bool) -> Column:
+def shifted_within(table: BoundTable, by: Sequence[str], name: str, into: str, *, forward: bool) -> Column:
     """The value of the row before with the same key, or after; null where there is none, or the key is."""
     hashes, gap = _keys(table, by)
     places = vectors.neighbours(hashes)[0 if forward else 1]
@@ -117,7 +117,7 @@ def shifted_within(table: Subject, by: Sequence[str], name: str, into: str, *, f
 
 
 def some_places_before(
-    table: Subject, by: Sequence[str], place: str, name: str, into: str, periods: int
+    table: BoundTable, by: Sequence[str], place: str, name: str, into: str, periods: int
 ) -> Column:
     """The value of the row with the same key that is some places before; null where there is none."""
     column = table.table.column(name)
@@ -130,14 +130,14 @@ def some_places_before(
     return Column.of(into, column.type, cells, null, column.texts)
 
 
-def less(table: Subject, name: str, other: Column) -> Column:
+def less(table: BoundTable, name: str, other: Column) -> Column:
     """The column less another one, in whose place the result stands."""
     columns = replace(table.table.column(name), name="x"), replace(other, name="y")
     both = uncommitted(Table(table.table.n_rows, columns), table.name, table)
     return calculate(source_of(both), other.name, (col("x") - col("y")).formula)
 
 
-def filled_along(table: Subject, name: str, into: str, *, forward: bool, by: Sequence[str] = ()) -> Column:
+def filled_along(table: BoundTable, name: str, into: str, *, forward: bool, by: Sequence[str] = ()) -> Column:
     """The last value up to each row, or the first from it on; null where there is none.
 
     Args:
@@ -157,7 +157,9 @@ def filled_along(table: Subject, name: str, into: str, *, forward: bool, by: Seq
     return Column.of(into, column.type, vectors, None if there.all() else ~there, column.texts)
 
 
-def extreme_so_far(table: Subject, name: str, into: str, *, greatest: bool, by: Sequence[str] = ()) -> Column:
+def extreme_so_far(
+    table: BoundTable, name: str, into: str, *, greatest: bool, by: Sequence[str] = ()
+) -> Column:
     """The greatest value up to each row, or the least; null where the row's own value is.
 
     Args:
@@ -177,7 +179,7 @@ def extreme_so_far(table: Subject, name: str, into: str, *, greatest: bool, by: 
     return Column.of(into, column.type, (cells,), null if null is not None and null.any() else None)
 
 
-def without_sign(table: Subject, name: str, into: str) -> Column:
+def without_sign(table: BoundTable, name: str, into: str) -> Column:
     """Each number without its sign."""
     column = table.table.column(name)
     if column.type.kind not in ("int", "decimal", "duration") or column.type.wide:
@@ -186,7 +188,7 @@ def without_sign(table: Subject, name: str, into: str) -> Column:
 
 
 def start_of_time(
-    table: Subject, name: str, into: str, unit: TimeUnit | Month, *, dates: bool = False
+    table: BoundTable, name: str, into: str, unit: TimeUnit | Month, *, dates: bool = False
 ) -> Column:
     """Each time cut off at the start of a unit, as a time, or as a date; null where the time is."""
     type_, null = table.table.column(name).type, table.table.column(name).null
@@ -197,7 +199,7 @@ def start_of_time(
     return Column.of(into, ColumnType("date") if dates else type_, (found,), null)
 
 
-def part_of_time(table: Subject, name: str, into: str, part: TimePart, first: int = 0) -> Column:
+def part_of_time(table: BoundTable, name: str, into: str, part: TimePart, first: int = 0) -> Column:
     """The part of each time; null where the time is.
 
     Args:
@@ -211,13 +213,13 @@ def part_of_time(table: Subject, name: str, into: str, part: TimePart, first: in
     return Column.of(into, ColumnType.integer(), (found,), null)
 
 
-def flagged(table: Subject, into: str, predicate: Predicate) -> Column:
+def flagged(table: BoundTable, into: str, predicate: Predicate) -> Column:
     """Whether the predicate holds."""
     return Column.of(into, ColumnType("bool"), (_where(table, predicate),), None)
 
 
 def known(
-    table: Subject, by: Sequence[str], other: Subject, other_by: Sequence[str], into: str, *, anti: bool
+    table: BoundTable, by: Sequence[str], other: BoundTable, other_by: Sequence[str], into: str, *, anti: bool
 ) -> Column:
     """Whether another table has the key of each row, or, of `anti`, lacks it."""
     sides = ((table, by), (other, other_by))
@@ -226,7 +228,7 @@ def known(
 
 
 def chosen(
-    table: Subject, into: str, cases: Sequence[tuple[Predicate, Formula]], otherwise: Formula
+    table: BoundTable, into: str, cases: Sequence[tuple[Predicate, Formula]], otherwise: Formula
 ) -> Column:
     """The value of the first predicate that holds in each row."""
     tests = [_where(table, test) for test, _ in cases]
@@ -275,7 +277,7 @@ def _common_type(name: str, columns: Sequence[Column], constants: Sequence[Any])
     return types.pop()
 
 
-def summed(table: Subject, name: str, into: str, window: int | None, *, whole: bool) -> Column:
+def summed(table: BoundTable, name: str, into: str, window: int | None, *, whole: bool) -> Column:
     """The sum of all rows so far, or of the last ones; null where they are fewer and it is of whole windows."""
     column = table.table.column(name)
     cells = column.data[0]
@@ -290,7 +292,7 @@ def summed(table: Subject, name: str, into: str, window: int | None, *, whole: b
     return Column.of(into, type_, (sums,), null)
 
 
-def summed_within(table: Subject, by: Sequence[str], name: str, into: str) -> Column:
+def summed_within(table: BoundTable, by: Sequence[str], name: str, into: str) -> Column:
     """The sum of the rows with the same key up to each; null where the key is."""
     column = summed(table, name, into, None, whole=False)
     cells = table.table.column(name).data[0].astype(np.int64)
@@ -305,7 +307,7 @@ def summed_within(table: Subject, by: Sequence[str], name: str, into: str) -> Co
     return Column.of(into, column.type, (found,), null if null.any() else None)
 
 
-def numbered(table: Subject, by: Sequence[str], into: str) -> Column:
+def numbered(table: BoundTable, by: Sequence[str], into: str) -> Column:
     """How many rows with the same key stand before each; null where the key is."""
     hashes, null = _keys(table, by)
     order, rows = vectors.argsort(hashes), np.arange(len(hashes))
@@ -316,7 +318,7 @@ def numbered(table: Subject, by: Sequence[str], into: str) -> Column:
     return Column.of(into, ColumnType.integer(), (cells,), null if null.any() else None)
 
 
-def coded(table: Subject, by: Sequence[str], into: str) -> Column:
+def coded(table: BoundTable, by: Sequence[str], into: str) -> Column:
     """A number for each different key, from 0 on as they first occur; null where the key is."""
     hashes, null = _keys(table, by)
     rows = np.flatnonzero(~null)
@@ -326,7 +328,7 @@ def coded(table: Subject, by: Sequence[str], into: str) -> Column:
     return Column.of(into, ColumnType.integer(), (cells,), null if null.any() else None)
 
 
-def _keys(table: Subject, by: Sequence[str]) -> tuple[Words, Mask]:
+def _keys(table: BoundTable, by: Sequence[str]) -> tuple[Words, Mask]:
     """What tells the keys of rows apart, and which have a null."""
     columns = [source_of(table).column(name) for name in by]
     return hash_rows([columns])[0], ~active(columns)
@@ -336,12 +338,12 @@ def _compare(name: str, op: Any, value: object) -> Predicate:
     return Compare(op=op, column=name, value=value)
 
 
-def _where(table: Subject, test: Predicate) -> Mask:
+def _where(table: BoundTable, test: Predicate) -> Mask:
     source = source_of(table)
     return holds(resolve(literals(test, source), source), table.table.n_rows)
 
 
-def _put(table: Subject, name: str, changes: Sequence[tuple[Predicate, object]]) -> Column:
+def _put(table: BoundTable, name: str, changes: Sequence[tuple[Predicate, object]]) -> Column:
     """The column with constants, or nulls, where tests hold; a StatementError where its type has none such."""
     column = source_of(table).column(name)
     data = data_of(column)

@@ -14,6 +14,7 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.literals import exact_number, number_literal
 from zkp_nb.statements.gadgets.matching import active
 from zkp_nb.statements.groups.aggregates import Taken
@@ -21,7 +22,6 @@ from zkp_nb.statements.groups.medians import HALF, in_order, middle
 from zkp_nb.statements.groups.published import Partition
 from zkp_nb.statements.groups.variances import sums_of
 from zkp_nb.statements.programs.compare import Mask, hash_rows
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column, ColumnType, Table
 
 _TIMES = ("timestamp", "date", "duration")
@@ -31,7 +31,7 @@ Integers: TypeAlias = "npt.NDArray[np.object_]"
 
 
 def total_beside(
-    table: Subject, digits: int, *, by: Sequence[str], function: Taken, name: str | None, into: str
+    table: BoundTable, digits: int, *, by: Sequence[str], function: Taken, name: str | None, into: str
 ) -> Column:
     """What all rows with the same key give, beside each of them; null where the key is.
 
@@ -49,7 +49,7 @@ def total_beside(
 
 
 def group_table(
-    table: Subject,
+    table: BoundTable,
     by: Sequence[str],
     totals: Sequence[tuple[str, Taken, str | None]],
     digits: Mapping[str, int],
@@ -71,7 +71,7 @@ def group_table(
     return Table(keys.n_rows, tuple(columns))
 
 
-def _groups(table: Subject, by: Sequence[str]) -> tuple[Mask, Partition]:
+def _groups(table: BoundTable, by: Sequence[str]) -> tuple[Mask, Partition]:
     """Which rows have a key, and these by it."""
     keys = [source_of(table).column(each) for each in by]
     grouped = active(keys)
@@ -79,7 +79,7 @@ def _groups(table: Subject, by: Sequence[str]) -> tuple[Mask, Partition]:
 
 
 def _totals(
-    table: Subject, grouped: Mask, partition: Partition, function: Taken, name: str | None, digits: int
+    table: BoundTable, grouped: Mask, partition: Partition, function: Taken, name: str | None, digits: int
 ) -> tuple[list[int], ColumnType]:
     """One for each group of the rows that have a key."""
     counts = partition.sizes()
@@ -129,7 +129,7 @@ def _totals(
     return partition.extremes(np.where(there, cells, beyond))[0 if least else 1], column.type
 
 
-def quotient(table: Subject, left: str, right: str, into: str, multiply: object, digits: int) -> Column:
+def quotient(table: BoundTable, left: str, right: str, into: str, multiply: object, digits: int) -> Column:
     """One column divided by another, times a constant; null where one of them is.
 
     Args:
@@ -155,7 +155,7 @@ def quotient(table: Subject, left: str, right: str, into: str, multiply: object,
     return Column.of(into, type_, (np.array(totals, np.int64),), null if null.any() else None)
 
 
-def root(table: Subject, name: str, into: str, digits: int) -> Column:
+def root(table: BoundTable, name: str, into: str, digits: int) -> Column:
     """The square root of a column, to so many digits after the point; null where it is.
 
     Raises:

@@ -11,12 +11,12 @@ from typing import NamedTuple
 import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.values import document_of
 from zkp_nb.statements.inference.remaking import Remade, null_where
 from zkp_nb.statements.joins.asof import lengths, reach_of, state_asof_join
 from zkp_nb.statements.joins.asof_breakpoints import Turns
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column, Table
 
 
@@ -39,10 +39,10 @@ class AsOf(NamedTuple):
     table: str = ""
 
 
-def nearest(table: Subject, child: Subject, asof: AsOf) -> Remade:
+def nearest(table: BoundTable, child: BoundTable, asof: AsOf) -> Remade:
     """The rows with what the nearest one of another table has."""
 
-    def state(other: Subject, parent: Subject, child: Subject) -> Statement:
+    def state(other: BoundTable, parent: BoundTable, child: BoundTable) -> Statement:
         left, right, forward, exact, tolerance, *_ = asof
         return state_asof_join(
             parent, other, child, left, right, forward=forward, exact=exact, tolerance=tolerance
@@ -55,7 +55,7 @@ def nearest(table: Subject, child: Subject, asof: AsOf) -> Remade:
             yield after, partial(state, other)
 
 
-def _columns(table: Subject, other: Subject, asof: AsOf) -> Iterator[Column]:
+def _columns(table: BoundTable, other: BoundTable, asof: AsOf) -> Iterator[Column]:
     """Those of the table, and of the other one all but its keys, and its times where they are called alike."""
     ours, theirs = (
         [source_of(each).column(name) for name in names]

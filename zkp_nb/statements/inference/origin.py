@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import cache, partial
 from itertools import combinations, islice
 
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim, JoinKeys
 from zkp_nb.statements.columns.clip_replace_cast import state_cast
 from zkp_nb.statements.columns.derive import Derive
@@ -32,7 +33,6 @@ from zkp_nb.statements.rows.melting import state_long
 from zkp_nb.statements.rows.nulls import state_drop_nulls
 from zkp_nb.statements.rows.subsets import RowsOf
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject
 
 MAX_CONCATENATED = 4
 MAX_LOOKED_AT = 8
@@ -40,7 +40,7 @@ MAX_JOINED = 16
 """Parents that are tried together, and pairs of them: the likeliest of those whose names and rows fit."""
 
 
-def strongest(subject: Subject, hints: Sequence[Claim] = ()) -> Statement | None:
+def strongest(subject: BoundTable, hints: Sequence[Claim] = ()) -> Statement | None:
     """The strongest statement about where a table came from; None where none of the catalogue holds.
 
     Args:
@@ -74,7 +74,7 @@ def _best(found: Sequence[Statement | None]) -> Statement | None:
     return min((each for each in found if each is not None), key=lambda each: each.strength, default=None)
 
 
-def _hinted(subject: Subject, hint: Claim) -> Statement | None:
+def _hinted(subject: BoundTable, hint: Claim) -> Statement | None:
     """A hint that says how the table came to be, and not what is in it."""
     for parent in subject.parents:  # one at a time: nobody reads which of several complaints is the likeliest
         statement = tried(partial(hint.state, replace(subject, parents=(parent,))))
@@ -83,7 +83,9 @@ def _hinted(subject: Subject, hint: Claim) -> Statement | None:
     return None
 
 
-def _changed(parent: Subject, child: Subject, hints: Sequence[Claim], *, totals: bool) -> Statement | None:
+def _changed(
+    parent: BoundTable, child: BoundTable, hints: Sequence[Claim], *, totals: bool
+) -> Statement | None:
     """A change of one parent that needs no constant.
 
     Args:
@@ -106,7 +108,7 @@ def _changed(parent: Subject, child: Subject, hints: Sequence[Claim], *, totals:
     return tried(lambda: state_totals(parent, child))
 
 
-def _without_nulls(parent: Subject, child: Subject) -> Statement | None:
+def _without_nulls(parent: BoundTable, child: BoundTable) -> Statement | None:
     """Rows dropped for nulls in any column, or in those that have none left."""
     nullable = [each.name for each in parent.table.columns if each.null is not None and each.null.any()]
     if not nullable:
@@ -120,12 +122,12 @@ def _without_nulls(parent: Subject, child: Subject) -> Statement | None:
     return None
 
 
-def _nulls(subject: Subject, name: str) -> bool:
+def _nulls(subject: BoundTable, name: str) -> bool:
     null = subject.table.column(name).null
     return null is not None and bool(null.any())
 
 
-def _joined(child: Subject, best: Statement | None, hints: Sequence[Claim]) -> Iterator[Statement | None]:
+def _joined(child: BoundTable, best: Statement | None, hints: Sequence[Claim]) -> Iterator[Statement | None]:
     """Joins of two parents, on the columns that hints name or that both have."""
     if child.commit is None:
         return
@@ -157,8 +159,8 @@ def _joined(child: Subject, best: Statement | None, hints: Sequence[Claim]) -> I
 
 
 def _pairs(
-    child: Subject, selected: Sequence[str], said: Sequence[JoinKeys]
-) -> Iterator[tuple[Subject, Subject, JoinKeys]]:
+    child: BoundTable, selected: Sequence[str], said: Sequence[JoinKeys]
+) -> Iterator[tuple[BoundTable, BoundTable, JoinKeys]]:
     """Parents that may have been joined, by their names and rows alone, and the keys of both.
 
     Args:
@@ -188,7 +190,7 @@ def _pairs(
                 yield from ((left, right, each) for each in keys(left.table.names, right.table.names))
 
 
-def _without(left: Subject, right: Subject, child: Subject) -> Statement | None:
+def _without(left: BoundTable, right: BoundTable, child: BoundTable) -> Statement | None:
     """What an earlier table of the same columns leaves of the left one: a test set without the training rows."""
     same = set(left.table.names) == set(right.table.names) == set(child.table.names)
     if not same or right.record.created > child.record.created:
@@ -196,11 +198,11 @@ def _without(left: Subject, right: Subject, child: Subject) -> Statement | None:
     return tried(lambda: state_without(left, right, child))
 
 
-def side_by_side(child: Subject) -> Statement | None:
+def side_by_side(child: BoundTable) -> Statement | None:
     """Parents that together have all columns of the child, row by row; each time the one with most of the rest."""
     missing = {*child.table.column_digests}
     fitting = [each for each in child.parents if each.table.n_rows == child.table.n_rows]
-    chosen: list[Subject] = []
+    chosen: list[BoundTable] = []
     while missing and fitting and len(chosen) < MAX_TABLES:
         chosen.append(max(fitting, key=lambda each: len(missing.intersection(each.table.column_digests))))
         if missing.isdisjoint(chosen[-1].table.column_digests):
@@ -211,7 +213,7 @@ def side_by_side(child: Subject) -> Statement | None:
     return None if missing else tried(partial(state_side_by_side, chosen, child))
 
 
-def _concatenated(child: Subject) -> Statement | None:
+def _concatenated(child: BoundTable) -> Statement | None:
     """Parents whose rows are as many as the child's together; the child may have a column that none of them has."""
     known = {name for each in child.parents for name in each.table.names}
     new = [name for name in child.table.names if name not in known]

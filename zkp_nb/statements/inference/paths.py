@@ -17,7 +17,8 @@ from typing import Any, Final
 import numpy as np
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse, TableError
-from zkp_nb.statements.claim import Beside, Claim, among
+from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
+from zkp_nb.statements.claim import Claim, JoinSubplan, among
 from zkp_nb.statements.columns.scaling import scaled_column, state_scaled
 from zkp_nb.statements.expressions.formula import Predicate, columns_of
 from zkp_nb.statements.expressions.resolved import holds, literals, resolve
@@ -45,7 +46,6 @@ from zkp_nb.statements.rows.duplicates import DropDuplicates
 from zkp_nb.statements.rows.filters import state_filter
 from zkp_nb.statements.rows.subsets import RowsOf, state_rows_of
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of, uncommitted
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.vectors import argsort, occurrences
 
@@ -58,11 +58,11 @@ TOTALS_OF_ALL: Final = (
     'df.zkp.prove(zkp.sum("price")).'
 )
 
-_Way = Callable[[Subject, Subject, Sequence[Claim]], Iterator[list[Step]]]
+_Way = Callable[[BoundTable, BoundTable, Sequence[Claim]], Iterator[list[Step]]]
 """Steps that may lead from a parent to a child, by what hints say."""
 
 
-def path(subject: Subject, hints: Sequence[Claim] = ()) -> tuple[Statement, ...]:
+def path(subject: BoundTable, hints: Sequence[Claim] = ()) -> tuple[Statement, ...]:
     """The strongest statement about where a table came from, or several, one after the other.
 
     Tables in between are committed by `subject.commit`, under the subject's name and "step 1" and so on.
@@ -94,7 +94,7 @@ def path(subject: Subject, hints: Sequence[Claim] = ()) -> tuple[Statement, ...]
     return () if statement is None else (statement,)
 
 
-def why_none(subject: Subject, hints: Sequence[Claim] = ()) -> str:
+def why_none(subject: BoundTable, hints: Sequence[Claim] = ()) -> str:
     """Why nothing is proven of where a table came from, and what would help: what the first hint that fits no table
     complains of, or floats that have no exact result.
     """
@@ -128,7 +128,7 @@ def why_none(subject: Subject, hints: Sequence[Claim] = ()) -> str:
     return why
 
 
-def _with_a_null_group(parent: Subject, child: Subject) -> Sequence[str]:
+def _with_a_null_group(parent: BoundTable, child: BoundTable) -> Sequence[str]:
     """The key by which the child may be the parent, grouped, where rows without one are a group, too, as in polars."""
     if child.table.n_rows >= parent.table.n_rows:
         return ()
@@ -136,15 +136,19 @@ def _with_a_null_group(parent: Subject, child: Subject) -> Sequence[str]:
     return () if full is None else next(grouped_by(parent, trial(full.after, child)), ())
 
 
-def _committed(parent: Subject, child: Subject, steps: Sequence[Step]) -> tuple[Statement, ...]:
+def _committed(parent: BoundTable, child: BoundTable, steps: Sequence[Step]) -> tuple[Statement, ...]:
     """The steps between tables that are committed; nothing where one does not hold after all."""
     statements: list[Statement] = []
     return tuple(statements) if _follow(parent, child, steps, statements, child) else ()
 
 
 def _follow(
-    parent: Subject, child: Subject, steps: Sequence[Step], statements: list[Statement], last: Subject | None
-) -> Subject | None:
+    parent: BoundTable,
+    child: BoundTable,
+    steps: Sequence[Step],
+    statements: list[Statement],
+    last: BoundTable | None,
+) -> BoundTable | None:
     """The last table of some steps, each committed after the one before and stated; None where one does not hold.
 
     Args:
@@ -174,7 +178,7 @@ def _follow(
     return before
 
 
-def _selected(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _selected(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """Rows of the parent, and then columns calculated from those that are left."""
     made = {name for hint in hints for name in hint.changes}
     kept = [name for name in child.table.names if name in parent.table.names and name not in made]
@@ -196,7 +200,7 @@ def _says_less(chosen: Statement, made: Collection[str], hints: Sequence[Claim])
     return isinstance(chosen, RowsOf) and any(by_made)
 
 
-def _rearranged(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _rearranged(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """Rows of the parent, or all in another order, and then columns changed that it has: what looks at other rows is
     mostly made of sorted ones.
     """
@@ -230,7 +234,7 @@ def _rearranged(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iter
             yield [first, *steps]
 
 
-def _joined(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _joined(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """Some columns of the parent, and then a join: `loans.merge(states, on="state")[["state", "zone"]]`."""
     others = [each for each in child.parents if each.dataset_id != parent.dataset_id]
     kept = [name for name in parent.table.names if name in child.table.names]
@@ -238,14 +242,14 @@ def _joined(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator
         return
     between = parent.table.select(kept)
 
-    def join(before: Subject, after: Subject) -> Statement | None:
+    def join(before: BoundTable, after: BoundTable) -> Statement | None:
         return strongest(replace(after, parents=(before, *others)), hints)
 
     if join(trial(between, child), child) is not None:
         yield [Step(between, lambda before, after: infer(before, after)), Step(child.table, join)]
 
 
-def _beside(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _beside(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """The columns of other tables beside those of the parent, row by row, and then what the code makes of both."""
     others = [each for each in child.parents if each.table.n_rows == parent.table.n_rows]
     columns: dict[str, Column] = {}
@@ -257,7 +261,7 @@ def _beside(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator
     first = Step(together, lambda before, after: side_by_side(replace(after, parents=(before, *others))))
     start = trial(together, child)
 
-    def rest(before: Subject, after: Subject) -> Statement | None:
+    def rest(before: BoundTable, after: BoundTable) -> Statement | None:
         return strongest(replace(after, parents=(before,)), hints)
 
     found = rest(start, child)
@@ -268,7 +272,7 @@ def _beside(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator
             yield [first, *steps]
 
 
-def _in_order(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _in_order(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """What the code names, made again from the parent on, the oldest first; and then one statement, or columns.
 
     Which hints are older than the parent nobody knows, so that each is taken for the first one. Of rows chosen nobody
@@ -294,7 +298,7 @@ def _in_order(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterat
     yield from weak
 
 
-def _further(steps: list[Step], child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _further(steps: list[Step], child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """Some steps and those of hints after them; once for each table that a join may have been with."""
     if not hints:
         yield steps
@@ -304,7 +308,7 @@ def _further(steps: list[Step], child: Subject, hints: Sequence[Claim]) -> Itera
 
 
 def _ended(
-    parent: Subject, steps: Sequence[Step], child: Subject, hints: Sequence[Claim]
+    parent: BoundTable, steps: Sequence[Step], child: BoundTable, hints: Sequence[Claim]
 ) -> Iterable[list[Step]]:
     """What is left after some steps: nothing, one statement, changes of columns, or totals."""
     *earlier, last = [parent.table, *(step.after for step in steps)]
@@ -315,7 +319,7 @@ def _ended(
     if {*last.names} >= {*child.table.names} and steps[-1].state(trial(earlier[-1], child), child):
         return [[]]
 
-    def rest(before: Subject, after: Subject) -> Statement | None:
+    def rest(before: BoundTable, after: BoundTable) -> Statement | None:
         # What the code says was tried on the other parents before; those may have been joined.
         alone = strongest(replace(after, parents=(before,)), hints)
         others = [each for each in child.parents if each.dataset_id != before.dataset_id]
@@ -328,11 +332,11 @@ def _ended(
     return [[Step(child.table, _chosen if found.kind == "rows-of" else rest)]]
 
 
-def _chosen(before: Subject, after: Subject) -> Statement | None:
+def _chosen(before: BoundTable, after: BoundTable) -> Statement | None:
     return tried(lambda: state_rows_of(before, after))
 
 
-def _remade(table: Table, child: Subject, hint: Claim) -> list[list[Step]]:
+def _remade(table: Table, child: BoundTable, hint: Claim) -> list[list[Step]]:
     """The steps of a hint from a table on; nothing where it changes nothing, or nobody can say what it does."""
     if hint.remakes is not None:
         remade = [*hint.remakes(trial(table, child), child)]
@@ -347,7 +351,7 @@ def _remade(table: Table, child: Subject, hint: Claim) -> list[list[Step]]:
     return [*ways] if {*hint.changes}.isdisjoint(child.table.names) else [*islice(ways, 1)]
 
 
-def _made_alone(table: Table, child: Subject, hint: Claim, digits: int) -> list[Step]:
+def _made_alone(table: Table, child: BoundTable, hint: Claim, digits: int) -> list[Step]:
     """The steps of changes of columns; nothing where nobody can say what one of them does."""
     steps: list[Step] = []
     for claim in hint.steps or (hint,):
@@ -359,7 +363,7 @@ def _made_alone(table: Table, child: Subject, hint: Claim, digits: int) -> list[
     return steps
 
 
-def _begun(table: Table, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _begun(table: Table, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """The steps of hints from a table on, of which the first may change nothing."""
     for at, first in enumerate(hints, 1):
         if started := _remade(table, child, first):
@@ -367,7 +371,7 @@ def _begun(table: Table, child: Subject, hints: Sequence[Claim]) -> Iterator[lis
             return
 
 
-def _joined_beside(table: Table, child: Subject, beside: Beside) -> Iterator[list[Step]]:
+def _joined_beside(table: Table, child: BoundTable, beside: JoinSubplan) -> Iterator[list[Step]]:
     """The join with a table that is made of a parent, whichever that is."""
     for parent in child.parents:
         for steps in _begun(parent.table, child, [*reversed(beside.changes)]):
@@ -377,18 +381,18 @@ def _joined_beside(table: Table, child: Subject, beside: Beside) -> Iterator[lis
             except (StatementError, TableError):
                 continue
 
-            def joins(other: Subject, state: Any = state) -> State:
+            def joins(other: BoundTable, state: Any = state) -> State:
                 return _where_true(partial(state, other))
 
             yield [Step(after, joins(other), (parent, steps), joins)]
 
 
-def _totalled(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterator[list[Step]]:
+def _totalled(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """Groups with their shares; or nulls dropped, which a group-by passes over, and then totals of any kind."""
     if child.table.n_rows >= parent.table.n_rows:
         return
 
-    def totals(before: Subject, after: Subject) -> Statement | None:
+    def totals(before: BoundTable, after: BoundTable) -> Statement | None:
         said = (stated_by(hint)(before, after) for hint in hints)
         found = next((each for each in said if isinstance(each, (GroupTable, Pivot, Unstack))), None)
         if found or any(hint.only for hint in hints):
@@ -407,13 +411,13 @@ def _totalled(parent: Subject, child: Subject, hints: Sequence[Claim]) -> Iterat
                     yield [first, *steps]
 
 
-def _without_nulls(parent: Subject, names: Sequence[str]) -> Step | None:
+def _without_nulls(parent: BoundTable, names: Sequence[str]) -> Step | None:
     """The rows without nulls in these columns, where there are some of either kind."""
     made = next(iter(complete(parent, parent, names)), None) if names else None
     return None if made is None else Step(made[0], _where_true(made[1]))
 
 
-def _shared(parent: Subject, child: Subject) -> Iterator[list[Step]]:
+def _shared(parent: BoundTable, child: BoundTable) -> Iterator[list[Step]]:
     """The sizes of groups, and then these divided by the number of the parent's rows, which everybody sees."""
     by = [name for name in child.table.names if name in parent.table.names]
     shares = [each for each in child.table.columns if each.name not in by]
@@ -435,11 +439,11 @@ def _shared(parent: Subject, child: Subject) -> Iterator[list[Step]]:
         yield [first, last]
 
 
-def _where_true(state: Callable[[Subject, Subject], Statement]) -> State:
+def _where_true(state: Callable[[BoundTable, BoundTable], Statement]) -> State:
     return lambda before, after: tried(partial(state, before, after))
 
 
-def _rows(table: Table, child: Subject, predicate: Predicate) -> Step | None:
+def _rows(table: Table, child: BoundTable, predicate: Predicate) -> Step | None:
     """The rows that satisfy a predicate, where it can be asked and some do, but not all."""
     before = trial(table, child)
     try:

@@ -13,6 +13,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.columns.case_when import Choice
 from zkp_nb.statements.columns.derive import Derive
 from zkp_nb.statements.expressions.formula import references
@@ -22,7 +23,6 @@ from zkp_nb.statements.joins.left import Join
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.rows.nulls import FillNulls
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table import Column, Table, vectors
 from zkp_nb.table.rounding import as_floats, lost
 from zkp_nb.table.types import MAX_SCALE
@@ -32,7 +32,7 @@ _SPOILT: Final = 3
 
 
 def rounded_where_said(
-    table: Table, parents: Sequence[Subject], stated: Callable[[Table], Sequence[Statement]]
+    table: Table, parents: Sequence[BoundTable], stated: Callable[[Table], Sequence[Statement]]
 ) -> Table:
     """The table, with floats rounded that none of its parents has, where only that proves how they were calculated.
 
@@ -64,14 +64,14 @@ def rounded_where_said(
     return table
 
 
-def _taken(column: Column, parents: Sequence[Subject]) -> bool:
+def _taken(column: Column, parents: Sequence[BoundTable]) -> bool:
     """Whether all values of a column of floats are those of a parent's of that name, as where rows were chosen."""
     codes = column.data[0] if column.null is None else column.data[0][~column.null]
     named = (each for parent in parents for each in parent.table.columns if each.name == column.name)
     return any(each.type == column.type and vectors.known(each.data[0], codes).all() for each in named)
 
 
-def _digits(parents: Sequence[Subject]) -> Sequence[int]:
+def _digits(parents: Sequence[BoundTable]) -> Sequence[int]:
     """To how many digits results are rounded at most; fewer where they come of rounded columns, whose last digits tell
     nothing.
     """
@@ -81,7 +81,7 @@ def _digits(parents: Sequence[Subject]) -> Sequence[int]:
 
 
 def _said(
-    statements: Sequence[Statement], table: Table, names: Collection[str], parents: Sequence[Subject]
+    statements: Sequence[Statement], table: Table, names: Collection[str], parents: Sequence[BoundTable]
 ) -> bool:
     """Whether the statements, of which the last one leads to the table, say which of the named columns are rounded;
     others are so in the parents already.
@@ -105,7 +105,7 @@ def _said(
     return True
 
 
-def _of_a_parent(column: Column, rows: Mask, parents: Sequence[Subject]) -> bool:
+def _of_a_parent(column: Column, rows: Mask, parents: Sequence[BoundTable]) -> bool:
     """Whether these rows have values of a parent's column of that name, rounded as there; others may be beside."""
     codes = as_floats(column)[rows]
     named = (parent.table.column(column.name) for parent in parents if column.name in parent.table.names)
@@ -130,7 +130,7 @@ def _chosen(
     statements: Sequence[Statement],
     column: Column,
     rows: Mask,
-    parents: Sequence[Subject],
+    parents: Sequence[BoundTable],
     said: Collection[str],
 ) -> bool:
     """Whether these rows have values of a rounded column, chosen beside others that have a last digit: none of these is
@@ -160,7 +160,7 @@ def _near(column: Column, other: Column) -> Mask:
     return near if other.null is None else near & ~other.null
 
 
-def _filled(statements: Sequence[Statement], name: str, rows: Mask, parents: Sequence[Subject]) -> bool:
+def _filled(statements: Sequence[Statement], name: str, rows: Mask, parents: Sequence[BoundTable]) -> bool:
     """Whether these rows are where nulls were replaced by a constant, which the statement names as it was rounded."""
     for statement in statements:
         match statement:

@@ -9,13 +9,13 @@ from functools import partial
 from typing import Final
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim, found_in, of_a_parent
 from zkp_nb.statements.columns.parsing import Asked, Parsed, became_values, made, state_parsed
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table import ColumnType
 
 
-def _found(parent: Subject, child: Subject) -> Sequence[Claim]:
+def _found(parent: BoundTable, child: BoundTable) -> Sequence[Claim]:
     """One claim for all columns that are what their texts say, and no more was made of."""
     read = []
     for name in became_values(parent, child):

@@ -17,6 +17,7 @@ import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.srs import MAX_ROWS
+from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
 from zkp_nb.statements.columns.derive import state_derive
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.expressions.formula import And, Compare, Reference
@@ -39,14 +40,13 @@ from zkp_nb.statements.rows.nulls import state_drop_nulls
 from zkp_nb.statements.rows.slicing import state_slice
 from zkp_nb.statements.rows.subsets import state_same_rows
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of, uncommitted
 from zkp_nb.statements.windows.rank_order import Order
 from zkp_nb.table import Column, Table, vectors
 
-Remade = Iterator[tuple[Table, Callable[[Subject, Subject], Statement]]]
+Remade = Iterator[tuple[Table, Callable[[BoundTable, BoundTable], Statement]]]
 
 
-def renamed(table: Subject, child: Subject, names: Mapping[str, str] | Sequence[str]) -> Remade:
+def renamed(table: BoundTable, child: BoundTable, names: Mapping[str, str] | Sequence[str]) -> Remade:
     """Columns under other names, given by their old ones or for all in their order."""
     if not isinstance(names, Mapping):
         if len(names) != len(table.table.names):
@@ -59,7 +59,7 @@ def renamed(table: Subject, child: Subject, names: Mapping[str, str] | Sequence[
         yield after, lambda parent, child: state_derive(parent, child, before)
 
 
-def complete(table: Subject, child: Subject, names: Sequence[str]) -> Remade:
+def complete(table: BoundTable, child: BoundTable, names: Sequence[str]) -> Remade:
     """The rows without nulls in some columns, or in any, where there are rows of either kind."""
     nulls = {
         each.name: each.null
@@ -74,7 +74,7 @@ def complete(table: Subject, child: Subject, names: Sequence[str]) -> Remade:
         yield after, lambda parent, child: state_drop_nulls(parent, child, [*nulls])
 
 
-def different(table: Subject, child: Subject, names: Sequence[str]) -> Remade:
+def different(table: BoundTable, child: BoundTable, names: Sequence[str]) -> Remade:
     """The first of all rows that agree in some columns, or in every one."""
     source = source_of(table)
     if not {*names} <= {*source.names}:
@@ -86,7 +86,7 @@ def different(table: Subject, child: Subject, names: Sequence[str]) -> Remade:
         yield after, lambda parent, child: state_drop_duplicates(parent, child, names)
 
 
-def one_part(table: Subject, child: Subject, names: Sequence[str]) -> Remade:
+def one_part(table: BoundTable, child: BoundTable, names: Sequence[str]) -> Remade:
     """The rows with the key of the child's first row, where these are so many that it may be named."""
     source, output = source_of(table), source_of(child)
     alike = names if {*names} <= {*output.names} else [name for name in output.names if name in source.names]
@@ -104,7 +104,7 @@ def one_part(table: Subject, child: Subject, names: Sequence[str]) -> Remade:
             yield table.table.take(there), lambda parent, child: state_filter(parent, child, predicate)
 
 
-def sliced(table: Subject, child: Subject, start: int | None, end: int | None) -> Remade:
+def sliced(table: BoundTable, child: BoundTable, start: int | None, end: int | None) -> Remade:
     """The rows from one place on to another."""
     rows = range(table.table.n_rows)[start:end]
     if 0 < len(rows) < table.table.n_rows:
@@ -112,7 +112,7 @@ def sliced(table: Subject, child: Subject, start: int | None, end: int | None) -
         yield after, lambda parent, child: state_slice(parent, child, start, end)
 
 
-def ordered(table: Subject, child: Subject, by: Sequence[tuple[str, bool]]) -> Remade:
+def ordered(table: BoundTable, child: BoundTable, by: Sequence[tuple[str, bool]]) -> Remade:
     """All rows in the order of some columns, the least values first, or the greatest where that is said; nulls last.
 
     The order is stated, too, and alone where rows are in it already.
@@ -120,7 +120,7 @@ def ordered(table: Subject, child: Subject, by: Sequence[tuple[str, bool]]) -> R
     source = source_of(table)
     rows = np.arange(table.table.n_rows)
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         in_order = longest_order(child, *zip(*by, strict=True))
         if parent.table.digest == child.table.digest:
             return in_order
@@ -150,7 +150,7 @@ class Unpivot(NamedTuple):
     value: str = "value"
 
 
-def melted(table: Subject, child: Subject, unpivot: Unpivot) -> Remade:
+def melted(table: BoundTable, child: BoundTable, unpivot: Unpivot) -> Remade:
     """Each row once for each melted column, column after column."""
     kept, names, variable, value = unpivot
     source, rows = source_of(table), table.table.n_rows
@@ -212,7 +212,7 @@ _KEPT: Final = {
 """Of which tables a join keeps rows without a match."""
 
 
-def grouped(table: Subject, child: Subject, by: Sequence[str], totals: Sequence[Total]) -> Remade:
+def grouped(table: BoundTable, child: BoundTable, by: Sequence[str], totals: Sequence[Total]) -> Remade:
     """One row for each key, with totals under the names that the code gives them."""
     aggregates = [(each.name, each.function, each.column or None) for each in totals]
     for digits in _digits_of(child, totals):
@@ -221,7 +221,7 @@ def grouped(table: Subject, child: Subject, by: Sequence[str], totals: Sequence[
             yield after, lambda parent, child: state_group_table(parent, child, by, aggregates)
 
 
-def _digits_of(child: Subject, totals: Sequence[Total]) -> Sequence[Mapping[str, int]]:
+def _digits_of(child: BoundTable, totals: Sequence[Total]) -> Sequence[Mapping[str, int]]:
     """To how many digits means and variances may be rounded: to those of the frame's column, which may have got a
     suffix, or of any column, and twice as many where a root is taken; or to many, as something is made of them.
     """
@@ -242,7 +242,7 @@ def _digits_of(child: Subject, totals: Sequence[Total]) -> Sequence[Mapping[str,
     ]
 
 
-def _as_in(child: Subject, groups: Table, by: Sequence[str], totals: Sequence[Total]) -> Table:
+def _as_in(child: BoundTable, groups: Table, by: Sequence[str], totals: Sequence[Total]) -> Table:
     """The groups in the frame's order, where it has them: in it they are sorted, or as they first occur. It may have
     others besides, as `resample("D")` makes days without rows: sums of nothing.
     """
@@ -267,7 +267,7 @@ def _as_in(child: Subject, groups: Table, by: Sequence[str], totals: Sequence[To
     return groups
 
 
-def joined(table: Subject, child: Subject, merge: Merge) -> Remade:
+def joined(table: BoundTable, child: BoundTable, merge: Merge) -> Remade:
     """The rows with what another table has for their keys, whichever of the two the code calls the left one."""
     others = child.parents
     named = [each for each in others if each.name.partition(",")[0] == merge.table]
@@ -283,14 +283,14 @@ def joined(table: Subject, child: Subject, merge: Merge) -> Remade:
                 yield after, partial(state, other)
 
 
-def _is_key(table: Subject, names: Sequence[str]) -> bool:
+def _is_key(table: BoundTable, names: Sequence[str]) -> bool:
     """Whether no two rows have the same values in some columns, nulls aside."""
     return bool(names) and {*names} <= {*table.table.names} and not repeats(table, names)
 
 
 def matched(
-    left: Subject, right: Subject, merge: Merge
-) -> tuple[Table, Callable[[Subject, Subject, Subject], Statement]]:
+    left: BoundTable, right: BoundTable, merge: Merge
+) -> tuple[Table, Callable[[BoundTable, BoundTable, BoundTable], Statement]]:
     """Each row with the one that has its key; and what states it of the right table, the left one and the result.
 
     Raises:
@@ -350,8 +350,8 @@ def matched(
 
 
 def _chosen_by(
-    left: Subject, right: Subject, merge: Merge
-) -> tuple[Table, Callable[[Subject, Subject, Subject], Statement]]:
+    left: BoundTable, right: BoundTable, merge: Merge
+) -> tuple[Table, Callable[[BoundTable, BoundTable, BoundTable], Statement]]:
     """The rows whose key the other table has, or lacks."""
     anti = merge.how == "anti"
     ours, theirs = (
@@ -364,7 +364,7 @@ def _chosen_by(
     )
 
 
-def looked_up(table: Subject, other: Subject, merge: Merge, into: str) -> Column:
+def looked_up(table: BoundTable, other: BoundTable, merge: Merge, into: str) -> Column:
     """The column that a merge takes of another table, for the key of each row; null where there is none. Raises as
     `matched`.
     """

@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.resolved import MAX_MEMBERS
 from zkp_nb.statements.expressions.values import cells_of, document_of, equal_to, member_of, present_of
@@ -27,7 +28,6 @@ from zkp_nb.statements.inference.direct import tried
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table.vectors import once_each
 
 MAX_KEYS: Final = 4
@@ -57,7 +57,7 @@ class Total(NamedTuple):
     across: bool = False
 
 
-def state_totals(parent: Subject, child: Subject, said: Sequence[Total] = ()) -> Statement:
+def state_totals(parent: BoundTable, child: BoundTable, said: Sequence[Total] = ()) -> Statement:
     """States that the child is the parent grouped, or its pivot table.
 
     Args:
@@ -87,7 +87,7 @@ def state_totals(parent: Subject, child: Subject, said: Sequence[Total] = ()) ->
     raise StatementFalse(f"`{child.name}` holds no totals of `{parent.name}` that can be proven.")
 
 
-def grouped_by(parent: Subject, child: Subject, *, empty: bool = False) -> Iterator[Sequence[str]]:
+def grouped_by(parent: BoundTable, child: BoundTable, *, empty: bool = False) -> Iterator[Sequence[str]]:
     """Columns by which the child may be the parent, grouped: it has every key of them once, nulls aside.
 
     Args:
@@ -104,7 +104,7 @@ def grouped_by(parent: Subject, child: Subject, *, empty: bool = False) -> Itera
             yield by
 
 
-def _keys(parent: Subject, child: Subject) -> Iterator[Sequence[str]]:
+def _keys(parent: BoundTable, child: BoundTable) -> Iterator[Sequence[str]]:
     """The first columns, or the last: an index of pandas is committed behind the columns."""
     names = child.table.names
     for size in range(1, min(MAX_KEYS + 1, len(names))):
@@ -113,7 +113,9 @@ def _keys(parent: Subject, child: Subject) -> Iterator[Sequence[str]]:
                 yield by
 
 
-def _grouped(parent: Subject, child: Subject, by: Sequence[str], said: Sequence[Total]) -> Statement | None:
+def _grouped(
+    parent: BoundTable, child: BoundTable, by: Sequence[str], said: Sequence[Total]
+) -> Statement | None:
     totals = []
     for name in child.table.names:
         if name not in by:
@@ -125,7 +127,7 @@ def _grouped(parent: Subject, child: Subject, by: Sequence[str], said: Sequence[
 
 
 def _total(
-    parent: Subject, child: Subject, by: Sequence[str], name: str, said: Sequence[Total]
+    parent: BoundTable, child: BoundTable, by: Sequence[str], name: str, said: Sequence[Total]
 ) -> tuple[str, Taken, str | None] | None:
     """What a column of the child adds up."""
     for function, column in _possible(parent, by, name, said):
@@ -142,7 +144,7 @@ def _total(
 
 
 def _possible(
-    parent: Subject, by: Sequence[str], name: str, said: Sequence[Total]
+    parent: BoundTable, by: Sequence[str], name: str, said: Sequence[Total]
 ) -> Iterator[tuple[Taken, str | None]]:
     """What code says; else the parent's column of that name first, then sizes, then the others."""
     columns = [each for each in parent.table.names if each not in by]
@@ -173,7 +175,9 @@ def _measures(columns: Sequence[str], functions: Sequence[Taken]) -> Iterator[tu
                 yield function, column
 
 
-def _pivoted(parent: Subject, child: Subject, by: Sequence[str], said: Sequence[Total]) -> Statement | None:
+def _pivoted(
+    parent: BoundTable, child: BoundTable, by: Sequence[str], said: Sequence[Total]
+) -> Statement | None:
     """A pivot table whose columns are named as the values of a column."""
     few = len(child.table.names) - len(by) <= MAX_MEMBERS
     as_many = _values(child, by) == parent.table.n_rows
@@ -200,7 +204,7 @@ def _pivoted(parent: Subject, child: Subject, by: Sequence[str], said: Sequence[
     return None
 
 
-def _values(child: Subject, by: Sequence[str]) -> int:
+def _values(child: BoundTable, by: Sequence[str]) -> int:
     """How many values a table has beside its key."""
     return sum(
         int(np.count_nonzero(present_of(column)))
@@ -210,7 +214,12 @@ def _values(child: Subject, by: Sequence[str]) -> int:
 
 
 def _adds_up(
-    parent: Subject, child: Subject, by: Sequence[str], across: str, function: PivotFunction, name: str | None
+    parent: BoundTable,
+    child: BoundTable,
+    by: Sequence[str],
+    across: str,
+    function: PivotFunction,
+    name: str | None,
 ) -> bool:
     """Whether all totals together are what the parent has: most columns are told by that, modulo 2^64."""
     source, output = source_of(parent), source_of(child)
@@ -228,7 +237,7 @@ def _adds_up(
     return bool((int(words(counted).sum()) * left[0] - found) % 2**64 == 0)
 
 
-def _named_by(parent: Subject, child: Subject, by: Sequence[str], across: str) -> bool:
+def _named_by(parent: BoundTable, child: BoundTable, by: Sequence[str], across: str) -> bool:
     """Whether all values of a column are names of columns of the child, as far as a quick look tells."""
     column = source_of(parent).column(across)
     try:

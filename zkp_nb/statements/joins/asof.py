@@ -17,6 +17,7 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
 from zkp_nb.statements.expressions.literals import Literal
 from zkp_nb.statements.expressions.values import cell_of, cells_of, document_of, present_of
 from zkp_nb.statements.gadgets.distinct import SMALLER_KEY, Key
@@ -48,7 +49,6 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, source_of, uncommitted
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.vectors import Places, argsort
 
@@ -327,9 +327,9 @@ def lengths(column: SourceColumn) -> SourceColumn:
 
 
 def state_asof_join(
-    left: Subject,
-    right: Subject,
-    child: Subject,
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
     *,
@@ -369,7 +369,9 @@ def _in_order(parent: Source, output: Source, taken: Sequence[Taken]) -> bool:
     return np.array_equal(theirs, ours)
 
 
-def _needed(tables: JoinTables, child: Subject, way: int, apart: int, reach: int | None) -> dict[str, Table]:
+def _needed(
+    tables: JoinTables, child: BoundTable, way: int, apart: int, reach: int | None
+) -> dict[str, Table]:
     """The hidden tables; raises where the output is no such join."""
     ours, theirs = tables.output_key, tables.right_key
     check_left(tables, *[np.ones(each[0].source.extent.rows, np.bool_) for each in (tables.left, ours)])

@@ -9,12 +9,12 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.distinct import Key
 from zkp_nb.statements.gadgets.matching import active, stacked
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
-from zkp_nb.statements.subject import Subject, source_of, uncommitted
 from zkp_nb.table import Table
 from zkp_nb.table.vectors import Places, Words, argsort
 
@@ -49,7 +49,7 @@ class Turns:
         way: int,
         apart: int,
         reach: int | None,
-        subject: Subject,
+        subject: BoundTable,
     ) -> None:
         moments_of([ours[-1], theirs[-1]], way, apart)
         mine, others = (np.flatnonzero(active(columns)) for columns in (ours, theirs))
@@ -123,7 +123,7 @@ def _key_numbers(
     theirs: Sequence[SourceColumn],
     mine: Places,
     others: Places,
-    subject: Subject,
+    subject: BoundTable,
 ) -> Words:
     """The number that turns go by of the key of each right row, and then of ours, less the least."""
     count = len(mine) + len(others)

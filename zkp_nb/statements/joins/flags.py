@@ -7,19 +7,19 @@ from typing import ClassVar
 
 import numpy as np
 
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.columns.flagged import flag_column
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, known_in, present
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.joins.left import has_match
 from zkp_nb.statements.joins.semi import Keyed, keys_of_both
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.statement import name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 
 
 @register
@@ -72,9 +72,9 @@ class KeyFlagged(Keyed):
 
 
 def state_key_flagged(
-    parent: Subject,
-    other: Subject,
-    child: Subject,
+    parent: BoundTable,
+    other: BoundTable,
+    child: BoundTable,
     into: str,
     on: Sequence[str],
     other_on: Sequence[str],
@@ -96,7 +96,7 @@ def state_key_flagged(
     wrong: Mask = cells_of(ours) != (known_in(key, other_key) != anti)
     wrong = np.where(keyed, wrong | ~there, there) if unknown else wrong
     check_follows(parent, child, {into: wrong})
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     hidden.add(keys_of_both(key, other_key), f"{child.name}: keys")
     statement = KeyFlagged(
         inputs=(parent.dataset_id, other.dataset_id),

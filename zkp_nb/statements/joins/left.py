@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, builder_of, source_of
 from zkp_nb.statements.expressions.columns import Name, Names, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, distance, of_any
 from zkp_nb.statements.expressions.values import data_of, present_of
@@ -34,14 +35,13 @@ from zkp_nb.statements.gadgets.matching import (
     present,
     taken_by_key,
 )
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import (
-    Part,
+    DocumentModel,
     Statement,
     count_of,
     listed,
@@ -50,7 +50,7 @@ from zkp_nb.statements.statement import (
     register,
     taken_text,
 )
-from zkp_nb.statements.subject import Subject, builder_of, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, Table, vectors
 
 _LEFT, _RIGHT = ("_x",), ("_y", "_right")
@@ -60,7 +60,7 @@ _PROBE: Final = 256
 """Rows that are looked at before all of them."""
 
 
-class Taken(Part):
+class Taken(DocumentModel):
     """A column of the output, and that of an input whose values it holds."""
 
     name: Name
@@ -325,9 +325,9 @@ def has_match(
 
 def state_join(
     cls: type[LeftJoin] | type[InnerJoin],
-    left: Subject,
-    right: Subject,
-    child: Subject,
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
 ) -> Join:
@@ -355,9 +355,9 @@ def _needed(tables: JoinTables, cls: type[LeftJoin] | type[InnerJoin], rows: int
 
 
 def state_looked_up(
-    parent: Subject,
-    other: Subject,
-    child: Subject,
+    parent: BoundTable,
+    other: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     other_on: Sequence[str],
     column: str,
@@ -372,9 +372,9 @@ def state_looked_up(
 
 def state_by_names(
     cls: Callable[..., Join],
-    left: Subject,
-    right: Subject,
-    child: Subject,
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
     needed: Callable[[JoinTables], Mapping[str, Table]],
@@ -399,9 +399,9 @@ def state_by_names(
 
 def _state_columns(
     cls: Callable[..., Join],
-    left: Subject,
-    right: Subject,
-    child: Subject,
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
     needed: Callable[[JoinTables], Mapping[str, Table]],
@@ -417,7 +417,7 @@ def _state_columns(
         right=from_right,
         reduced=lacks_columns(source_of(left), from_left),
     )
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     for name, table in needed(JoinTables(statement, builder_of(left, right, child))).items():
         hidden.add(table, f"{child.name}: {name}")
     return hidden.committed(statement.model_copy(update={"witnesses": hidden.ids}), left, right)

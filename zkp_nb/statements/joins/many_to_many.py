@@ -16,6 +16,7 @@ from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.srs import MAX_ROWS
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import distinct
 from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
@@ -29,7 +30,6 @@ from zkp_nb.statements.programs.families import Family
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import count_of, listed, name_of, register
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places, argsort, groups, occurrences, repeated
@@ -175,9 +175,9 @@ def _numbered(
 
 
 def state_many_join(
-    left: Subject,
-    right: Subject,
-    child: Subject,
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
     *,
@@ -250,7 +250,7 @@ def _table(numbers: Places, *marks: Mask) -> Table:
     return Table(len(numbers), tuple(columns))
 
 
-def repeats(table: Subject, names: Sequence[str]) -> bool:
+def repeats(table: BoundTable, names: Sequence[str]) -> bool:
     """Whether two rows of a table have the same key."""
     key = distinct(source_of(table), names)
     return bool(repeated(keyed(hash_rows([key])[0], key)))

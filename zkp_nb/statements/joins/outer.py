@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import (
@@ -48,7 +49,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import Cells
 
@@ -342,9 +342,9 @@ def _right_keys(tables: JoinTables) -> list[SourceColumn]:
 
 def state_any_join(
     cls: type[Join],
-    left: Subject,
-    right: Subject,
-    child: Subject,
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
 ) -> Join:
@@ -369,9 +369,9 @@ def state_any_join(
 
 def state_keeping_join(
     cls: type[RightJoin] | type[OuterJoin],
-    left: Subject,
-    right: Subject,
-    child: Subject,
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
 ) -> Join:

@@ -9,6 +9,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Names, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, distance
 from zkp_nb.statements.gadgets.distinct import compile_distinct
@@ -23,7 +24,6 @@ from zkp_nb.statements.gadgets.matching import (
     occurrences,
     present,
 )
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.joins.left import has_match
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
@@ -33,7 +33,7 @@ from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import compared
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 
@@ -169,7 +169,12 @@ class DisjointKeys(Keyed):
 
 
 def state_semi_join(
-    left: Subject, right: Subject, child: Subject, on: Sequence[str], other_on: Sequence[str], anti: bool
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
+    on: Sequence[str],
+    other_on: Sequence[str],
+    anti: bool,
 ) -> SemiJoin:
     """States that the child is the rows of the left table with (without) a match in the right one.
 
@@ -189,7 +194,7 @@ def state_semi_join(
             f"{'does not occur' if anti else 'occurs'} in `{right.name}`.",
             why=f"It lacks {count_of(missing, 'row')} of them and has {count_of(other, 'row')} too many.",
         )
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     hidden.add(keys_of_both(left_key, right_key), f"{child.name}: keys")
     statement = SemiJoin(
         inputs=(left.dataset_id, right.dataset_id),
@@ -204,7 +209,7 @@ def state_semi_join(
 
 
 def state_disjoint_keys(
-    subject: Subject, other: Subject, on: Sequence[str], other_on: Sequence[str]
+    subject: BoundTable, other: BoundTable, on: Sequence[str], other_on: Sequence[str]
 ) -> DisjointKeys:
     """States that two tables have no key in common.
 
@@ -220,7 +225,7 @@ def state_disjoint_keys(
             f"occurs in `{other.name}`.",
             why="The tables were to have no key in common.",
         )
-    hidden = HiddenTables(subject)
+    hidden = WitnessTables(subject)
     hidden.add(keys_of_both(first, second), f"{subject.name}: keys")
     statement = DisjointKeys(
         inputs=(subject.dataset_id, other.dataset_id),

@@ -17,6 +17,7 @@ from typing import Annotated, Any, ClassVar, Self, TypeVar
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, distinct
 from zkp_nb.statements.expressions.literals import Literal
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, percent_of, shown
@@ -33,11 +34,10 @@ from zkp_nb.statements.groups.published import (
 from zkp_nb.statements.models.pvalues import of_chi_squared, p_text
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import Part, count_of, listed, name_of, quoted, register, value_text
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
 
 
-class Combination(Part):
+class Combination(DocumentModel):
     """A value of each column, None for null, and how many rows have both."""
 
     key: tuple[Literal | None, Literal | None]
@@ -215,7 +215,7 @@ class ChiSquared(Contingency):
 S = TypeVar("S", bound=Contingency)
 
 
-def state_contingency(cls: type[S], subject: Subject, first: str, second: str, known: Known) -> S:
+def state_contingency(cls: type[S], subject: BoundTable, first: str, second: str, known: Known) -> S:
     """Counts and states how often each pair of values occurs.
 
     Args:

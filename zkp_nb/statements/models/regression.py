@@ -17,6 +17,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, root, shown
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -38,7 +39,6 @@ from zkp_nb.statements.statement import (
     quoted,
     register,
 )
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table.vectors import taken
 
 MAX_ON: Final = 40
@@ -249,7 +249,7 @@ def _pairs(size: int) -> list[tuple[int, int]]:
     return list(combinations_with_replacement(range(size), 2))
 
 
-def state_regression(subject: Subject, target: str, on: Sequence[str]) -> Regression:
+def state_regression(subject: BoundTable, target: str, on: Sequence[str]) -> Regression:
     """Computes and states a regression.
 
     Raises:

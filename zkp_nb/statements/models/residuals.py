@@ -14,6 +14,7 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, root, shown
 from zkp_nb.statements.expressions.resolved import interval
@@ -33,7 +34,6 @@ from zkp_nb.statements.statement import (
     quoted,
     register,
 )
-from zkp_nb.statements.subject import Subject, source_of
 
 
 @register
@@ -142,7 +142,7 @@ class _Gap(NamedTuple):
         return found
 
 
-def state_errors(subject: Subject, actual: str, predicted: str, *, absolute: bool) -> PredictionErrors:
+def state_errors(subject: BoundTable, actual: str, predicted: str, *, absolute: bool) -> PredictionErrors:
     """Computes and states how far predictions are off.
 
     Raises:

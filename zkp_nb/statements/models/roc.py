@@ -14,6 +14,7 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Fact, Name
 from zkp_nb.statements.expressions.formula import Compare, Predicate, columns_of, predicate_text
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, shown
@@ -24,7 +25,6 @@ from zkp_nb.statements.expressions.values import cells_of, present_of
 from zkp_nb.statements.facts.distribution import Several
 from zkp_nb.statements.gadgets.bits import Bits
 from zkp_nb.statements.gadgets.equations import aligned
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
@@ -38,9 +38,9 @@ from zkp_nb.statements.statement import (
     quoted,
     register,
 )
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.windows.rank_order import ranked
 from zkp_nb.statements.windows.ranking import Rank
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table
 
 _RANK = "rank"
@@ -138,7 +138,7 @@ class Auc(Fact):
             raise StatementError("The statement counts other rows than those of its table.")
 
 
-def state_auc(subject: Subject, outcome: Predicate, score: str) -> Auc:
+def state_auc(subject: BoundTable, outcome: Predicate, score: str) -> Auc:
     """Computes and states the area under the ROC curve.
 
     Raises:
@@ -168,7 +168,7 @@ def state_auc(subject: Subject, outcome: Predicate, score: str) -> Auc:
                 todo=f"Leave them out before: dropna(subset=[{outcome.column!r}]).",
             )
     ranks = ranked(subject, (), score, _RANK, "average", descending=False)
-    hidden = HiddenTables(subject)
+    hidden = WitnessTables(subject)
     marks = Column.of(_POSITIVE, ColumnType("bool"), (positive,), None)
     hidden.add(Table(source.extent.rows, (ranks, marks)), f"{subject.name}: ranks of {score}")
     return hidden.committed(

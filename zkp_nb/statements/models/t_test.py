@@ -15,6 +15,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import (
     Fact,
     Name,
@@ -33,12 +34,11 @@ from zkp_nb.statements.models.pvalues import of_t, p_text
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.witness import power_sums
-from zkp_nb.statements.statement import ColumnSum, Digits, Part, count_of, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import ColumnSum, Digits, DocumentModel, count_of, name_of, quoted, register
 from zkp_nb.table import vectors
 
 
-class Sample(Part):
+class Sample(DocumentModel):
     """One group: its key, and number, sum and sum of squares of its values."""
 
     key: tuple[Any]
@@ -155,7 +155,7 @@ class TTest(Fact):
         family.listed(list(zip(amounts, keys, strict=True)), once)
 
 
-def state_t_test(subject: Subject, name: str, by: str, known: Known) -> TTest:
+def state_t_test(subject: BoundTable, name: str, by: str, known: Known) -> TTest:
     """Computes and states a t-test.
 
     Args:

@@ -23,7 +23,7 @@ from zkp_nb.srs import MAX_DEPTH
 from zkp_nb.statements.programs.draft import Draft
 from zkp_nb.statements.programs.expr import Entry, Expr
 from zkp_nb.statements.programs.families import Family
-from zkp_nb.statements.programs.inplace import Side
+from zkp_nb.statements.programs.positional import Side
 from zkp_nb.statements.programs.program import ELEMENTS, Aux, Commitment, Extent, Operand, check_columns
 from zkp_nb.statements.programs.ranges import Values
 from zkp_nb.statements.programs.sources import Cell, Placed, Source, SourceColumn, common_units

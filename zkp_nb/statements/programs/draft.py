@@ -20,7 +20,7 @@ from zkp_nb.statements.programs.helpers import (
     lookup_cost,
     together,
 )
-from zkp_nb.statements.programs.inplace import InPlace
+from zkp_nb.statements.programs.positional import InPlace
 from zkp_nb.statements.programs.program import (
     MAX_DEGREE,
     Aux,

@@ -17,12 +17,12 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, distance
 from zkp_nb.statements.expressions.values import data_of, present_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import Places, occurrences, stacked
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows, surplus
 from zkp_nb.statements.programs.packing import Task
@@ -30,7 +30,7 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.rows.subsets import compile_same
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table, vectors
 from zkp_nb.table.cells import Cells
 
@@ -145,7 +145,7 @@ def _counts(columns: Sequence[SourceColumn], *others: Sequence[SourceColumn]) ->
     return occurrences(known, np.concatenate(hashes))
 
 
-def state_without(left: Subject, right: Subject, child: Subject) -> RowsWithout:
+def state_without(left: BoundTable, right: BoundTable, child: BoundTable) -> RowsWithout:
     """States that the child is the rows of the left table that the right one lacks.
 
     Raises:
@@ -194,7 +194,7 @@ def state_without(left: Subject, right: Subject, child: Subject) -> RowsWithout:
     columns = [
         stacked(name, pair, rows) for name, pair in zip(names, zip(first, second, strict=True), strict=True)
     ]
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     hidden.add(Table(sum(map(len, rows)), tuple(columns)), f"{child.name}: rows")
     statement = statement.model_copy(update={"key": key, "witnesses": hidden.ids})
     return hidden.committed(statement, left, right)

@@ -8,13 +8,14 @@ from typing import Annotated, Any, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.number_format import percent_of
 from zkp_nb.statements.facts.distribution import ValueCounts, state_value_counts, values_in
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.statement import (
-    Part,
+    DocumentModel,
     Statement,
     count_of,
     listed,
@@ -23,12 +24,11 @@ from zkp_nb.statements.statement import (
     register,
     value_text,
 )
-from zkp_nb.statements.subject import Subject, source_of
 
 MAX_PARTS = 6
 
 
-class Class(Part):
+class Class(DocumentModel):
     """A label, None for null, and how many rows of each part have it."""
 
     value: Any
@@ -96,7 +96,7 @@ def _shown(value: object) -> str:
     return "null" if value is None else value_text(value)
 
 
-def state_balance(parts: Sequence[Subject], name: str, values: Iterable[object] | None) -> Balance:
+def state_balance(parts: Sequence[BoundTable], name: str, values: Iterable[object] | None) -> Balance:
     """Counts and states the classes of each part; Raises as `state_value_counts`."""
     if not 1 <= len(parts) <= MAX_PARTS:
         raise StatementError(f"Classes are counted in 1 to {MAX_PARTS} tables.")

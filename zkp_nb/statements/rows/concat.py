@@ -14,12 +14,12 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 
 MAX_TABLES = 8
 """Tables that one proof puts together."""
@@ -162,7 +162,7 @@ def row_tag(builder: Builder, source: Source, before: int) -> Expr:
     return builder.challenge("order/delta") * (builder.index(source) + before)
 
 
-def check_number(parents: Sequence[Subject]) -> None:
+def check_number(parents: Sequence[BoundTable]) -> None:
     """Refuses more tables, or fewer, than one proof puts together."""
     if not 2 <= len(parents) <= MAX_TABLES:
         raise StatementError(
@@ -170,7 +170,7 @@ def check_number(parents: Sequence[Subject]) -> None:
         )
 
 
-def state_concat(parents: Sequence[Subject], child: Subject) -> Concat:
+def state_concat(parents: Sequence[BoundTable], child: BoundTable) -> Concat:
     """States that the child has the rows of all parents, in their order where it has.
 
     Raises:
@@ -196,7 +196,7 @@ def state_concat(parents: Sequence[Subject], child: Subject) -> Concat:
     )
 
 
-def state_append(parent: Subject, child: Subject) -> Append:
+def state_append(parent: BoundTable, child: BoundTable) -> Append:
     """States that the child begins with the rows of the parent.
 
     Raises:

@@ -15,6 +15,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name, Names, distinct
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import occurrences
@@ -27,7 +28,6 @@ from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import compared
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 
@@ -154,7 +154,7 @@ def _counts(rows: Sequence[Sequence[SourceColumn]]) -> Cells:
     return found
 
 
-def state_drop_duplicates(parent: Subject, child: Subject, subset: Sequence[str]) -> DropDuplicates:
+def state_drop_duplicates(parent: BoundTable, child: BoundTable, subset: Sequence[str]) -> DropDuplicates:
     """States that the child is the parent without duplicates.
 
     Raises:

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.formula import Predicate, predicate_text
 from zkp_nb.statements.expressions.polynomials import apart
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
@@ -19,8 +20,8 @@ from zkp_nb.statements.expressions.resolved import (
     literals,
     resolve,
 )
-from zkp_nb.statements.gadgets.answers import answered, with_bits
 from zkp_nb.statements.gadgets.bits import Bits
+from zkp_nb.statements.gadgets.predicate_witness import answered, with_bits
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
@@ -28,7 +29,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 
 
 @register
@@ -89,7 +89,7 @@ class Filter(RowsStatement):
         builder.count(source, bit, 0)
 
 
-def state_filter(parent: Subject, child: Subject, predicate: Predicate) -> Filter:
+def state_filter(parent: BoundTable, child: BoundTable, predicate: Predicate) -> Filter:
     """States that the child is the rows of the parent that satisfy the predicate.
 
     Raises:

@@ -15,11 +15,11 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.values import data_of
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, different, found_among, keyed
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.packing import Task
@@ -33,7 +33,7 @@ from zkp_nb.statements.rows.subsets import (
     split_columns,
 )
 from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table, vectors
 
 _ROOM: Final = 7
@@ -131,7 +131,7 @@ class Folds(RowsStatement):
 
 
 def state_folds(
-    parent: Subject, folds: Sequence[Subject], outside: Sequence[Subject], key: Sequence[str] | None
+    parent: BoundTable, folds: Sequence[BoundTable], outside: Sequence[BoundTable], key: Sequence[str] | None
 ) -> Folds:
     """States that the parts are folds of the parent.
 
@@ -154,7 +154,7 @@ def state_folds(
     for fold, rest in zip(folds, outside, strict=False):
         if split_columns(parent, [rest, fold]) != columns:
             raise StatementError(f"`{rest.name}` has other columns than the folds.")
-    hidden = HiddenTables(folds[0])
+    hidden = WitnessTables(folds[0])
     hide_rests(parent, folds, hidden)
     if key is not None:
         hidden.add(_key_table(parent, folds, key), f"{parent.name}: keys")
@@ -169,7 +169,7 @@ def state_folds(
     return hidden.committed(statement, parent, *folds, *outside)
 
 
-def _key_table(parent: Subject, folds: Sequence[Subject], key: Sequence[str]) -> Table:
+def _key_table(parent: BoundTable, folds: Sequence[BoundTable], key: Sequence[str]) -> Table:
     """Each key of the parent with the number of its fold.
 
     Raises:

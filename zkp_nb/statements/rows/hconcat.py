@@ -11,6 +11,7 @@ from typing import Annotated, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.columns.derive import differing
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.formula import Reference
@@ -18,11 +19,10 @@ from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.rows.concat import FromSeveral, check_number
-from zkp_nb.statements.statement import Part, listed, name_of, register, taken_text
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.statement import DocumentModel, listed, name_of, register, taken_text
 
 
-class Taken(Part):
+class Taken(DocumentModel):
     """A column of the output, and the one of an input that it is; inputs are numbered from 0."""
 
     input: Annotated[int, Field(ge=0)]
@@ -81,7 +81,7 @@ class SideBySide(FromSeveral):
         sides[0].close()
 
 
-def state_side_by_side(parents: Sequence[Subject], child: Subject) -> SideBySide:
+def state_side_by_side(parents: Sequence[BoundTable], child: BoundTable) -> SideBySide:
     """States that each column of the child is one of a parent, row by row.
 
     Raises:

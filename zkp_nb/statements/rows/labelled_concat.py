@@ -11,6 +11,7 @@ import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import parts_of
@@ -21,7 +22,6 @@ from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.rows.concat import Several, check_number, check_rows, reduced, row_tag
 from zkp_nb.statements.statement import count_of, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
 
 
 @register
@@ -93,7 +93,9 @@ def _sides(output: Source, into: str) -> tuple[SourceColumn, list[SourceColumn]]
     return label, others
 
 
-def state_labelled(parents: Sequence[Subject], child: Subject, into: str, *, named: bool = True) -> Labelled:
+def state_labelled(
+    parents: Sequence[BoundTable], child: BoundTable, into: str, *, named: bool = True
+) -> Labelled:
     """States that the child has the rows of all parents in their order, and beside those of each one value.
 
     Args:

@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.columns.one_hot import read_names
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, of_any
@@ -24,11 +25,11 @@ from zkp_nb.statements.expressions.values import data_of, document_of, member_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
-from zkp_nb.statements.programs.inplace import Side, Stretch, block_bits
 from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.positional import Side, Stretch, block_bits
 from zkp_nb.statements.programs.sources import Cell, SourceColumn, common_units
 from zkp_nb.statements.statement import (
-    Part,
+    DocumentModel,
     Statement,
     count_of,
     listed,
@@ -37,7 +38,6 @@ from zkp_nb.statements.statement import (
     register,
     value_text,
 )
-from zkp_nb.statements.subject import Subject, records_of, source_of
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import to_ints
 
@@ -51,7 +51,7 @@ OF_MORE: Final = 7
 """The same where there are more, and a bit says which rows of the output are theirs."""
 
 
-class Melted(Part):
+class Melted(DocumentModel):
     """A column of the input, and what the output calls it: a literal."""
 
     column: Name
@@ -208,7 +208,11 @@ class _Sides:
 
 
 def state_melt(
-    parent: Subject, child: Subject, variable: str, value: str, labels: Mapping[str, object] | None = None
+    parent: BoundTable,
+    child: BoundTable,
+    variable: str,
+    value: str,
+    labels: Mapping[str, object] | None = None,
 ) -> Melt:
     """States that the child is the parent, melted.
 
@@ -260,7 +264,7 @@ def state_melt(
     return statement
 
 
-def state_long(parent: Subject, child: Subject) -> Melt:
+def state_long(parent: BoundTable, child: BoundTable) -> Melt:
     """States that the child is the parent, melted into the two columns that the parent lacks.
 
     Raises:

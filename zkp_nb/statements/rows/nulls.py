@@ -9,6 +9,7 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name, Names, distinct
 from zkp_nb.statements.expressions.resolved import parts_of
 from zkp_nb.statements.expressions.values import data_of, document_of, equal_to, member_of, present_of
@@ -21,8 +22,7 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
-from zkp_nb.statements.statement import Part, Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.statement import DocumentModel, Statement, count_of, listed, name_of, quoted, register
 from zkp_nb.table.cells import Cells
 
 _SINGLE: Final = 4
@@ -100,7 +100,7 @@ def _inverse_counts(source: Source, columns: Sequence[SourceColumn]) -> Cells:
     return inverses(words(_nulls(source, columns)), True, [0])
 
 
-def state_drop_nulls(parent: Subject, child: Subject, names: Sequence[str]) -> DropNulls:
+def state_drop_nulls(parent: BoundTable, child: BoundTable, names: Sequence[str]) -> DropNulls:
     """States that the child is the rows of the parent without nulls in the columns; in any where none is named.
 
     Raises:
@@ -127,7 +127,7 @@ def state_drop_nulls(parent: Subject, child: Subject, names: Sequence[str]) -> D
     )
 
 
-class Filled(Part):
+class Filled(DocumentModel):
     """A column, and the constant that stands where it was null."""
 
     column: Name
@@ -178,7 +178,7 @@ def _fill(
     equations.never_null(ours)
 
 
-def state_fill_nulls(parent: Subject, child: Subject, values: Mapping[str, object]) -> FillNulls:
+def state_fill_nulls(parent: BoundTable, child: BoundTable, values: Mapping[str, object]) -> FillNulls:
     """States that the child is the parent with constants in place of nulls.
 
     Raises:

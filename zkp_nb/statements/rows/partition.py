@@ -13,12 +13,12 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.hidden import HiddenTables
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import chosen, hash_rows
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.rows.subsets import compared, compile_same
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 
 MAX_PARTS: Final = 20
 
@@ -66,7 +66,7 @@ def _whole(source: str, outputs: Sequence[str], names: Sequence[str], builder: B
     compile_same(builder, rows[0], rows[1:])
 
 
-def hide_rests(parent: Subject, parts: Sequence[Subject], hidden: HiddenTables) -> None:
+def hide_rests(parent: BoundTable, parts: Sequence[BoundTable], hidden: WitnessTables) -> None:
     """Adds the tables of rows that are left."""
     names = parts[0].table.names
     source = source_of(parent)

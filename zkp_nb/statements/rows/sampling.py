@@ -12,6 +12,7 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.arguments import checked
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.values import marked
 from zkp_nb.statements.facts.distribution import MAX_LISTED
 from zkp_nb.statements.naming import spelled
@@ -19,7 +20,6 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
 from zkp_nb.statements.statement import count_of, name_of, register
-from zkp_nb.statements.subject import Subject, source_of
 
 _LABEL: Final = b"zkp-nb/sample/1\x00"
 MAX_SEED: Final = 200
@@ -101,7 +101,7 @@ class Sample(RowsStatement):
         family.right(drawn, right)
 
 
-def state_sample(parent: Subject, child: Subject, seed: str) -> Sample:
+def state_sample(parent: BoundTable, child: BoundTable, seed: str) -> Sample:
     """States that the child is the sample of the parent that a seed draws.
 
     Raises:

@@ -9,11 +9,11 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.rows.concat import Together, columns_as, reduced, row_tag
 from zkp_nb.statements.statement import count_of, name_of, register
-from zkp_nb.statements.subject import Subject, source_of
 
 
 @register
@@ -61,7 +61,7 @@ class Slice(Together):
         family.right(output, right + row_tag(builder, output, self.start))
 
 
-def state_slice(parent: Subject, child: Subject, start: int | None, end: int | None) -> Slice:
+def state_slice(parent: BoundTable, child: BoundTable, start: int | None, end: int | None) -> Slice:
     """States that the child is a piece of the parent.
 
     Args:

@@ -17,13 +17,13 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.number_format import shown
 from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
 from zkp_nb.statements.facts.quantiles import SHARE, share_text
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import different, occurrences
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.packing import Task
@@ -32,7 +32,7 @@ from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.rows.partition import MAX_PARTS, column_names, hide_rests, partition, rests
 from zkp_nb.statements.rows.subsets import SPLIT_LIMITS, RowsStatement, split_columns
 from zkp_nb.statements.statement import listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table
 
 Counts: TypeAlias = "npt.NDArray[np.int64]"
@@ -140,7 +140,9 @@ def _distances(counts: Sequence[SourceColumn], weights: Sequence[int], most: int
     return (most + sign * total).view(np.uint64)
 
 
-def state_stratified(parent: Subject, parts: Sequence[Subject], label: str, tolerance: object) -> Stratified:
+def state_stratified(
+    parent: BoundTable, parts: Sequence[BoundTable], label: str, tolerance: object
+) -> Stratified:
     """States that the parts are a stratified split of the parent.
 
     Raises:
@@ -154,7 +156,7 @@ def state_stratified(parent: Subject, parts: Sequence[Subject], label: str, tole
     classes, table = _class_table(parent, parts, label)
     rows = [part.table.n_rows for part in parts]
     _check_shares(classes, rows, text, label)
-    hidden = HiddenTables(parts[0])
+    hidden = WitnessTables(parts[0])
     hide_rests(parent, parts, hidden)
     hidden.add(table, f"{parent.name}: classes")
     statement = Stratified(
@@ -181,7 +183,7 @@ def _check_shares(classes: Sequence[Counts], rows: Sequence[int], tolerance: str
         )
 
 
-def _class_table(parent: Subject, parts: Sequence[Subject], label: str) -> tuple[list[Counts], Table]:
+def _class_table(parent: BoundTable, parts: Sequence[BoundTable], label: str) -> tuple[list[Counts], Table]:
     """The rows of each class in each part, and the table of classes."""
     column = source_of(parent).column(label)
     others = [source_of(part).column(label) for part in parts]

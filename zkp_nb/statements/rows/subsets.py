@@ -9,11 +9,11 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, chosen, hash_rows, surplus
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 
 MAX_SPLIT: Final = 6
 """Parts of a split; folds may be more."""
@@ -150,7 +150,7 @@ def _selection(columns: list[SourceColumn], output: list[SourceColumn]) -> Mask:
     return keep
 
 
-def state_same_rows(parent: Subject, child: Subject) -> SameRows:
+def state_same_rows(parent: BoundTable, child: BoundTable) -> SameRows:
     """States that the child has the rows of the parent, in any order.
 
     Raises:
@@ -169,7 +169,7 @@ def state_same_rows(parent: Subject, child: Subject) -> SameRows:
     return SameRows(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=columns)
 
 
-def state_rows_of(parent: Subject, child: Subject) -> RowsOf:
+def state_rows_of(parent: BoundTable, child: BoundTable) -> RowsOf:
     """States that every row of the child is one of the parent.
 
     Raises:
@@ -189,7 +189,7 @@ def state_rows_of(parent: Subject, child: Subject) -> RowsOf:
     return RowsOf(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=columns)
 
 
-def is_split(parent: Subject, parts: Sequence[Subject]) -> bool:
+def is_split(parent: BoundTable, parts: Sequence[BoundTable]) -> bool:
     """Whether each row of the parent is in exactly one of the parts, two at least."""
     if len(parts) < 2 or sum(part.table.n_rows for part in parts) != parent.table.n_rows:
         return False
@@ -200,7 +200,7 @@ def is_split(parent: Subject, parts: Sequence[Subject]) -> bool:
     return True
 
 
-def split_columns(parent: Subject, parts: Sequence[Subject]) -> tuple[str, ...] | None:
+def split_columns(parent: BoundTable, parts: Sequence[BoundTable]) -> tuple[str, ...] | None:
     """The parameter `columns` of a statement that each row of the parent is in exactly one of the parts.
 
     Raises:
@@ -221,7 +221,7 @@ def split_columns(parent: Subject, parts: Sequence[Subject]) -> tuple[str, ...] 
     return columns
 
 
-def state_split(parent: Subject, parts: Sequence[Subject]) -> Split:
+def state_split(parent: BoundTable, parts: Sequence[BoundTable]) -> Split:
     """States that each row of the parent is in exactly one of the parts; raises as `split_columns`."""
     if not 2 <= len(parts) <= MAX_SPLIT:
         raise StatementError(f"A split has 2 to {MAX_SPLIT} parts.", todo="Claim folds, which may be more.")

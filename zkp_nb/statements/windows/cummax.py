@@ -10,6 +10,7 @@ from typing import ClassVar
 
 import numpy as np
 
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
@@ -21,7 +22,6 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words, words
 from zkp_nb.statements.statement import quoted, register
-from zkp_nb.statements.subject import Subject
 from zkp_nb.statements.windows.shifting import meet
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places
@@ -149,7 +149,7 @@ def _neutral(column: SourceColumn, *, greatest: bool) -> int:
 
 
 def state_running_extreme(
-    parent: Subject, child: Subject, column: str, into: str, *, greatest: bool
+    parent: BoundTable, child: BoundTable, column: str, into: str, *, greatest: bool
 ) -> OneColumn:
     """States that a column of the child has the greatest values so far of one of the parent, or the least.
 

@@ -13,23 +13,23 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.statements.expressions.values import cells_of, data_of, numbers, present_of
-from zkp_nb.statements.gadgets.chains import Chains, Told
+from zkp_nb.statements.gadgets.chains import ChainPayload, Chains
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, different, present
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.windows.partitioned_fill import fill_nulls, keep_values, nearest_within
 from zkp_nb.statements.windows.shifting import as_counted, as_lengths, whole
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
 
 Function = OneOf["lag", "lead", "difference", "fill", "fill-back", "running-sum", "running-count"]
@@ -147,27 +147,29 @@ class InGroups(Statement):
         theirs: SourceColumn | None,
         ours: SourceColumn,
         alpha: Expr,
-    ) -> Told:
+    ) -> ChainPayload:
         value, *_ = powers = builder.powers(alpha, len(ours.parts) + 1)
         null = powers[-1]
         if theirs is None:
             # A row says of the one before how many it has before it, and that one more than it has itself.
             count = [(value, ours.cell())]
-            return Told(count, count, builder.constant(0), more=1)
+            return ChainPayload(count, count, builder.constant(0), more=1)
         if self.function in _FILLS:
             return fill_nulls(builder, chains, known, theirs, ours, alpha)
         if self.function in ("lag", "lead"):
             left, right = common_units([ours, theirs])
-            return Told(builder.terms([ours], alpha, [left]), builder.terms([theirs], alpha, [right]), null)
+            return ChainPayload(
+                builder.terms([ours], alpha, [left]), builder.terms([theirs], alpha, [right]), null
+            )
         theirs = as_lengths(theirs)
         left, right = common_units([ours, theirs])
         total, x = (value * left, ours.cell()), (value * right, theirs.cell())
         if self.function == "running-sum":
-            return Told([total, (-1 * x[0], x[1])], [total], builder.constant(0))
+            return ChainPayload([total, (-1 * x[0], x[1])], [total], builder.constant(0))
         assert ours.null
         # The first difference is null. What its row says beside that is for nobody to compare.
         free = builder.aux(known, "first", lambda: cells_of(theirs)[chains.firsts(known)])
-        return Told([x, (-1 * total[0], total[1]), (null, ours.null)], [x], x[0] * free + null)
+        return ChainPayload([x, (-1 * total[0], total[1]), (null, ours.null)], [x], x[0] * free + null)
 
     def sides(self, source: Source, output: Source) -> tuple[SourceColumn | None, SourceColumn]:
         """The column of the input, where there is one, and that of the output.
@@ -229,7 +231,12 @@ class InGroups(Statement):
 
 
 def state_in_groups(
-    parent: Subject, child: Subject, by: Sequence[str], column: str | None, into: str, function: Function
+    parent: BoundTable,
+    child: BoundTable,
+    by: Sequence[str],
+    column: str | None,
+    into: str,
+    function: Function,
 ) -> InGroups:
     """States that a column of the child follows from the rows of the same key before each, or after.
 
@@ -247,7 +254,7 @@ def state_in_groups(
         )
     rows = different(keys, grouped)
     known = Table(len(rows), tuple(data_of(key).take(rows).never_null() for key in keys))
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     hidden.add(known, f"{child.name}: keys")
     statement = InGroups(
         inputs=(parent.dataset_id,),

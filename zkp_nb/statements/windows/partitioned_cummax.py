@@ -14,15 +14,15 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
-from zkp_nb.statements.gadgets.chains import Chains, Told
+from zkp_nb.statements.gadgets.chains import ChainPayload, Chains
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, different, present
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
@@ -30,7 +30,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import argsort
@@ -109,11 +109,11 @@ class ExtremeInGroups(Statement):
         sides, known = _Sides(self, builder), builder.table(self.witnesses[0])
         chains = Chains(sides.keys, forward=False)
 
-        def told(alpha: Expr) -> Told:
+        def told(alpha: Expr) -> ChainPayload:
             (value,) = builder.powers(alpha, 1)
             # What the last row says is for nobody to compare.
             last = builder.aux(known, "last", lambda: cells_of(sides.ours)[chains.firsts(known)])
-            return Told([(value, sides.ours.cell())], [(value, sides.before.cell())], value * last)
+            return ChainPayload([(value, sides.ours.cell())], [(value, sides.before.cell())], value * last)
 
         named = chains.compile(builder, known, told)
         first = present(builder, sides.keys) - named
@@ -170,7 +170,7 @@ def so_far_within(
 
 
 def state_extreme_in_groups(
-    parent: Subject, child: Subject, by: Sequence[str], column: str, into: str, *, greatest: bool
+    parent: BoundTable, child: BoundTable, by: Sequence[str], column: str, into: str, *, greatest: bool
 ) -> ExtremeInGroups:
     """States that a column of the child has the greatest values so far of the rows with the same key, or the least.
 
@@ -196,7 +196,7 @@ def state_extreme_in_groups(
     wrong: Mask = np.where(grouped, (cells_of(ours) != so_far) | ~present_of(ours), present_of(ours))
     check_follows(parent, child, {into: wrong})
     rows = different(keys, grouped)
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     hidden.add(
         Table(len(rows), tuple(data_of(key).take(rows).never_null() for key in keys)), f"{child.name}: keys"
     )

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from zkp_nb.statements.expressions.values import present_of
-from zkp_nb.statements.gadgets.chains import SLOTS, Chains, Told
+from zkp_nb.statements.gadgets.chains import SLOTS, ChainPayload, Chains
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
@@ -39,7 +39,7 @@ def keep_values(builder: Builder, theirs: SourceColumn, ours: SourceColumn, ther
 
 def fill_nulls(
     builder: Builder, chains: Chains, known: Source, theirs: SourceColumn, ours: SourceColumn, alpha: Expr
-) -> Told:
+) -> ChainPayload:
     """What a row without a value says of the one that it names: that value, or none, and that it is taken. One with a
     value says nothing of the other. What is filled with nothing is null.
 
@@ -55,7 +55,7 @@ def fill_nulls(
     ]
     given = builder.aux(ours.source, "given", lambda: chains.named & ~present_of(theirs)[chains.by])
     first = builder.aux(known, "empty", lambda: ~present_of(theirs)[chains.firsts(known)])
-    return Told([*value, *before, (taken, missing)], value, first * (null + taken), taken, given)
+    return ChainPayload([*value, *before, (taken, missing)], value, first * (null + taken), taken, given)
 
 
 def nearest_within(keys: Sequence[SourceColumn], present: Mask, *, forward: bool) -> tuple[Places, Mask]:

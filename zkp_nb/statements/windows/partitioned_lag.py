@@ -15,6 +15,7 @@ import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.columns.one_column import OneColumn, checked
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
@@ -25,7 +26,6 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import listed, quoted, register
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table.vectors import Places, Words, occurrences, places
 
 _ODD: Final = 0x9E3779B97F4A7C15
@@ -133,7 +133,7 @@ class Rows:
 
 
 def state_place_lag(
-    parent: Subject, child: Subject, by: Sequence[str], place: str, column: str, into: str, periods: int
+    parent: BoundTable, child: BoundTable, by: Sequence[str], place: str, column: str, into: str, periods: int
 ) -> OneColumn:
     """States that a column of the child has the value of rows some places before. Raises as `checked`."""
     statement = PlaceLag(

@@ -9,13 +9,13 @@ from typing import Literal, TypeVar
 import numpy as np
 import numpy.typing as npt
 
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of
 from zkp_nb.statements.gadgets.matching import active
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column, ColumnType, vectors
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places, Words
@@ -161,7 +161,7 @@ def _since(numbers: Places, marks: Mask) -> Places:
 
 
 def ranked(
-    table: Subject, by: Sequence[str], name: str, into: str, method: Method, *, descending: bool
+    table: BoundTable, by: Sequence[str], name: str, into: str, method: Method, *, descending: bool
 ) -> Column:
     """The ranks of a column's values, among all or those of rows with the same key; means of them have one digit."""
     source = source_of(table)

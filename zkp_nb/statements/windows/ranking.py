@@ -16,6 +16,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.statements.expressions.resolved import interval
@@ -23,7 +24,6 @@ from zkp_nb.statements.expressions.values import cells_of, marked, numbers, pres
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import present
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
@@ -31,9 +31,9 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
 from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.statements.windows.rank_order import Method, Order
 from zkp_nb.statements.windows.shifting import whole
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table
 
 _EQUAL: Final[dict[Method, str]] = {
@@ -338,8 +338,8 @@ class Rank(Statement):
 
 
 def state_rank(
-    parent: Subject,
-    child: Subject,
+    parent: BoundTable,
+    child: BoundTable,
     by: Sequence[str],
     column: str,
     into: str,
@@ -359,7 +359,7 @@ def state_rank(
     order = Order([output.column(name) for name in by], source.column(column), descending=descending)
     if not len(order.rows):
         raise StatementError(f"No value in column {column!r} of `{parent.name}` has a rank: all are null.")
-    hidden = HiddenTables(child)
+    hidden = WitnessTables(child)
     for name, table in _paths_of(parent, child, by, column, method, order).items():
         hidden.add(table, name)
     statement = Rank(
@@ -377,7 +377,7 @@ def state_rank(
 
 
 def _paths_of(
-    parent: Subject, child: Subject, by: Sequence[str], column: str, method: Method, order: Order
+    parent: BoundTable, child: BoundTable, by: Sequence[str], column: str, method: Method, order: Order
 ) -> dict[str, Table]:
     """The tables that ranks have as witnesses, by name."""
     tables = {}
@@ -391,7 +391,7 @@ def _paths_of(
 
 
 def _starts_of(
-    parent: Subject, child: Subject, by: Sequence[str], column: str, method: Method, order: Order
+    parent: BoundTable, child: BoundTable, by: Sequence[str], column: str, method: Method, order: Order
 ) -> Table:
     """The start of each key's path."""
     begins = np.flatnonzero(order.begins)

@@ -15,6 +15,7 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.columns.one_column import OneColumn, checked
 from zkp_nb.statements.expressions.columns import check_numeric
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
@@ -25,7 +26,6 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.rows.concat import row_tag
 from zkp_nb.statements.statement import count_of, quoted, register
-from zkp_nb.statements.subject import Subject
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells, wide_from_ints
 
@@ -306,7 +306,7 @@ def _cells(numbers: npt.NDArray[Any]) -> Cells:
 
 
 def state_shift(
-    parent: Subject, child: Subject, column: str, into: str, periods: int, *, difference: bool
+    parent: BoundTable, child: BoundTable, column: str, into: str, periods: int, *, difference: bool
 ) -> OneColumn:
     """States that a column of the child is a shifted one of the parent, or the difference to it.
 
@@ -325,7 +325,9 @@ def state_shift(
     return checked(statement, parent, child)
 
 
-def state_fill_along(parent: Subject, child: Subject, column: str, into: str, *, forward: bool) -> OneColumn:
+def state_fill_along(
+    parent: BoundTable, child: BoundTable, column: str, into: str, *, forward: bool
+) -> OneColumn:
     """States that nulls of a column of the parent are filled from other rows. Raises as `checked`."""
     statement = FillAlong(
         inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into, forward=forward
@@ -334,7 +336,7 @@ def state_fill_along(parent: Subject, child: Subject, column: str, into: str, *,
 
 
 def state_running_sum(
-    parent: Subject, child: Subject, column: str, into: str, window: int | None, *, whole: bool
+    parent: BoundTable, child: BoundTable, column: str, into: str, window: int | None, *, whole: bool
 ) -> OneColumn:
     """States that a column of the child adds up one of the parent. Raises as `checked`."""
     if window is not None and (type(window) is not int or not 1 <= window <= MAX_PERIODS):

@@ -5,14 +5,14 @@ from __future__ import annotations
 from typing import TypeVar
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, records_of, uncommitted
 from zkp_nb.table import Table
 
 S = TypeVar("S", bound=Statement)
 
 
-class HiddenTables:
+class WitnessTables:
     """The hidden tables of one statement.
 
     They are committed last, once the statement is known to fit: what is committed stays.
@@ -21,11 +21,11 @@ class HiddenTables:
         subject: what the claim is about; it commits them.
     """
 
-    def __init__(self, subject: Subject) -> None:
+    def __init__(self, subject: BoundTable) -> None:
         self._subject = subject
-        self._tried: list[Subject] = []
+        self._tried: list[BoundTable] = []
 
-    def add(self, table: Table, name: str) -> Subject:
+    def add(self, table: Table, name: str) -> BoundTable:
         """One more, to state something with; it is not committed yet."""
         self._tried.append(uncommitted(table, name, self._subject))
         return self._tried[-1]
@@ -35,7 +35,7 @@ class HiddenTables:
         """The witnesses of a statement about them, as long as they are not committed."""
         return tuple(each.dataset_id for each in self._tried)
 
-    def committed(self, statement: S, *others: Subject) -> S:
+    def committed(self, statement: S, *others: BoundTable) -> S:
         """The statement, which names them by `ids`, with the tables committed.
 
         Args:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.statements.claims.auditing import of_parts
 from zkp_nb.statements.columns import derive as derived
@@ -28,7 +29,6 @@ from zkp_nb.statements.facts import (
 from zkp_nb.statements.facts import profile as profiles
 from zkp_nb.statements.rows import filters, subsets
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
 
 
 def sum(*columns: str) -> Claim:
@@ -188,7 +188,7 @@ def in_key(column: str | Sequence[str], other: object, key: str | Sequence[str] 
     names = column_names(column)
     named = names if key is None else column_names(key)
 
-    def state(subject: Subject) -> Statement:
+    def state(subject: BoundTable) -> Statement:
         if subject.resolve is None:
             raise StatementError("The frame that holds the key is not known here.", todo="Commit it first.")
         return keys.state_in_key(subject, names, subject.resolve(other), named)

@@ -14,8 +14,9 @@ from typing import Literal as OneOf
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim, of_a_parent
-from zkp_nb.statements.claims.bytable import by_table, made_of, to_its_digits
+from zkp_nb.statements.claims.data_dependent import by_table, made_of, to_its_digits
 from zkp_nb.statements.claims.estimators import (
     Feature,
     Leaf,
@@ -30,7 +31,6 @@ from zkp_nb.statements.claims.rewrites import choose, flag, scaled
 from zkp_nb.statements.columns.case_when import MAX_CASES
 from zkp_nb.statements.columns.derive import calculate, state_derive
 from zkp_nb.statements.expressions.formula import Col, Predicate, col, columns_of
-from zkp_nb.statements.subject import Subject, source_of
 
 Method = OneOf["predict", "predict_proba", "decision_function"]
 
@@ -265,7 +265,7 @@ def _total(column: str, weights: Weights, features: Sequence[Feature], digits: i
 
 
 def _by_nulls(
-    column: str, numbers: Sequence[tuple[Feature, float]], constant: float, digits: int, table: Subject
+    column: str, numbers: Sequence[tuple[Feature, float]], constant: float, digits: int, table: BoundTable
 ) -> Claim:
     """The sum, with constants for the nulls of columns that may have some in this table."""
     columns = table.table

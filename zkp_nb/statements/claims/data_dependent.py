@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
+from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim, of_a_parent
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, source_of
 from zkp_nb.table import Column
 from zkp_nb.table.rounding import fitting
 
 
-def by_table(text: str, into: str, claim: Callable[[Subject], Claim]) -> Claim:
+def by_table(text: str, into: str, claim: Callable[[BoundTable], Claim]) -> Claim:
     """A change of a column that only the table tells of which it is one."""
 
     state = of_a_parent(lambda parent, child: stated_of(claim(parent), parent, child))
@@ -22,7 +22,7 @@ def by_table(text: str, into: str, claim: Callable[[Subject], Claim]) -> Claim:
 def to_its_digits(into: str, claim: Callable[..., Claim]) -> Claim:
     """What nobody rounded: with as many digits as the column has."""
 
-    def state(parent: Subject, child: Subject) -> Statement:
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
         type_ = source_of(child).column(into).type
         if type_.kind == "float64":  # refused, with the advice to keep so many digits
             type_ = fitting(child.table.column(into))
@@ -36,12 +36,12 @@ def to_its_digits(into: str, claim: Callable[..., Claim]) -> Claim:
     )
 
 
-def stated_of(claim: Claim, parent: Subject, child: Subject) -> Statement:
+def stated_of(claim: Claim, parent: BoundTable, child: BoundTable) -> Statement:
     """The statement of a claim about these two."""
     return claim.state(replace(child, parents=(parent,)))
 
 
-def made_of(claim: Claim, table: Subject) -> Column:
+def made_of(claim: Claim, table: BoundTable) -> Column:
     """The column that a change makes of a table."""
     assert claim.makes is not None
     return claim.makes(table)

@@ -13,6 +13,7 @@ from typing import Final, TypeVar
 import numpy as np
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.formula import Predicate
 from zkp_nb.statements.expressions.resolved import (
     All,
@@ -27,13 +28,12 @@ from zkp_nb.statements.expressions.resolved import (
     split_intervals,
 )
 from zkp_nb.statements.gadgets.bits import Bits
-from zkp_nb.statements.hidden import HiddenTables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.statement import Statement
-from zkp_nb.statements.subject import Subject, records_of, source_of
+from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.table import Column, ColumnType, Table
 
 S = TypeVar("S", bound=Statement)
@@ -115,7 +115,7 @@ def questions(tree: Tree) -> list[Atom]:
     return [atom for atom in dict.fromkeys(atoms(tree)) if not isinstance(atom, (IsTrue, Missing))]
 
 
-def with_bits(statement: S, predicates: Sequence[Predicate], asked: Subject, subject: Subject) -> S:
+def with_bits(statement: S, predicates: Sequence[Predicate], asked: BoundTable, subject: BoundTable) -> S:
     """The statement, with a table of bits as its witness where it does not fit into one proof.
 
     Args:
@@ -138,7 +138,7 @@ def with_bits(statement: S, predicates: Sequence[Predicate], asked: Subject, sub
         return statement
     source = source_of(asked)
     atoms_asked = questions(_apart(_asked(predicates, source)))
-    hidden = HiddenTables(subject)
+    hidden = WitnessTables(subject)
     hidden.add(_bit_table(atoms_asked, source.extent.rows), f"{subject.name}: bits")
     return hidden.committed(statement.model_copy(update={"witnesses": hidden.ids}), asked)
 

@@ -23,7 +23,7 @@ _SAMPLED: Final = 2**16
 
 
 @dataclass(frozen=True, eq=False)
-class Subject:
+class BoundTable:
     """A committed table with its data.
 
     Attributes:
@@ -40,9 +40,9 @@ class Subject:
     dataset_id: str
     record: DatasetRecord
     table: Table = field(repr=False)
-    parents: tuple[Subject, ...] = field(default=(), repr=False)
-    resolve: Callable[[object], Subject] | None = field(default=None, repr=False)
-    commit: Callable[[Table, str], Subject] | None = field(default=None, repr=False)
+    parents: tuple[BoundTable, ...] = field(default=(), repr=False)
+    resolve: Callable[[object], BoundTable] | None = field(default=None, repr=False)
+    commit: Callable[[Table, str], BoundTable] | None = field(default=None, repr=False)
     frame: object = field(default=None, repr=False)
 
     @property
@@ -50,7 +50,7 @@ class Subject:
         """What its record calls it."""
         return self.record.name
 
-    def parent(self) -> tuple[Subject, ...]:
+    def parent(self) -> tuple[BoundTable, ...]:
         """The parents.
 
         Raises:
@@ -81,12 +81,12 @@ class Subject:
         return {parent.dataset_id: _likeness(parent, self) for parent in self.parents}
 
 
-def records_of(*subjects: Subject) -> dict[str, DatasetRecord]:
+def records_of(*subjects: BoundTable) -> dict[str, DatasetRecord]:
     """Their records by id: what programs are made of."""
     return {each.dataset_id: each.record for each in subjects}
 
 
-def uncommitted(table: Table, name: str, like: Subject) -> Subject:
+def uncommitted(table: Table, name: str, like: BoundTable) -> BoundTable:
     """A subject to try statements about, which no proof can be made of.
 
     Args:
@@ -108,10 +108,10 @@ def uncommitted(table: Table, name: str, like: Subject) -> Subject:
         ),
         created=utc_now(),
     )
-    return Subject(record.id, record, table)
+    return BoundTable(record.id, record, table)
 
 
-def _likeness(parent: Subject, child: Subject) -> float:
+def _likeness(parent: BoundTable, child: BoundTable) -> float:
     source, output = parent.source, child.source
     found, shared = 0.0, []
     for name in output.names:
@@ -131,11 +131,11 @@ def _known(source: Source, output: Source, names: list[str]) -> float:
     return float(np.mean(vectors.known(theirs, ours))) if len(ours) else 0.0
 
 
-def source_of(subject: Subject) -> Source:
+def source_of(subject: BoundTable) -> Source:
     """The table of a subject, with its data."""
     return subject.source
 
 
-def builder_of(*subjects: Subject) -> Builder:
+def builder_of(*subjects: BoundTable) -> Builder:
     """A builder that has the data of some subjects, to look at the tables of a statement with."""
     return Builder(records_of(*subjects), {each.dataset_id: each.table for each in subjects})
