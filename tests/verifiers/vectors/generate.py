@@ -1,4 +1,4 @@
-"""Writes the test vectors: `python tests/verifying/vectors/generate.py`.
+"""Writes the test vectors: `python tests/verifiers/vectors/generate.py`.
 
 They are for whoever writes a third verifier; the tests check that both of ours agree with them.
 """
