@@ -15,8 +15,7 @@ from pathlib import Path
 
 import pandas as pd
 
-from zkp_nb import _core
-from zkp_nb import verifiers as verifying
+from zkp_nb import _core, verifiers
 from zkp_nb.errors import ProofRejected, ZkpError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import ProofEntry, canonical_json, sha256_hex
@@ -107,7 +106,7 @@ def program(data: bytes) -> None:
     except ProofRejected:
         valid = False
     try:
-        verifying.verify(_key(), data, b"", b"", 0, [], b"", verifier="native")
+        verifiers.verify(_key(), data, b"", b"", 0, [], b"", verifier="native")
     except ProofRejected as error:
         # After parsing, the next check is the number of commitments, and the one after it gives no reason.
         parsed = "commitments for a program" in error.why or not error.why
@@ -125,7 +124,7 @@ def upload(data: bytes) -> None:
 def proof(data: bytes) -> None:
     key, context, statement, commitments, document, encoded = fields(data, 6)
     points = [commitments[at : at + 32] for at in range(0, len(commitments) - 31, 32)]
-    verifying.verify(key, document, context, statement, 0, points, encoded, verifier="native")
+    verifiers.verify(key, document, context, statement, 0, points, encoded, verifier="native")
 
 
 def ptau(data: bytes) -> None:

@@ -13,15 +13,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zkp_nb.table import Table, from_frame
-from zkp_nb.table import column_cache as athand
+from zkp_nb.table import Table, column_cache, from_frame
 
 ROWS = 100_000
 
 
 @pytest.fixture(autouse=True)
 def _short_columns_too(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(athand, "_FEWEST", 1)
+    monkeypatch.setattr(column_cache, "_FEWEST", 1)
 
 
 def _same_objects(a: Table, b: Table) -> list[bool]:
@@ -99,10 +98,10 @@ def _vector(values: list[float], kind: type) -> npt.NDArray[Any]:
 def test_what_is_read_does_not_depend_on_what_is_at_hand(values: list[float], kinds: list[type]) -> None:
     frames = [pd.DataFrame({"x": _vector(values, kind)}) for kind in kinds]
     held = [from_frame(frame) for frame in frames]
-    athand._read.clear()
+    column_cache._read.clear()
     for frame, table in zip(frames, held, strict=True):
         alone = from_frame(frame)
-        athand._read.clear()
+        column_cache._read.clear()
         assert alone.schema_json() == table.schema_json()
         for ours, theirs in zip(table.columns[0].parts, alone.columns[0].parts, strict=True):
             assert ours.cells.dtype == theirs.cells.dtype

@@ -35,11 +35,11 @@ _HOMES = {
 }
 
 __all__ = [
+    "BoundTable",
     "Claim",
     "Program",
     "ProgramTooLarge",
     "Statement",
-    "BoundTable",
     "claims",
     "col",
     "conjunction",

@@ -1,6 +1,6 @@
 """Whether a proof that holds modulo r also holds over the integers, given how large the numbers can be.
 
-`zkp_nb.statements.expressions.range_analysis` does the range analysis. The prover, `zkp verify` and `zkp trace` all ask here.
+`expressions.range_analysis` bounds the numbers. The prover, `zkp verify` and `zkp trace` all ask here.
 """
 
 from __future__ import annotations

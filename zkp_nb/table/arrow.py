@@ -11,7 +11,7 @@ import pyarrow.compute as pc
 import pyarrow.types as pt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table import column_cache as athand
+from zkp_nb.table import column_cache
 from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells, blocks
 from zkp_nb.table.columns import Column
 from zkp_nb.table.natural import empty, natural_decimals, natural_floats, natural_integers, natural_times
@@ -60,7 +60,7 @@ def column_from_arrow(name: str, data: pa.ChunkedArray[Any]) -> Column:
     if not (pt.is_integer(data.type) or pt.is_floating(data.type)) or not len(data):
         return _converted(name, data, null)
     values = [raw for _, raw in _buffers(data, physical(data.type))]
-    return athand.read(name, values, null, lambda: _converted(name, data, null))
+    return column_cache.read(name, values, null, lambda: _converted(name, data, null))
 
 
 def _converted(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> Column:

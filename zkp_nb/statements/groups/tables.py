@@ -47,7 +47,7 @@ from zkp_nb.statements.groups.medians import (
     on_its_way,
     wrong_medians,
 )
-from zkp_nb.statements.groups.variances import Told, hidden_sums, told_sums, within_variance
+from zkp_nb.statements.groups.variances import MomentColumns, hidden_sums, told_sums, within_variance
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.expr import Expr
@@ -224,9 +224,11 @@ class GroupTable(Statement):
         _, _, total, digits, share = totals.aggregate(at)
         on_its_way(builder, column, total, digits, hidden, share)
 
-    def _told(self, builder: Builder, at: int) -> Told:
+    def _told(self, builder: Builder, at: int) -> MomentColumns:
         """What the hidden table has for a variance."""
-        return Told.of(builder.table(self.witnesses[-1]), self._variances.index(at), len(self._variances))
+        return MomentColumns.of(
+            builder.table(self.witnesses[-1]), self._variances.index(at), len(self._variances)
+        )
 
     def _summed(self, at: int, builder: Builder) -> None:
         totals = _Totals(self, builder)
