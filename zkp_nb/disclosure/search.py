@@ -125,7 +125,10 @@ class Search:
         if ordered is statement or not statement.witnesses:
             return ordered
         # A long predicate has a witness table of bits, one for each stretch of its lists.
-        tests = [each.where for each in ordered.cases] if isinstance(ordered, Choice) else [ordered.predicate]
+        if isinstance(ordered, Choice):
+            tests = [each.where for each in ordered.cases]
+        else:
+            tests = [dict(ordered)["predicate"]]
         return with_bits(ordered.model_copy(update={"witnesses": ()}), tests, *self._sides(statement))
 
     def _sides(self, statement: Statement) -> tuple[BoundTable, BoundTable]:
@@ -269,7 +272,7 @@ def proven_labels(
         return made
 
     subject = replace(trial(table, "trial"), parents=tuple(parents), commit=trial)
-    found, earlier = {}, list[Table]()
+    found, earlier = dict[str, bool](), list[Table]()
     for statement in path(subject, hints):
         earlier[:0] = (known[each] for each in statement.inputs)
         if named := getattr(statement, "cells", None) or getattr(statement, "flags", None):

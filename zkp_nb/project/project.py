@@ -17,7 +17,7 @@ from dataclasses import dataclass, replace
 from importlib.metadata import version
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Literal, overload
+from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overload
 
 import numpy as np
 import numpy.typing as npt
@@ -84,6 +84,18 @@ class LogLine:
     status: Status | Literal["unreadable"]
     sentence: str
     exact: bool = False
+
+
+class _ProveOptions(TypedDict, total=False):
+    """The keywords that both overloads of `Project.prove` take."""
+
+    name: str | None
+    parents: object
+    chosen: Collection[str] | None
+    hints: Sequence[Claim]
+    code: str
+    written: Written | None
+    progress: Progress | None
 
 
 def project_folder(folder: str | Path | None = None) -> Path:
@@ -378,12 +390,22 @@ class Project:
 
     @overload
     def prove(
-        self, frame: object, claims: Sequence[Claim] = (), *, dry_run: Literal[True], **options: Any
+        self,
+        frame: object,
+        claims: Sequence[Claim] = (),
+        *,
+        dry_run: Literal[True],
+        **options: Unpack[_ProveOptions],
     ) -> Disclosure: ...
 
     @overload
     def prove(
-        self, frame: object, claims: Sequence[Claim] = (), *, dry_run: Literal[False] = False, **options: Any
+        self,
+        frame: object,
+        claims: Sequence[Claim] = (),
+        *,
+        dry_run: Literal[False] = False,
+        **options: Unpack[_ProveOptions],
     ) -> Receipt: ...
 
     @reporting_memory("prove this")

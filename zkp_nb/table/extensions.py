@@ -37,7 +37,8 @@ def converted(name: str, data: pa.ChunkedArray[Any], metadata: Any = None) -> pa
     if not isinstance(type_, pa.BaseExtensionType):
         return data
     chunks: list[Any] = data.chunks
-    stored = pa.chunked_array([chunk.storage for chunk in chunks], type_.storage_type)
+    storage_type: Any = type_.storage_type
+    stored: pa.ChunkedArray[Any] = pa.chunked_array([chunk.storage for chunk in chunks], storage_type)
     match type_.extension_name:
         case "arrow.uuid":
             values: list[Any] = stored.to_pylist()

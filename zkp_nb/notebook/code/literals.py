@@ -489,8 +489,8 @@ def _calculated(node: ast.expr, pure: Mapping[str, list[object]]) -> list[object
                 found = (
                     value
                     for ends in product(*(_calculated(it, pure) for it in given))
-                    for value in range(*ends)
-                )  # type: ignore[call-overload]
+                    for value in range(*ends)  # type: ignore[call-overload]
+                )
             case ast.Call() if _called(node) in ("timedelta", "Timedelta"):
                 found = [duration_of(node)]
             case ast.Call(args=[_, *_] as given) if all(isinstance(each, ast.Constant) for each in given):

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 import polars as pl
 import sqlglot
-from sqlglot.tokens import Token, TokenType
+from sqlglot.tokenizer_core import Token, TokenType
 
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook.sql.queries import DIALECT
@@ -152,7 +152,7 @@ def _same_but_for_width(one: object, other: object) -> bool:
 
 
 def _narrowed(column: pl.Series, dtype: pl.DataType) -> pl.Series:
-    wider = [pl.Int64(), pl.UInt64()] if dtype.is_integer() else [column.dtype]
+    wider: list[pl.DataType] = [pl.Int64(), pl.UInt64()] if dtype.is_integer() else [column.dtype]
     if isinstance(dtype, pl.List) and dtype.inner.is_integer():
         wider = [pl.List(pl.Int64)]
     for each in (dtype, *wider):
