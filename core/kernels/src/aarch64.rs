@@ -18,7 +18,7 @@ impl Aarch64 {
 #[inline(always)]
 pub(crate) fn sub(a: Words, b: &Words) -> Words {
     let [mut a0, mut a1, mut a2, mut a3] = a;
-    // SAFETY: registers alone change.
+    // SAFETY: baseline AArch64 instructions that access no memory and change only flags and the declared registers.
     unsafe {
         asm!(
             "subs {a0}, {a0}, {b0}",
@@ -38,7 +38,7 @@ pub(crate) fn sub(a: Words, b: &Words) -> Words {
 pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
     let [mut x0, mut x1, mut x2, mut x3] = x;
     let p = M::WORDS;
-    // SAFETY: as above.
+    // SAFETY: baseline AArch64 instructions that access no memory and change only flags and the declared registers.
     unsafe {
         asm!(
             "subs {t0}, {x0}, {p0}",
@@ -62,7 +62,7 @@ pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
 #[inline(always)]
 fn multiple(a: &Words, b: u64) -> [u64; 5] {
     let (t0, t1, t2, t3, t4);
-    // SAFETY: as above.
+    // SAFETY: baseline AArch64 instructions that access no memory and change only flags and the declared registers.
     unsafe {
         asm!(
             "mul {t0}, {a0}, {b}",
@@ -90,7 +90,7 @@ fn multiple(a: &Words, b: u64) -> [u64; 5] {
 #[inline(always)]
 fn add_multiple(t: [u64; 5], a: &Words, b: u64) -> [u64; 5] {
     let [mut t0, mut t1, mut t2, mut t3, mut t4] = t;
-    // SAFETY: as above.
+    // SAFETY: baseline AArch64 instructions that access no memory and change only flags and the declared registers.
     unsafe {
         asm!(
             "mul {l}, {a0}, {b}",
@@ -125,7 +125,7 @@ fn add_multiple(t: [u64; 5], a: &Words, b: u64) -> [u64; 5] {
 fn shift_down<M: Constants>(t: [u64; 5]) -> Words {
     let [t0, mut t1, mut t2, mut t3, mut t4] = t;
     let p = M::WORDS;
-    // SAFETY: as above.
+    // SAFETY: baseline AArch64 instructions that access no memory and change only flags and the declared registers.
     unsafe {
         asm!(
             "mul {l}, {p1}, {m}",
@@ -158,7 +158,7 @@ fn shift_down<M: Constants>(t: [u64; 5]) -> Words {
 #[inline(always)]
 fn square(a: &Words) -> Products {
     let (t0, t1, t2, t3, t4, t5, t6, t7);
-    // SAFETY: as above.
+    // SAFETY: baseline AArch64 instructions that access no memory and change only flags and the declared registers.
     unsafe {
         asm!(
             "mul {t1}, {a0}, {a1}",

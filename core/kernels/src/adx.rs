@@ -35,7 +35,8 @@ const _: () = {
     assert!(offset_of!(Table, two) == 72 && offset_of!(Table, multiples) == 104);
 };
 
-/// Proof that the processor has the instructions.
+/// A token that proves that the CPU has BMI2 and ADX. The `unsafe` blocks below rely on that, so only
+/// [`Adx::detect`] may construct one.
 #[derive(Clone, Copy)]
 pub(crate) struct Adx(());
 
@@ -131,7 +132,8 @@ impl Arithmetic for Adx {
     fn mul<M: Constants>(self, a: &Words, b: &Words) -> Words {
         let table: &'static Table = &M::TABLE;
         let (w0, w1, w2, w3): (u64, u64, u64, u64);
-        // SAFETY: the processor has the instructions; it reads `a`, `b` and the table and no other memory.
+        // SAFETY: `self` proves that the CPU has BMI2 and ADX. The code reads only `a`, `b` and `table`, whose
+        // offsets are asserted above.
         unsafe {
             asm!(
                 "mov rdx, [{b}]",
@@ -169,7 +171,8 @@ impl Arithmetic for Adx {
     fn times<M: Constants>(self, c: &Factor, x: &Words) -> Words {
         let table: &'static Table = &M::TABLE;
         let (w0, w1, w2, w3): (u64, u64, u64, u64);
-        // SAFETY: as above.
+        // SAFETY: `self` proves that the CPU has BMI2 and ADX. The code reads only `c`, `x` and `table`. The index
+        // into `multiples` has five bits, so it is in bounds.
         unsafe {
             asm!(
                 times!(),
@@ -185,7 +188,9 @@ impl Arithmetic for Adx {
     #[inline(always)]
     fn butterfly<M: Constants>(self, lo: &mut Words, hi: &mut Words, c: &Factor) {
         let table: &'static Table = &M::TABLE;
-        // SAFETY: as above, and it changes the words of `lo` and `hi`.
+        // SAFETY: `self` proves that the CPU has BMI2 and ADX. The code reads `c` and `table`, and writes only the
+        // four words of `lo` and of `hi`, which are borrowed mutably. The index into `multiples` has five bits, so it
+        // is in bounds.
         unsafe {
             asm!(
                 times!(),
@@ -235,7 +240,9 @@ impl Arithmetic for Adx {
     #[inline(always)]
     fn inverse_butterfly<M: Constants>(self, lo: &mut Words, hi: &mut Words, c: &Factor) {
         let table: &'static Table = &M::TABLE;
-        // SAFETY: as above.
+        // SAFETY: `self` proves that the CPU has BMI2 and ADX. The code reads `c` and `table`, and writes only the
+        // four words of `lo` and of `hi`, which are borrowed mutably. The index into `multiples` has five bits, so it
+        // is in bounds.
         unsafe {
             asm!(
                 "mov {t0}, [{lo}]",
@@ -284,7 +291,8 @@ impl Arithmetic for Adx {
     fn square<M: Constants>(self, a: &Words) -> Words {
         let mut wide = Products::default();
         let t = &mut wide.0;
-        // SAFETY: as above, and it writes the eight words of `t`.
+        // SAFETY: `self` proves that the CPU has BMI2 and ADX. The code reads the four words of `a` and writes the
+        // eight of `t`.
         unsafe {
             asm!(
                 // Products of different words: a0 a1, a0 a2, a0 a3, a1 a3 and a2 a3, a1 a2.
@@ -351,7 +359,8 @@ impl Arithmetic for Adx {
 
     #[inline(always)]
     fn add_product(self, sum: &mut Products, a: &Words, b: &Words) {
-        // SAFETY: as above, and it changes the eight words of the sum.
+        // SAFETY: `self` proves that the CPU has BMI2 and ADX. The code reads `a` and `b`, and updates the eight
+        // words of `sum`.
         unsafe {
             asm!(
                 "mov rdx, [{b}]",
@@ -385,7 +394,8 @@ impl Arithmetic for Adx {
     fn reduce<M: Constants>(self, sum: &Products) -> Words {
         let table: &'static Table = &M::TABLE;
         let (w0, w1, w2, w3): (u64, u64, u64, u64);
-        // SAFETY: as above.
+        // SAFETY: `self` proves that the CPU has BMI2 and ADX. The code reads only the eight words of `sum`, and
+        // `table`.
         unsafe {
             asm!(
                 "mov rdx, [{t}]",

@@ -7,19 +7,20 @@
 /// `Doubles`, `Words` and `Lanes`.
 macro_rules! assembly {
     ($class:ident, $bytes:literal, $features:literal) => {
-        // SAFETY of the blocks in this `impl`: a `Simd` exists only where the processor has the instructions.
         #[allow(clippy::inline_always)] // as for the other operations
         impl Simd {
             /// The same vector, of which the compiler does not know where it comes from. It would else regroup the
             /// sums of columns: all products first, which then wait in memory.
             #[inline(always)]
             pub(crate) fn in_order(self, x: Words) -> Words {
+                // SAFETY: `self` proves that the CPU has the function's target features.
                 unsafe { opaque(x) }
             }
 
             /// All as they are, of which the compiler does not know that the first was there before the others.
             #[inline(always)]
             pub(crate) fn after(self, x: Doubles, t: [Words; 6]) -> (Doubles, [Words; 6]) {
+                // SAFETY: `self` proves that the CPU has the function's target features.
                 unsafe { opaque_row(x, t) }
             }
 
@@ -33,6 +34,7 @@ macro_rules! assembly {
                 upper: Doubles,
                 both: Doubles,
             ) -> [Words; 6] {
+                // SAFETY: `self` proves that the CPU has the function's target features.
                 unsafe { add_row(t, a, b, upper, both) }
             }
         }
@@ -40,7 +42,7 @@ macro_rules! assembly {
         #[inline]
         #[target_feature(enable = $features)]
         fn opaque(mut x: Words) -> Words {
-            // SAFETY: there is no instruction in it.
+            // SAFETY: the template is only a comment, so no instruction runs.
             unsafe {
                 asm!("/* {0} */", inout($class) x, options(pure, nomem, nostack, preserves_flags));
             }
@@ -51,7 +53,7 @@ macro_rules! assembly {
         #[target_feature(enable = $features)]
         fn opaque_row(mut x: Doubles, t: [Words; 6]) -> (Doubles, [Words; 6]) {
             let [mut t0, mut t1, mut t2, mut t3, mut t4, mut t5] = t;
-            // SAFETY: there is no instruction in it.
+            // SAFETY: the template is only a comment, so no instruction runs.
             unsafe {
                 asm!(
                     "/* {0} {1} {2} {3} {4} {5} {6} */",
@@ -72,7 +74,8 @@ macro_rules! assembly {
         #[target_feature(enable = $features)]
         fn add_row(t: [Words; 6], a: &Lanes, b: Doubles, upper: Doubles, both: Doubles) -> [Words; 6] {
             let [mut t0, mut t1, mut t2, mut t3, mut t4, mut t5] = t;
-            // SAFETY: it reads the five vectors of `a` and no other memory.
+            // SAFETY: the instructions belong to this function's target features. They read the five vectors of `a`
+            // and no other memory, and change only the declared output registers.
             unsafe {
                 asm!(
                     "vmovapd {h0}, {upper}",

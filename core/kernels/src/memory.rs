@@ -21,8 +21,7 @@ fn advise<T>(memory: &mut [T]) {
     }
     let start = memory.as_mut_ptr() as usize;
     let (first, last) = (start.next_multiple_of(PAGE), (start + bytes) / PAGE * PAGE);
-    // SAFETY: the pages lie wholly within memory that is borrowed here exclusively, and the advice
-    // changes how they are backed, not what they hold. A refusal leaves all as it was.
+    // SAFETY: `MADV_HUGEPAGE` changes how pages are backed, never their contents. On failure nothing changes.
     unsafe {
         libc::madvise(first as *mut _, last - first, libc::MADV_HUGEPAGE);
     }
@@ -38,7 +37,7 @@ pub(crate) fn prefetch<T>(x: &T) {
     {
         use std::arch::x86_64::{_mm_prefetch, _MM_HINT_T0};
         let start = std::ptr::from_ref(x).cast::<i8>();
-        // SAFETY: prefetching has no effect but on caches, and every processor of this kind has it.
+        // SAFETY: a prefetch never faults or changes memory, and SSE is part of baseline x86-64.
         unsafe {
             _mm_prefetch::<_MM_HINT_T0>(start);
             if size_of::<T>() > 64 {
@@ -47,7 +46,7 @@ pub(crate) fn prefetch<T>(x: &T) {
         }
     }
     #[cfg(all(target_arch = "aarch64", not(miri)))]
-    // SAFETY: as above.
+    // SAFETY: `prfm` is a baseline AArch64 hint that never faults or changes memory.
     unsafe {
         std::arch::asm!(
             "prfm pldl1keep, [{}]",

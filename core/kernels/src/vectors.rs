@@ -28,7 +28,7 @@ pub(crate) use compiled_for;
 /// Forwards to a kernel of this processor.
 macro_rules! enter {
     ($f:ident ( $self:ident $(, $arg:expr)* )) => {
-        // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { $f($self.0 $(, $arg)*) }
     };
 }

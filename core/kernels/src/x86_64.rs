@@ -8,7 +8,7 @@ use std::arch::asm;
 macro_rules! chain {
     ($first:literal, $then:literal, $a:expr, $b:expr) => {{
         let [mut a0, mut a1, mut a2, mut a3] = $a;
-        // SAFETY: every processor of this kind has the instructions, and they touch no memory.
+        // SAFETY: callers pass `add`/`adc` or `sub`/`sbb`: baseline x86-64 instructions that access no memory.
         unsafe {
             asm!(
                 concat!($first, " {a0}, {b0}"),
@@ -41,7 +41,8 @@ pub(crate) fn sub(a: Words, b: &Words) -> Words {
 pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
     let p: &'static Words = &M::WORDS;
     let [mut x0, mut x1, mut x2, mut x3] = x;
-    // SAFETY: as above, but that it reads the four words of the modulus.
+    // SAFETY: baseline x86-64 instructions that read only the four words of `p` and change only flags and the
+    // declared registers.
     unsafe {
         asm!(
             "sub {t0}, [{p}]",

@@ -15,7 +15,7 @@ pub fn cpu_time() -> f64 {
         tv_sec: 0,
         tv_nsec: 0,
     };
-    // SAFETY: the call writes to the structure it is given.
+    // SAFETY: the call writes only to `t`, which is a valid, exclusively borrowed `timespec`.
     unsafe { libc::clock_gettime(libc::CLOCK_PROCESS_CPUTIME_ID, &mut t) };
     t.tv_sec as f64 * 1e3 + t.tv_nsec as f64 / 1e6
 }

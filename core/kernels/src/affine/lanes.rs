@@ -35,7 +35,7 @@ pub(crate) fn multiply(s: Simd, points: &mut [G1Affine], multipliers: &[&Multipl
     if points.is_empty() {
         return true;
     }
-    // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { by_digits(s, points, multipliers) }
 }
 

@@ -12,10 +12,9 @@ pub use vector::Lanes;
 use crate::{Coset, Twiddles};
 use std::sync::OnceLock;
 
-/// Compiles functions for the instructions that [`Simd`] stands for.
+/// Defines kernels: functions compiled with the target features of this backend.
 ///
-/// The functions may be called from others of their kind, or by `unsafe` code that holds a
-/// [`Simd`].
+/// A kernel may be called from another kernel, or from an `unsafe` block that holds a [`Simd`].
 macro_rules! kernels {
     ($($function:tt)*) => {
         $crate::vectors::compiled_for! { "avx2,fma": $($function)* }
@@ -23,12 +22,14 @@ macro_rules! kernels {
 }
 pub(crate) use kernels;
 
-/// Proof that this processor has the instructions used here; only [`Simd::detect`] makes one.
+/// A token that proves that the CPU has every target feature that `kernels!` enables.
+///
+/// The `unsafe` blocks of this backend rely on that, so only [`Simd::detect`] may construct one.
 #[derive(Clone, Copy, Debug)]
 pub struct Simd(());
 
 impl Simd {
-    /// The proof, where the processor (and the operating system, by its saved state) has them all.
+    /// Returns the token if both the CPU and the operating system support the features.
     pub fn detect() -> Option<Self> {
         let all = is_x86_feature_detected!("avx2") && is_x86_feature_detected!("fma");
         all.then_some(Simd(()))

@@ -17,124 +17,143 @@ pub struct Lanes(pub(crate) [[f64; LANES]; 5]);
 
 assembly!(ymm_reg, "32", "avx2,fma");
 
-// SAFETY of the blocks in this `impl`: a `Simd` exists only where the processor has the
-// instructions behind these intrinsics; those that take no pointer have no other requirement.
-// Loads and stores go through references to arrays of the size they access.
 #[allow(clippy::inline_always)] // inlining into the kernels is what compiles these for AVX2
 impl Simd {
     #[inline(always)]
     pub(crate) fn load_doubles(self, x: &[f64; LANES]) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA, and `x` holds the 32 bytes that are read.
         unsafe { _mm256_loadu_pd(x.as_ptr()) }
     }
 
     #[inline(always)]
     pub(crate) fn store_doubles(self, x: &mut [f64; LANES], v: Doubles) {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA, and `x` holds the 32 bytes that are written.
         unsafe { _mm256_storeu_pd(x.as_mut_ptr(), v) }
     }
 
     #[inline(always)]
     pub(crate) fn load_words(self, x: &[u64; LANES]) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA, and `x` holds the 32 bytes that are read.
         unsafe { _mm256_loadu_si256(x.as_ptr().cast()) }
     }
 
     /// Each code in the width of a lane, its sign kept.
     #[inline(always)]
     pub(crate) fn widen(self, codes: &[u32; LANES]) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA, and `codes` holds the 16 bytes that are read.
         unsafe { _mm256_cvtepi32_epi64(_mm_loadu_si128(codes.as_ptr().cast())) }
     }
 
     #[inline(always)]
     pub(crate) fn set(self, x: f64) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_set1_pd(x) }
     }
 
     #[inline(always)]
     pub(crate) fn integer(self, x: u64) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_set1_epi64x(x as i64) }
     }
 
     #[inline(always)]
     pub(crate) fn plus(self, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_add_pd(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn minus(self, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_sub_pd(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn multiply(self, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_mul_pd(a, b) }
     }
 
     /// `a b + c`, rounded once.
     #[inline(always)]
     pub(crate) fn fma(self, a: Doubles, b: Doubles, c: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_fmadd_pd(a, b, c) }
     }
 
     /// `c - a b`, rounded once.
     #[inline(always)]
     pub(crate) fn fnma(self, a: Doubles, b: Doubles, c: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_fnmadd_pd(a, b, c) }
     }
 
     /// The nearest whole numbers.
     #[inline(always)]
     pub(crate) fn round(self, a: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_round_pd::<{ _MM_FROUND_TO_NEAREST_INT | _MM_FROUND_NO_EXC }>(a) }
     }
 
     #[inline(always)]
     pub(crate) fn plus_integer(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_add_epi64(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn minus_integer(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_sub_epi64(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn and(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_and_si256(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn or(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_or_si256(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn xor(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_xor_si256(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn right<const BITS: i32>(self, a: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_srli_epi64::<BITS>(a) }
     }
 
     #[inline(always)]
     pub(crate) fn left<const BITS: i32>(self, a: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_slli_epi64::<BITS>(a) }
     }
 
     /// The bits of doubles.
     #[inline(always)]
     pub(crate) fn bits(self, a: Doubles) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_castpd_si256(a) }
     }
 
     /// The doubles of these bits.
     #[inline(always)]
     pub(crate) fn doubles(self, a: Words) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_castsi256_pd(a) }
     }
 
     #[inline(always)]
     pub(crate) fn equal(self, a: Words, b: Words) -> Mask {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_castsi256_pd(_mm256_cmpeq_epi64(a, b)) }
     }
 
@@ -147,18 +166,21 @@ impl Simd {
     /// All bits of each lane as its highest one.
     #[inline(always)]
     pub(crate) fn sign(self, a: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_cmpgt_epi64(self.integer(0), a) }
     }
 
     /// `b` in the lanes of the mask, else `a`.
     #[inline(always)]
     pub(crate) fn blend(self, mask: Mask, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_blendv_pd(a, b, mask) }
     }
 
     /// A bit for each lane of a mask.
     #[inline(always)]
     pub(crate) fn lanes(self, mask: Mask) -> u8 {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_movemask_pd(mask) as u8 }
     }
 
@@ -178,6 +200,7 @@ impl Simd {
     pub(crate) fn elements(self, columns: [Words; 4]) -> [[u64; 4]; LANES] {
         let mut out = [[0; 4]; LANES];
         for (x, row) in out.iter_mut().zip(self.turn(columns)) {
+            // SAFETY: `self` proves that the CPU has AVX2 and FMA, and `x` holds the 32 bytes that are written.
             unsafe { _mm256_storeu_si256(x.as_mut_ptr().cast(), row) }
         }
         out
@@ -186,6 +209,7 @@ impl Simd {
     /// Rows to columns.
     #[inline(always)]
     fn turn(self, r: [Words; 4]) -> [Words; 4] {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe {
             let (e0, o0) = (
                 _mm256_unpacklo_epi64(r[0], r[1]),
@@ -208,6 +232,7 @@ impl Simd {
     /// upper ones. Its own inverse.
     #[inline(always)]
     pub(crate) fn halves<const HALF: usize>(self, a: Doubles, b: Doubles) -> [Doubles; 2] {
+        // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe {
             match HALF {
                 1 => [_mm256_unpacklo_pd(a, b), _mm256_unpackhi_pd(a, b)],
@@ -224,6 +249,7 @@ impl Simd {
     pub(crate) fn spread<const TIMES: usize>(self, x: &[f64; LANES], first: usize) -> Doubles {
         match TIMES {
             1 => self.load_doubles(x),
+            // SAFETY: `self` proves that the CPU has AVX2 and FMA.
             _ => unsafe { _mm256_setr_pd(x[first], x[first], x[first + 1], x[first + 1]) },
         }
     }

@@ -23,142 +23,164 @@ const PAIRS: [[u64; 8]; 2] = [[0, 1, 8, 9, 2, 3, 10, 11], [4, 5, 12, 13, 6, 7, 1
 
 assembly!(zmm_reg, "64", "avx512f");
 
-// SAFETY of the blocks in this `impl`: a `Simd` exists only where the processor has the
-// instructions behind these intrinsics; those that take no pointer have no other requirement.
-// Loads and stores go through references to arrays of the size they access.
 #[allow(clippy::inline_always)] // inlining into the kernels is what compiles these for AVX-512
 impl Simd {
     #[inline(always)]
     pub(crate) fn load_doubles(self, x: &[f64; LANES]) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F, and `x` holds the 64 bytes that are read.
         unsafe { _mm512_loadu_pd(x.as_ptr()) }
     }
 
     #[inline(always)]
     pub(crate) fn store_doubles(self, x: &mut [f64; LANES], v: Doubles) {
+        // SAFETY: `self` proves that the CPU has AVX-512F, and `x` holds the 64 bytes that are written.
         unsafe { _mm512_storeu_pd(x.as_mut_ptr(), v) }
     }
 
     #[inline(always)]
     pub(crate) fn load_words(self, x: &[u64; LANES]) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F, and `x` holds the 64 bytes that are read.
         unsafe { _mm512_loadu_si512(x.as_ptr().cast()) }
     }
 
     /// Each code in the width of a lane, its sign kept.
     #[inline(always)]
     pub(crate) fn widen(self, codes: &[u32; LANES]) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F, and `codes` holds the 32 bytes that are read.
         unsafe { _mm512_cvtepi32_epi64(_mm256_loadu_si256(codes.as_ptr().cast())) }
     }
 
     #[inline(always)]
     pub(crate) fn set(self, x: f64) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_set1_pd(x) }
     }
 
     #[inline(always)]
     pub(crate) fn integer(self, x: u64) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_set1_epi64(x as i64) }
     }
 
     #[inline(always)]
     pub(crate) fn plus(self, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_add_pd(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn minus(self, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_sub_pd(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn multiply(self, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_mul_pd(a, b) }
     }
 
     /// `a b + c`, rounded once.
     #[inline(always)]
     pub(crate) fn fma(self, a: Doubles, b: Doubles, c: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_fmadd_pd(a, b, c) }
     }
 
     /// `c - a b`, rounded once.
     #[inline(always)]
     pub(crate) fn fnma(self, a: Doubles, b: Doubles, c: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_fnmadd_pd(a, b, c) }
     }
 
     /// The nearest whole numbers.
     #[inline(always)]
     pub(crate) fn round(self, a: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_roundscale_pd::<{ _MM_FROUND_TO_NEAREST_INT | _MM_FROUND_NO_EXC }>(a) }
     }
 
     #[inline(always)]
     pub(crate) fn plus_integer(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_add_epi64(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn minus_integer(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_sub_epi64(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn and(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_and_si512(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn or(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_or_si512(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn xor(self, a: Words, b: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_xor_si512(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn right<const BITS: u32>(self, a: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_srli_epi64::<BITS>(a) }
     }
 
     #[inline(always)]
     pub(crate) fn left<const BITS: u32>(self, a: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_slli_epi64::<BITS>(a) }
     }
 
     /// The bits of doubles.
     #[inline(always)]
     pub(crate) fn bits(self, a: Doubles) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_castpd_si512(a) }
     }
 
     /// The doubles of these bits.
     #[inline(always)]
     pub(crate) fn doubles(self, a: Words) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_castsi512_pd(a) }
     }
 
     #[inline(always)]
     pub(crate) fn equal(self, a: Words, b: Words) -> Mask {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_cmpeq_epi64_mask(a, b) }
     }
 
     /// The lanes whose highest bit is set.
     #[inline(always)]
     pub(crate) fn negative(self, a: Words) -> Mask {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_cmplt_epi64_mask(a, self.integer(0)) }
     }
 
     /// All bits of each lane as its highest one.
     #[inline(always)]
     pub(crate) fn sign(self, a: Words) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_srai_epi64::<63>(a) }
     }
 
     /// `b` in the lanes of the mask, else `a`.
     #[inline(always)]
     pub(crate) fn blend(self, mask: Mask, a: Doubles, b: Doubles) -> Doubles {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_mask_blend_pd(mask, a, b) }
     }
 
@@ -170,6 +192,7 @@ impl Simd {
 
     #[inline(always)]
     fn two(self, low: &[u64; 4], high: &[u64; 4]) -> Words {
+        // SAFETY: `self` proves that the CPU has AVX-512F, and `low` and `high` each hold the 32 bytes that are read.
         unsafe {
             let low = _mm512_castsi256_si512(_mm256_loadu_si256(low.as_ptr().cast()));
             _mm512_inserti64x4::<1>(low, _mm256_loadu_si256(high.as_ptr().cast()))
@@ -179,6 +202,7 @@ impl Simd {
     /// Word `i` of each element in vector `i`.
     #[inline(always)]
     pub(crate) fn columns(self, x: [[u64; 4]; LANES]) -> [Words; 4] {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe {
             // In this order the shuffles below bring elements into theirs.
             let r = [
@@ -208,6 +232,8 @@ impl Simd {
     #[inline(always)]
     pub(crate) fn elements(self, c: [Words; 4]) -> [[u64; 4]; LANES] {
         let mut out = [[0; 4]; LANES];
+        // SAFETY: `self` proves that the CPU has AVX-512F, and each unaligned store fills one 32-byte element of
+        // `out`.
         unsafe {
             // Words 0 and 1, and words 2 and 3, of elements with even numbers and with odd ones.
             let (even, odd) = (
@@ -238,6 +264,7 @@ impl Simd {
     /// upper ones. Its own inverse.
     #[inline(always)]
     pub(crate) fn halves<const HALF: usize>(self, a: Doubles, b: Doubles) -> [Doubles; 2] {
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe {
             match HALF {
                 1 => [_mm512_unpacklo_pd(a, b), _mm512_unpackhi_pd(a, b)],
@@ -267,6 +294,7 @@ impl Simd {
             places
         };
         let places = self.plus_integer(self.load_words(&places), self.integer(first as u64));
+        // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_permutexvar_pd(places, x) }
     }
 }

@@ -30,7 +30,7 @@ pub(super) fn combine(s: Simd, dst: &mut [Lanes], sum: &Sum<'_, Lanes>) {
         constant,
         multiples: sum.small.iter().filter(|(_, k)| !is_unit(*k)).count(),
     };
-    // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { run(s, dst, &digits) }
 }
 

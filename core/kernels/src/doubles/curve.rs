@@ -36,13 +36,13 @@ impl Adder for Simd {
     fn begin(self, points: &[Point], row: Row<'_>, scratch: &mut Scratch) {
         scratch.resize(row.starts.len() - 1);
         if !points.is_empty() {
-            // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             unsafe { begin(self, points, row, scratch) }
         }
     }
 
     fn step(self, points: &[Point], row: Row<'_>, scratch: &mut Scratch) {
-        // SAFETY: `Simd` is the proof that the processor has the kernels' instructions.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe {
             if !step(self, points, row, scratch) {
                 step_any(self, points, row, scratch);
@@ -53,7 +53,7 @@ impl Adder for Simd {
     fn finish(self, scratch: &mut Scratch, out: &mut [Point]) {
         let (out, _) = out.as_chunks_mut::<LANES>();
         for (i, out) in out.iter_mut().enumerate() {
-            // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             *out = unsafe { sums(self, scratch, i) };
         }
     }

@@ -38,7 +38,7 @@ pub(crate) fn sums(s: Simd, lanes: [&[Term]; SUMS]) -> [G1Projective; SUMS] {
     });
     let (multipliers, points): (Vec<_>, Vec<_>) = terms.unzip();
     let lengths = lanes.map(|terms| terms.len() as u64);
-    // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     let Some([x, y, z]) = (unsafe { interleaved(s, &points, &multipliers, &lengths) }) else {
         return lanes.map(sum);
     };

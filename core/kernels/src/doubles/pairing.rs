@@ -23,7 +23,7 @@ type Twelve = [Part; 6];
 
 /// The product of what the loop of Miller gives for each pair: the lines of a point of G2, and x/y and 1/y of a point of G1.
 pub(crate) fn miller(s: Simd, pairs: &[(&[Line], (Fq, Fq))]) -> Fq12 {
-    // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     let values = unsafe { loops(s, pairs) };
     values.iter().product()
 }
@@ -49,12 +49,12 @@ fn power(s: Simd, f: &Fq12) -> Fq12 {
     for digit in X.iter().rev().skip_while(|digit| **digit == 0).skip(1) {
         waiting += 1;
         if *digit != 0 {
-            // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             y = unsafe { squares(s, &y, waiting) } * if *digit > 0 { *f } else { inverse };
             waiting = 0;
         }
     }
-    // SAFETY: as above.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     conjugate(unsafe { squares(s, &y, waiting) })
 }
 

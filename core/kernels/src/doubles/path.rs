@@ -46,7 +46,7 @@ impl Vectors {
         let packs_of = |factors: &[Fr]| {
             let factors = of(&factors[..n.min(factors.len())]);
             let mut packs = vec![Lanes::default(); factors.len().div_ceil(LANES)];
-            // SAFETY: as in `enter`.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             unsafe { fft::prepare(self.0, &mut packs, &factors) };
             packs
         };
@@ -110,7 +110,7 @@ impl FieldPath for Vectors {
             return self.short(x, |x| Portable.fft(x, twiddles));
         }
         let [forward, _] = self.twiddles(twiddles);
-        // SAFETY: as in `enter`.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { fft::forward(self.0, x, forward) }
     }
 
@@ -120,7 +120,7 @@ impl FieldPath for Vectors {
             return self.short(x, |x| Portable.coset_fft(x, coset));
         }
         let table = kept_coset(coset).get_or_init(|| self.table(&coset.levels));
-        // SAFETY: as in `enter`.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { fft::forward(self.0, x, table) }
     }
 
@@ -131,7 +131,7 @@ impl FieldPath for Vectors {
         }
         let [_, inverse] = self.twiddles(twiddles);
         let len_inv = self.0.splat::<FrMod>(twiddles.len_inv);
-        // SAFETY: as in `enter`.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { fft::inverse(self.0, x, inverse, &len_inv) }
     }
 }

@@ -14,7 +14,7 @@ pub(crate) fn roots(s: Simd, x: &[Fq]) -> Vec<Fq> {
     for chunk in x.chunks(2 * LANES) {
         let mut both = [[Fq::ZERO; LANES]; 2];
         both.as_flattened_mut()[..chunk.len()].copy_from_slice(chunk);
-        // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         out.extend_from_slice(unsafe { power(s, &both) }.as_flattened());
     }
     out.truncate(x.len());

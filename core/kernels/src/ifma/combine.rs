@@ -48,7 +48,7 @@ pub(super) fn combine(s: Simd, dst: &mut [Lanes], sum: &Sum<'_, Lanes>) {
         scaled,
         linear,
     };
-    // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { run(s, dst, &limbs) }
 }
 
@@ -163,7 +163,6 @@ kernels! {
     }
 }
 
-// SAFETY of what this calls: as in `field`.
 #[allow(clippy::inline_always)] // as in `field`
 impl Simd {
     /// `t + a c`, limbs not normal.

@@ -19,13 +19,12 @@ pub(super) struct Homogeneous {
     pub z: E,
 }
 
-// SAFETY of the blocks in this `impl`: `Simd` is the proof that the processor has these
-// intrinsics, which take no pointers.
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {
     /// `9 a`, normal.
     #[inline(always)]
     fn nine(self, a: &E) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         self.carry(each!(|I| unsafe {
             self.plus(a[I], _mm512_slli_epi64::<3>(a[I]))
         }))
@@ -34,6 +33,7 @@ impl Simd {
     /// `2^BITS a`, settled; of a settled element and at most six bits.
     #[inline(always)]
     fn shifted<const BITS: u32>(self, a: &E) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let shifted = each!(|I| unsafe { _mm512_slli_epi64::<BITS>(a[I]) });
         self.settle_wide::<FqMod>(self.carry(shifted))
     }

@@ -71,13 +71,13 @@ impl Adder for Simd {
     fn begin(self, points: &[Packed], row: Row<'_>, scratch: &mut Scratch) {
         scratch.resize(row.starts.len() - 1);
         if !points.is_empty() {
-            // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             unsafe { begin(self, points, row, scratch) }
         }
     }
 
     fn step(self, points: &[Packed], row: Row<'_>, scratch: &mut Scratch) {
-        // SAFETY: `Simd` is the proof that the processor has the kernels' instructions.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe {
             if !step(self, points, row, scratch) {
                 step_any(self, points, row, scratch);
@@ -86,7 +86,7 @@ impl Adder for Simd {
     }
 
     fn finish(self, scratch: &mut Scratch, out: &mut [Packed]) {
-        // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { finish(self, scratch, out) }
     }
 
@@ -103,7 +103,7 @@ impl Adder for Simd {
             for (lane, i) in lanes.iter_mut().zip(eight) {
                 *lane = runs[*i];
             }
-            // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             let [sums, totals] = unsafe { weigh(self, points, &lanes) };
             let point = |[x, y, z]: &[[Fq; 8]; 3], l: usize| jacobian(x[l], y[l], z[l]);
             let each = eight.iter().enumerate();
@@ -122,7 +122,7 @@ impl Adder for Simd {
         for points in points.chunks_mut(8) {
             let mut eight = [G1Projective::ZERO; 8];
             eight[..points.len()].copy_from_slice(points);
-            // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             unsafe { double(self, &mut eight, times) }
             points.copy_from_slice(&eight[..points.len()]);
         }
@@ -174,8 +174,6 @@ struct Step {
 /// A row of a bundle that has ended.
 const NONE: [u32; 8] = [ABSENT; 8];
 
-// SAFETY of the blocks in this `impl`: `Simd` is the proof that the processor has these
-// intrinsics; loads and stores go through references to arrays of at least the size they access.
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {
     /// The x of two points, or the y: four words each.
@@ -185,6 +183,8 @@ impl Simd {
             &low.0.as_chunks::<4>().0[HALF],
             &high.0.as_chunks::<4>().0[HALF],
         );
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and `low` and `high` each hold the 32 bytes that
+        // are read.
         unsafe {
             let low = _mm512_castsi256_si512(_mm256_loadu_si256(low.as_ptr().cast()));
             _mm512_inserti64x4::<1>(low, _mm256_loadu_si256(high.as_ptr().cast()))
@@ -212,6 +212,7 @@ impl Simd {
     #[inline(always)]
     fn turn_rows(self, [r0, r1, r2, r3]: [__m512i; 4]) -> E {
         let (low, high) = (self.load8(&TWOS[0]), self.load8(&TWOS[1]));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe {
             let (e0, o0) = (_mm512_unpacklo_epi64(r0, r1), _mm512_unpackhi_epi64(r0, r1));
             let (e1, o1) = (_mm512_unpacklo_epi64(r2, r3), _mm512_unpackhi_epi64(r2, r3));
@@ -229,6 +230,7 @@ impl Simd {
     fn words(self, x: E) -> [__m512i; 4] {
         let w = self.join(x);
         let (low, high) = (self.load8(&TWOS[0]), self.load8(&TWOS[1]));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe {
             let e0 = _mm512_permutex2var_epi64(w[0], low, w[2]);
             let o0 = _mm512_permutex2var_epi64(w[1], low, w[3]);
@@ -248,6 +250,8 @@ impl Simd {
     fn points(self, to: &mut [Packed; 8], x: E, y: E) {
         let (x, y) = (self.words(x), self.words(y));
         for l in 0..4 {
+            // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and a `Packed` is 64 bytes long and 64-byte
+            // aligned.
             unsafe {
                 // The lower halves are lane l, the upper ones lane l + 4.
                 let low = _mm512_inserti64x4::<1>(x[l], _mm512_castsi512_si256(y[l]));
@@ -264,7 +268,7 @@ impl Simd {
         let last = points.len().wrapping_sub(1) as u32;
         assert!(last < NEGATIVE, "no points");
         let place = |l: usize| (codes[l] & !NEGATIVE).min(last) as usize;
-        // SAFETY: no place is above the last.
+        // SAFETY: the assertion excludes an empty slice, so `last < points.len()`, and `place` clamps to `last`.
         unsafe {
             [
                 points.get_unchecked(place(0)),
@@ -282,6 +286,7 @@ impl Simd {
     /// The lanes whose code is of a point.
     #[inline(always)]
     fn present(self, codes: &[u32; 8]) -> __mmask8 {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and `codes` holds the 32 bytes that are read.
         unsafe {
             let codes = _mm256_loadu_si256(codes.as_ptr().cast());
             _mm256_cmpneq_epi32_mask(codes, _mm256_set1_epi32(ABSENT as i32))
@@ -291,6 +296,7 @@ impl Simd {
     /// `2p - y` in the lanes whose code is negative; limbs not normal.
     #[inline(always)]
     fn negate(self, y: E, codes: &[u32; 8]) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and `codes` holds the 32 bytes that are read.
         unsafe {
             let codes = _mm256_loadu_si256(codes.as_ptr().cast());
             let mask = _mm256_movemask_ps(_mm256_castsi256_ps(codes)) as __mmask8;
@@ -304,7 +310,7 @@ impl Simd {
         if let Some(codes) = row.codes::<8>(i, k) {
             self.prefetch::<HINT>(points, codes);
             let later = codes.as_ptr().wrapping_add(8 * 3);
-            // SAFETY: as in `prefetch`.
+            // SAFETY: a prefetch never faults or changes memory, whatever the address.
             unsafe { _mm_prefetch::<_MM_HINT_T0>(later.cast()) }
         }
     }
@@ -314,7 +320,7 @@ impl Simd {
     fn prefetch_sum(self, sum: &Bundle, places: isize) {
         let start = std::ptr::from_ref(sum).wrapping_offset(places).cast::<i8>();
         for line in 0..size_of::<Bundle>() / 64 {
-            // SAFETY: prefetching has no effect but on caches, whatever the address.
+            // SAFETY: a prefetch never faults or changes memory, whatever the address.
             unsafe { _mm_prefetch::<_MM_HINT_T0>(start.wrapping_add(64 * line)) }
         }
     }
@@ -324,13 +330,12 @@ impl Simd {
     fn prefetch<const HINT: i32>(self, points: &[Packed], codes: &[u32; 8]) {
         for code in codes {
             let p = points.as_ptr().wrapping_add((code & !NEGATIVE) as usize);
-            // SAFETY: prefetching has no effect but on caches, whatever the address.
+            // SAFETY: a prefetch never faults or changes memory, whatever the address.
             unsafe { _mm_prefetch::<HINT>(p.cast()) }
         }
     }
 }
 
-// As above.
 #[allow(clippy::inline_always)]
 impl Simd {
     /// The inverses of settled elements, if none is zero.

@@ -25,7 +25,7 @@ pub(crate) fn sums(s: Simd, lanes: [&[(Fr, G1Affine)]; 8]) -> [G1Projective; 8] 
             )
         })
         .collect();
-    // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     let [x, y, z] = unsafe { interleaved(s, &rounds) };
     std::array::from_fn(|l| jacobian(x[l], y[l], z[l]))
 }

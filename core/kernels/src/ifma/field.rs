@@ -35,35 +35,39 @@ macro_rules! each {
 }
 pub(crate) use each;
 
-// SAFETY of the blocks in this `impl`: a `Simd` exists only where the processor has the
-// instructions behind these intrinsics; those that take no pointer have no other requirement.
-// Loads and stores go through references to arrays of the size they access.
 #[allow(clippy::inline_always)] // inlining into the kernels is what compiles these for AVX-512
 impl Simd {
     #[inline(always)]
     pub(crate) fn load(self, x: &Lanes) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and each limb of `Lanes` is 64 bytes long and
+        // 64-byte aligned.
         each!(|I| unsafe { _mm512_load_si512(x.0[I].as_ptr().cast()) })
     }
 
     #[inline(always)]
     pub(crate) fn store(self, x: &mut Lanes, v: E) {
         for (limb, v) in x.0.iter_mut().zip(v) {
+            // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and each limb of `Lanes` is 64 bytes long and
+            // 64-byte aligned.
             unsafe { _mm512_store_si512(limb.as_mut_ptr().cast(), v) }
         }
     }
 
     #[inline(always)]
     pub(crate) fn load8(self, x: &[u64; 8]) -> __m512i {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and `x` holds the 64 bytes that are read.
         unsafe { _mm512_loadu_si512(x.as_ptr().cast()) }
     }
 
     #[inline(always)]
     pub(crate) fn store8(self, x: &mut [u64; 8], v: __m512i) {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and `x` holds the 64 bytes that are written.
         unsafe { _mm512_storeu_si512(x.as_mut_ptr().cast(), v) }
     }
 
     #[inline(always)]
     pub(crate) fn set(self, x: u64) -> __m512i {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe { _mm512_set1_epi64(x as i64) }
     }
 
@@ -79,21 +83,25 @@ impl Simd {
 
     #[inline(always)]
     pub(crate) fn lo(self, acc: __m512i, a: __m512i, b: __m512i) -> __m512i {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe { _mm512_madd52lo_epu64(acc, a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn hi(self, acc: __m512i, a: __m512i, b: __m512i) -> __m512i {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe { _mm512_madd52hi_epu64(acc, a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn plus(self, a: __m512i, b: __m512i) -> __m512i {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe { _mm512_add_epi64(a, b) }
     }
 
     #[inline(always)]
     pub(crate) fn minus(self, a: __m512i, b: __m512i) -> __m512i {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe { _mm512_sub_epi64(a, b) }
     }
 
@@ -122,6 +130,7 @@ impl Simd {
     #[inline(always)]
     pub(crate) fn carry(self, mut a: E) -> E {
         for i in 0..4 {
+            // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
             unsafe {
                 a[i + 1] = _mm512_add_epi64(a[i + 1], _mm512_srai_epi64::<52>(a[i]));
                 a[i] = _mm512_and_si512(a[i], _mm512_set1_epi64(MASK as i64));
@@ -133,6 +142,7 @@ impl Simd {
     /// The low 52 bits of each limb.
     #[inline(always)]
     pub(crate) fn low(self, a: E) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         each!(|I| unsafe { _mm512_and_si512(a[I], self.set(MASK)) })
     }
 
@@ -147,6 +157,8 @@ impl Simd {
     pub(crate) fn settle<M: Modulus>(self, a: E) -> E {
         let x = self.plus(a[4], self.set(4 * M::P[4] - 64));
         let k = self.hi(self.set(0), x, self.set(M::QUOTIENT));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and a row of `STEPS` holds the 64 bytes that are
+        // read.
         let steps: E = each!(|I| unsafe {
             let row = _mm512_loadu_si512(M::STEPS[I].as_ptr().cast());
             _mm512_permutexvar_epi64(k, row)
@@ -162,6 +174,7 @@ impl Simd {
         // At most 2^280 / p, by the limb that leads; below 2^27.
         let quotient = ((1u128 << 72) / (M::P[4] as u128 + 1)) as u64;
         let q = self.hi(self.set(0), a[4], self.set(quotient));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let q = unsafe { _mm512_srli_epi64::<20>(q) };
         let n = self.broadcast(M::COMPLEMENT);
         // a + q (2^260 - p), without the q at 2^260.
@@ -173,6 +186,7 @@ impl Simd {
             t[i + 1] = self.hi(t[i + 1], q, n[i]);
         }
         let mut t = self.carry(t);
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         t[4] = unsafe { _mm512_and_si512(t[4], _mm512_set1_epi64(MASK as i64)) };
         t
     }
@@ -181,6 +195,7 @@ impl Simd {
     #[inline(always)]
     pub(crate) fn canonical<M: Modulus>(self, a: E) -> E {
         let less = self.carry(self.sub(&a, &self.broadcast(M::P)));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe {
             let below = _mm512_movepi64_mask(less[4]);
             each!(|I| _mm512_mask_blend_epi64(below, less[I], a[I]))
@@ -250,6 +265,7 @@ impl Simd {
     #[inline(always)]
     fn reduce_word<M: Modulus>(self, mut t: [__m512i; 6]) -> [__m512i; 6] {
         let m = self.lo(self.set(0), t[0], self.set(M::NEG_INV));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let up = unsafe { _mm512_srli_epi64::<52>(self.plus(t[0], self.set(MASK))) };
         t[1] = self.plus(t[1], up);
         for j in 0..5 {
@@ -320,6 +336,7 @@ impl Simd {
     /// Limbs of 52 bits from words of 64.
     #[inline(always)]
     pub(crate) fn split(self, w: [__m512i; 4]) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512F and VBMI2.
         unsafe {
             let mask = self.set(MASK);
             [
@@ -335,6 +352,7 @@ impl Simd {
     /// Words of 64 bits from normal limbs of a value below 2^256.
     #[inline(always)]
     pub(crate) fn join(self, a: E) -> [__m512i; 4] {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe {
             [
                 _mm512_or_si512(a[0], _mm512_slli_epi64::<52>(a[1])),
@@ -349,6 +367,7 @@ impl Simd {
     #[inline(always)]
     pub(crate) fn enter<M: Modulus>(self, a: E) -> E {
         // 16 a < 16 p: shifted limbs have at most 56 bits.
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let shifted = each!(|I| unsafe { _mm512_slli_epi64::<4>(a[I]) });
         self.settle_wide::<M>(self.carry(shifted))
     }
@@ -362,6 +381,7 @@ impl Simd {
     /// A settled element over 2^BITS, of which there are at most four: normal and below 1.1 p.
     #[inline(always)]
     pub(super) fn part<M: Modulus, const BITS: u32>(self, a: &E) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe {
             // k p = -a mod 2^BITS, so a + k p is a multiple of that, below (2^BITS + 0.1) p.
             let k = _mm512_mullo_epi64(a[0], self.set(M::NEG_INV));
@@ -408,6 +428,7 @@ impl Simd {
     pub(crate) fn export<M: Modulus>(self, a: E) -> [M::Field; 8] {
         let mut words = [[0u64; 8]; 4];
         for (row, v) in words.iter_mut().zip(self.join(self.leave::<M>(a))) {
+            // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and `row` holds the 64 bytes that are written.
             unsafe { _mm512_storeu_si512(row.as_mut_ptr().cast(), v) }
         }
         std::array::from_fn(|l| M::from_raw(std::array::from_fn(|i| words[i][l])))
@@ -422,6 +443,7 @@ impl Simd {
     /// The lanes in which every limb is zero.
     #[inline(always)]
     pub(crate) fn all_zero(self, a: &E) -> __mmask8 {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe {
             let low = _mm512_or_si512(_mm512_or_si512(a[0], a[1]), _mm512_or_si512(a[2], a[3]));
             _mm512_testn_epi64_mask(_mm512_or_si512(low, a[4]), self.set(u64::MAX))
@@ -431,6 +453,7 @@ impl Simd {
     /// `b` in the lanes of the mask, else `a`.
     #[inline(always)]
     pub(crate) fn select(self, mask: __mmask8, a: &E, b: &E) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         each!(|I| unsafe { _mm512_mask_blend_epi64(mask, a[I], b[I]) })
     }
 

@@ -29,10 +29,9 @@ pub(crate) use path::Inverse;
 pub(crate) use roots::roots;
 pub(crate) use table::Table;
 
-/// Compiles functions for the instructions that [`Simd`] stands for.
+/// Defines kernels: functions compiled with the target features of this backend.
 ///
-/// The functions may be called from others of their kind, or by `unsafe` code that holds a
-/// [`Simd`].
+/// A kernel may be called from another kernel, or from an `unsafe` block that holds a [`Simd`].
 macro_rules! kernels {
     ($($function:tt)*) => {
         $crate::vectors::compiled_for! {
@@ -56,12 +55,14 @@ macro_rules! for_each_two {
 }
 pub(crate) use for_each_two;
 
-/// Proof that this processor has the instructions used here; only [`Simd::detect`] makes one.
+/// A token that proves that the CPU has every target feature that `kernels!` enables.
+///
+/// The `unsafe` blocks of this backend rely on that, so only [`Simd::detect`] may construct one.
 #[derive(Clone, Copy, Debug)]
 pub struct Simd(());
 
 impl Simd {
-    /// The proof, where the processor (and the operating system, by its saved state) has them all.
+    /// Returns the token if both the CPU and the operating system support the features.
     pub fn detect() -> Option<Self> {
         let all = is_x86_feature_detected!("avx512f")
             && is_x86_feature_detected!("avx512dq")

@@ -22,7 +22,7 @@ impl Lines {
         let packs = lines.chunks(LINES).map(|lines| {
             let mut eight = [Fq::ZERO; 8];
             eight[..4 * lines.len()].copy_from_slice(lines.as_flattened());
-            // SAFETY: the path is the proof that the processor has the kernel's instructions.
+            // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
             unsafe { pack(path.simd(), &eight) }
         });
         Lines(packs.collect())
@@ -33,13 +33,13 @@ impl Lines {
 pub(crate) fn miller(path: Ifma, pairs: &[(&Lines, (Fq, Fq))]) -> Fq12 {
     let (lines, scales): (Vec<_>, Vec<_>) =
         pairs.iter().map(|(lines, by)| (&lines.0[..], *by)).unzip();
-    // SAFETY: the path is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { loops(path.simd(), &lines, &scales) }
 }
 
 /// The last power, but for what all paths have in common of it.
 pub(crate) fn hard_part(path: Ifma, f: &Fq12) -> Fq12 {
-    // SAFETY: the path is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { to_the_end(path.simd(), f) }
 }
 

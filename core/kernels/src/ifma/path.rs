@@ -81,7 +81,7 @@ impl FieldPath for Ifma {
             return self.short(x, |x| Portable.fft(x, twiddles));
         }
         let (forward, _) = self.twiddles(twiddles);
-        // SAFETY: as in `enter`.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { fft::forward(self.0, x, forward) }
     }
 
@@ -93,7 +93,7 @@ impl FieldPath for Ifma {
         let table = coset
             .packed
             .get_or_init(|| Table::new(self.0, x.len(), &coset.levels));
-        // SAFETY: as in `enter`.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { fft::forward(self.0, x, table) }
     }
 
@@ -103,7 +103,7 @@ impl FieldPath for Ifma {
             return self.short(x, |x| Portable.ifft(x, twiddles));
         }
         let (_, inverse) = self.twiddles(twiddles);
-        // SAFETY: as in `enter`.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { ifft::inverse(self.0, x, &inverse.table, &inverse.last) }
     }
 }

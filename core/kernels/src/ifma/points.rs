@@ -10,7 +10,6 @@ pub(super) use super::field::{Lanes, E};
 pub(super) const LANES: usize = 8;
 pub(super) type Mask = __mmask8;
 
-// SAFETY of the blocks in this `impl`: `Simd` is the proof that the processor has these intrinsics, which take no pointers.
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {
     /// Two products as [`Simd::mul`] gives them.
@@ -43,6 +42,7 @@ impl Simd {
     #[inline(always)]
     pub(super) fn chosen(self, x: &[u64; LANES], bits: u8, value: u8) -> Mask {
         let (bits, value) = (self.set(bits.into()), self.set(value.into()));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe { _mm512_cmpeq_epi64_mask(_mm512_and_si512(self.load8(x), bits), value) }
     }
 

@@ -41,23 +41,24 @@ pub(crate) struct Uniform([[u64; 5]; 6]);
 
 /// Eight factors for [`folded`].
 #[derive(Clone, Copy, Default)]
+#[repr(transparent)] // read by assembly
 pub(crate) struct Folded([Lanes; 6]);
 
 /// Eight factors in a third of the memory, with products that take longer: w and its quotient.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Narrow([Lanes; 2]);
 
-// SAFETY of the blocks in these `impl`s: `Simd` is the proof that the processor has the kernels'
-// instructions.
 #[allow(clippy::inline_always)] // as in `field`
 impl Factor for Uniform {
     #[inline(always)]
     fn products(s: Simd, a: &[E; 2], c: [&Self; 2]) -> [E; 2] {
+        // SAFETY: `s` proves that the CPU has the kernel's target features.
         unsafe { product::uniform_two(s, a, c) }
     }
 
     #[inline(always)]
     fn products_by(&self, s: Simd, a: &[E; 2]) -> [E; 2] {
+        // SAFETY: `s` proves that the CPU has the kernel's target features.
         unsafe { product::uniform_one(s, a, [self; 2]) }
     }
 }
@@ -66,11 +67,13 @@ impl Factor for Uniform {
 impl Factor for Folded {
     #[inline(always)]
     fn products(s: Simd, a: &[E; 2], c: [&Self; 2]) -> [E; 2] {
+        // SAFETY: `s` proves that the CPU has the kernel's target features.
         unsafe { product::folded_two(s, a, c) }
     }
 
     #[inline(always)]
     fn products_by(&self, s: Simd, a: &[E; 2]) -> [E; 2] {
+        // SAFETY: `s` proves that the CPU has the kernel's target features.
         unsafe { product::folded_one(s, a, [self; 2]) }
     }
 }
@@ -122,7 +125,6 @@ fn narrow(s: Simd, a: &E, Narrow(c): &Narrow) -> E {
     s.add_low(t, &s.carry_up(q), &FrMod::COMPLEMENT)
 }
 
-// SAFETY of the blocks below: as in `field`.
 #[allow(clippy::inline_always)] // as in `field`
 impl Simd {
     /// As [`Simd::carry`], except that limbs keep what they have passed on: their low 52 bits,
@@ -130,6 +132,7 @@ impl Simd {
     #[inline(always)]
     pub(crate) fn carry_up(self, mut a: E) -> E {
         for i in 0..4 {
+            // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
             a[i + 1] = self.plus(a[i + 1], unsafe { _mm512_srai_epi64::<52>(a[i]) });
         }
         a
@@ -138,6 +141,7 @@ impl Simd {
     /// The value mod 2^260 of normal limbs but for the last.
     #[inline(always)]
     pub(crate) fn modulo(self, mut a: E) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         a[4] = unsafe { _mm512_and_si512(a[4], self.set(MASK)) };
         a
     }
@@ -168,8 +172,10 @@ impl Simd {
         // At most 2^280 / p, by the limb that leads; below 2^27.
         const QUOTIENT: u64 = ((1u128 << 72) / (FrMod::P[4] as u128 + 1)) as u64;
         let top = self.minus(a[4], self.set(1 << 12));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let top = unsafe { _mm512_and_si512(top, self.set(MASK)) };
         let q = self.hi(self.set(0), top, self.set(QUOTIENT));
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let q = unsafe { _mm512_srli_epi64::<20>(q) };
         let mut t = *a;
         if TO > 0 {
@@ -324,7 +330,7 @@ mod tests {
             eprintln!("no AVX-512 IFMA here: products by prepared factors were not tested");
             return;
         };
-        // SAFETY: `Simd` is the proof that the processor has the kernels' instructions.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { check_products(s) }
     }
 
@@ -334,7 +340,7 @@ mod tests {
             eprintln!("no AVX-512 IFMA here: settling was not tested");
             return;
         };
-        // SAFETY: as above.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { check_settling(s) }
     }
 

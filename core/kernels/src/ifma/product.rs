@@ -91,9 +91,9 @@ macro_rules! products {
             pub(super) fn $name(_s: Simd, a: &[E; 2], c: [&$factor; 2]) -> [E; 2] {
                 let (t0, t1, t2, t3, t4): (M, M, M, M, M);
                 let (u0, u1, u2, u3, u4): (M, M, M, M, M);
-                // SAFETY: the processor has these instructions where this kernel may be called.
-                // Memory is only read: 30 limbs of either factor, which are as many as their type
-                // holds, and the ten constants. All registers that change are told.
+                // SAFETY: the instructions belong to this kernel's target features. They only read memory: the 30
+                // limbs of each factor and the ten `CONSTANTS`. The aligned loads are from `Folded`, whose `Lanes`
+                // are 64-byte aligned. Every register that changes is declared.
                 unsafe {
                     asm!(
                         "/* the second factor, if it is another one, is at {d} */",

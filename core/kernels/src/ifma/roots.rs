@@ -16,7 +16,7 @@ pub(crate) fn roots(path: Ifma, x: &[Fq]) -> Vec<Fq> {
         for (to, x) in both.as_flattened_mut().iter_mut().zip(chunk) {
             *to = *x;
         }
-        // SAFETY: the path is the proof that the processor has the kernel's instructions.
+        // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         out.extend_from_slice(unsafe { power(path.simd(), &both) }.as_flattened());
     }
     out.truncate(x.len());

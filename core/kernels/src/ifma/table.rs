@@ -68,12 +68,12 @@ impl Table {
 }
 
 fn folded(s: Simd, x: &[Fr; 8]) -> Folded {
-    // SAFETY: `Simd` is the proof that the processor has the kernel's instructions.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { fold_eight(s, x) }
 }
 
 fn narrow(s: Simd, x: &[Fr; 8]) -> Narrow {
-    // SAFETY: as above.
+    // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { narrow_eight(s, x) }
 }
 

@@ -26,13 +26,12 @@ pub(super) struct Shifts([[[u64; 28]; 5]; 2]);
 /// Sums of products, not reduced.
 type Wide = [[__m512i; 10]; 2];
 
-// SAFETY of the blocks in this `impl`: `Simd` is the proof that the processor has these intrinsics, which take no
-// pointers.
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {
     /// `i x` of elements of Fq2, settled; of a settled one.
     #[inline(always)]
     fn turned(self, x: &E) -> E {
+        // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let swapped = each!(|I| unsafe { _mm512_permutex_epi64::<0b10_11_00_01>(x[I]) });
         let negative = self.sub(&self.zero(), &swapped);
         self.settle::<FqMod>(self.select(0b0101_0101, &swapped, &negative))
@@ -45,6 +44,7 @@ impl Simd {
         // (9 + i) b is below 11 p.
         for half in 0..2 {
             let nine =
+                // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
                 each!(|I| unsafe { self.plus(b[half][I], _mm512_slli_epi64::<3>(b[half][I])) });
             let wrapped = self.settle_wide::<FqMod>(self.carry(self.add(&nine, &turned[half])));
             self.place(&mut shifts.0[0], 8 * half, &wrapped);
