@@ -3,16 +3,16 @@
 //!
 //! Nothing here is trusted: what a witness holds is proven, and what a table holds is committed.
 
-mod alike;
 pub mod counts;
-mod dealt;
 pub mod field;
+mod hash_sort;
 pub mod limbs;
 pub mod multiset;
-pub mod order;
-pub mod rows;
+mod partition;
+pub mod row_hash;
+pub mod sort;
+pub mod string_hash;
 pub mod sums;
-pub mod text;
 
 /// Rows to a piece of work for one thread.
 const PIECE: usize = 1 << 14;

@@ -1,11 +1,11 @@
 //! Multisets of 64-bit keys, matched by bringing equal ones together.
 
-use crate::alike::{images, rows};
+use crate::hash_sort::{rows, sorted_hashes};
 use rustc_hash::FxHashMap;
 
 /// How many keys of each side the other one lacks, counted as often as they occur.
 pub fn surplus(left: &[u64], right: &[u64]) -> (usize, usize) {
-    let (left, right) = rayon::join(|| images(left), || images(right));
+    let (left, right) = rayon::join(|| sorted_hashes(left), || sorted_hashes(right));
     let (mut a, mut b, mut common) = (0, 0, 0);
     while a < left.len() && b < right.len() {
         let (x, y) = (left[a], right[b]);
@@ -19,7 +19,7 @@ pub fn surplus(left: &[u64], right: &[u64]) -> (usize, usize) {
 /// Which rows of the parent make up the child as a multiset, of equal ones the first; `None` where the
 /// child has others.
 pub fn chosen(parent: &[u64], child: &[u64]) -> Option<Vec<bool>> {
-    let (ordered, wanted) = rayon::join(|| rows(parent), || images(child));
+    let (ordered, wanted) = rayon::join(|| rows(parent), || sorted_hashes(child));
     let mut keep = vec![false; parent.len()];
     let mut ordered = ordered.into_iter();
     for key in wanted {
@@ -34,7 +34,7 @@ pub fn chosen(parent: &[u64], child: &[u64]) -> Option<Vec<bool>> {
 
 /// How often each key is looked up; of equal keys the first is counted. What is not there is not.
 pub fn occurrences(keys: &[u64], looked_up: &[u64]) -> Vec<i64> {
-    let (ordered, wanted) = rayon::join(|| rows(keys), || images(looked_up));
+    let (ordered, wanted) = rayon::join(|| rows(keys), || sorted_hashes(looked_up));
     let mut counts = vec![0; keys.len()];
     let mut wanted = wanted.as_slice();
     for run in ordered.chunk_by(|a, b| a.0 == b.0) {
@@ -49,7 +49,7 @@ pub fn occurrences(keys: &[u64], looked_up: &[u64]) -> Vec<i64> {
 
 /// Whether each of the looked-up keys is among the keys.
 pub fn known(keys: &[u64], looked_up: &[u64]) -> Vec<bool> {
-    let (keys, wanted) = rayon::join(|| images(keys), || rows(looked_up));
+    let (keys, wanted) = rayon::join(|| sorted_hashes(keys), || rows(looked_up));
     let mut found = vec![false; looked_up.len()];
     let mut keys = keys.into_iter().peekable();
     for (key, row) in wanted {
@@ -73,7 +73,7 @@ pub struct Groups {
 const FEW: usize = 1 << 10;
 
 /// For each row the first one with the same key, if there are few different keys.
-fn first_of_few(keys: &[u64]) -> Option<Vec<i64>> {
+fn first_low_cardinality(keys: &[u64]) -> Option<Vec<i64>> {
     let mut first = FxHashMap::default();
     let of = keys.iter().enumerate().map(|(row, key)| {
         let found = *first.entry(*key).or_insert(row as i64);
@@ -96,7 +96,7 @@ fn first_of_any(keys: &[u64]) -> Vec<i64> {
 /// The rows by their keys.
 pub fn groups(keys: &[u64]) -> Groups {
     // A group is numbered when its first row is met.
-    let mut of = first_of_few(keys).unwrap_or_else(|| first_of_any(keys));
+    let mut of = first_low_cardinality(keys).unwrap_or_else(|| first_of_any(keys));
     let (mut first, mut sizes) = (Vec::new(), Vec::<i64>::new());
     for row in 0..of.len() {
         if of[row] == row as i64 {
@@ -128,7 +128,7 @@ pub fn neighbours(keys: &[u64]) -> [Vec<i64>; 2] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::order::tests::keys;
+    use crate::sort::tests::keys;
 
     #[test]
     fn surplus_counts_what_is_missing() {
@@ -180,7 +180,7 @@ mod tests {
         );
         for different in [300, 30_000] {
             let keys = keys(40_000, different);
-            assert_eq!(first_of_few(&keys).is_some(), different == 300);
+            assert_eq!(first_low_cardinality(&keys).is_some(), different == 300);
             let found = groups(&keys);
             assert!(found.first.is_sorted());
             assert_eq!(found.sizes.iter().sum::<i64>(), 40_000);

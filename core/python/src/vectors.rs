@@ -8,9 +8,9 @@ use numpy::{
 use pyo3::prelude::*;
 use pyo3::types::PyList;
 use zkp_cells::limbs::limbs as cut;
-use zkp_cells::rows::{self, Column};
-use zkp_cells::text::{self, Offsets};
-use zkp_cells::{counts, field, multiset, order, sums, Cells, WIDE};
+use zkp_cells::row_hash::{self, Column};
+use zkp_cells::string_hash::{self, Offsets};
+use zkp_cells::{counts, field, multiset, sort, sums, Cells, WIDE};
 
 type Keys<'py> = PyReadonlyArray1<'py, u64>;
 type Numbers<'py> = Bound<'py, PyArray1<i64>>;
@@ -92,7 +92,7 @@ fn hash_values<'py>(
     let null = null.as_ref().map(|null| null.as_slice()).transpose()?;
     let data = data.as_slice()?;
     let found = run(py, data.len(), || {
-        text::hash_values(tag, data, offsets, null)
+        string_hash::hash_values(tag, data, offsets, null)
     })?;
     let found = found.ok_or_else(|| refused("the offsets do not lie in order within the data"))?;
     Ok((found.heads.into_pyarray(py), wide(py, found.tails)?))
@@ -116,7 +116,7 @@ fn hash_rows<'py>(
         })
     });
     let columns = columns.collect::<PyResult<Vec<_>>>()?;
-    let found = run(py, rows, || rows::hash_rows(key, rows, &columns))?;
+    let found = run(py, rows, || row_hash::hash_rows(key, rows, &columns))?;
     let found = found.ok_or_else(|| refused("the columns of a table have equally many rows"))?;
     Ok(found.into_pyarray(py))
 }
@@ -124,7 +124,7 @@ fn hash_rows<'py>(
 #[pyfunction]
 fn argsort<'py>(py: Python<'py>, keys: Keys<'py>) -> PyResult<Numbers<'py>> {
     let keys = keys.as_slice()?;
-    Ok(run(py, keys.len(), || order::argsort(keys))?.into_pyarray(py))
+    Ok(run(py, keys.len(), || sort::argsort(keys))?.into_pyarray(py))
 }
 
 #[pyfunction]
@@ -135,7 +135,7 @@ fn distances<'py>(
     end: u64,
 ) -> PyResult<Bound<'py, PyArray1<u64>>> {
     let keys = keys.as_slice()?;
-    let found = run(py, keys.len(), || order::distances(keys, low, end))?;
+    let found = run(py, keys.len(), || sort::distances(keys, low, end))?;
     Ok(found.into_pyarray(py))
 }
 
@@ -164,7 +164,7 @@ fn limbs<'py>(
 #[pyfunction]
 fn repeated(py: Python<'_>, keys: Keys<'_>) -> PyResult<usize> {
     let keys = keys.as_slice()?;
-    run(py, keys.len(), || order::repeated(keys))
+    run(py, keys.len(), || sort::repeated(keys))
 }
 
 /// Numbers are of 16 bits or of 64.

@@ -3,7 +3,7 @@
 //! The order is that of the keys' images under a fixed permutation, which spreads them evenly whatever they are:
 //! dealt out by their first bits, each part fits a near cache and is sorted by itself.
 
-use crate::dealt::dealt;
+use crate::partition::partition;
 
 /// Below that many keys they are one part.
 const ALONE: usize = 1 << 12;
@@ -12,8 +12,8 @@ const ALONE: usize = 1 << 12;
 const PART_BITS: u32 = 8;
 
 /// The images of the keys in ascending order: lists of them compare as lists of keys would.
-pub(crate) fn images(keys: &[u64]) -> Vec<u64> {
-    gathered(keys, |image, _| image, |image| *image)
+pub(crate) fn sorted_hashes(keys: &[u64]) -> Vec<u64> {
+    sort_by_hash(keys, |hash, _| hash, |hash| *hash)
 }
 
 /// The same, each with the number of its row; of equal keys the first row comes first.
@@ -22,39 +22,37 @@ pub(crate) fn images(keys: &[u64]) -> Vec<u64> {
 /// For 2^32 keys and more; the largest grid holds fewer.
 pub(crate) fn rows(keys: &[u64]) -> Vec<(u64, u32)> {
     assert!(u32::try_from(keys.len()).is_ok(), "a grid holds fewer rows");
-    gathered(keys, |image, row| (image, row as u32), |pair| pair.0)
+    sort_by_hash(keys, |hash, row| (hash, row as u32), |pair| pair.0)
 }
 
 /// A permutation of 64-bit words whose first bits depend on all of the key's.
-fn image(key: u64) -> u64 {
+fn hash(key: u64) -> u64 {
     (key ^ (key >> 32)).wrapping_mul(0x9E37_79B9_7F4A_7C15)
 }
 
-fn gathered<T>(keys: &[u64], item: fn(u64, usize) -> T, image_of: fn(&T) -> u64) -> Vec<T>
+fn sort_by_hash<T>(keys: &[u64], item: fn(u64, usize) -> T, hash_of: fn(&T) -> u64) -> Vec<T>
 where
     T: Copy + Default + Send,
 {
-    let item = |key: u64, row: usize| item(image(key), row);
+    let item = |key: u64, row: usize| item(hash(key), row);
     if keys.len() < ALONE {
         let items = keys.iter().enumerate().map(|(row, key)| item(*key, row));
         let mut items: Vec<T> = items.collect();
-        items.sort_by_key(image_of);
+        items.sort_by_key(hash_of);
         return items;
     }
-    let part = |item: &T| (image_of(item) >> (64 - PART_BITS)) as usize;
-    dealt(keys, item, 1 << PART_BITS, part, |part| {
-        sort(part, image_of)
-    })
+    let part = |item: &T| (hash_of(item) >> (64 - PART_BITS)) as usize;
+    partition(keys, item, 1 << PART_BITS, part, |part| sort(part, hash_of))
 }
 
 /// By the next 32 bits, which tell most images apart; then those that they do not.
-fn sort<T: Copy>(part: &mut [T], image_of: fn(&T) -> u64) {
+fn sort<T: Copy>(part: &mut [T], hash_of: fn(&T) -> u64) {
     const REST: u32 = 64 - PART_BITS - 32;
-    let start = |item: &T| (image_of(item) >> REST) as u32;
+    let start = |item: &T| (hash_of(item) >> REST) as u32;
     radsort::sort_by_key(part, start);
     for alike in part.chunk_by_mut(|a, b| start(a) == start(b)) {
-        if !alike.is_sorted_by_key(image_of) {
-            alike.sort_by_key(image_of);
+        if !alike.is_sorted_by_key(hash_of) {
+            alike.sort_by_key(hash_of);
         }
     }
 }
@@ -62,7 +60,7 @@ fn sort<T: Copy>(part: &mut [T], image_of: fn(&T) -> u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::order::tests::keys;
+    use crate::sort::tests::keys;
 
     #[test]
     fn equal_keys_are_together_and_their_rows_in_order() {
@@ -84,13 +82,13 @@ mod tests {
         for keys in lists {
             let mut expected: Vec<(u64, u32)> = (0..)
                 .zip(&keys)
-                .map(|(row, key)| (image(*key), row))
+                .map(|(row, key)| (hash(*key), row))
                 .collect();
             expected.sort_unstable();
             assert_eq!(rows(&keys), expected);
             let of_keys: Vec<u64> = expected.iter().map(|pair| pair.0).collect();
-            assert_eq!(images(&keys), of_keys);
+            assert_eq!(sorted_hashes(&keys), of_keys);
         }
-        assert_eq!(image(close(899)), 899);
+        assert_eq!(hash(close(899)), 899);
     }
 }

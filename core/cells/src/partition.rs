@@ -7,7 +7,7 @@ const SHARES: usize = 4;
 
 /// `item(key, row)` of each key, dealt out to the part, below `parts`, that `part` says; in each they keep their order
 /// until it is changed by itself.
-pub(crate) fn dealt<T: Copy + Default + Send>(
+pub(crate) fn partition<T: Copy + Default + Send>(
     keys: &[u64],
     item: impl Fn(u64, usize) -> T + Sync,
     parts: usize,

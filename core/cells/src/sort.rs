@@ -1,7 +1,7 @@
 //! Sorting of 64-bit keys. Stable.
 
-use crate::alike::images;
-use crate::dealt::dealt;
+use crate::hash_sort::sorted_hashes;
+use crate::partition::partition;
 use rayon::prelude::*;
 
 /// Below that many keys one thread is enough.
@@ -21,10 +21,10 @@ pub fn argsort(keys: &[u64]) -> Vec<i64> {
 
 /// How many keys are equal to one before them.
 pub fn repeated(keys: &[u64]) -> usize {
-    if let Some(marks) = Marks::of(keys, 0) {
+    if let Some(marks) = Bitmap::of(keys, 0) {
         return keys.len() - marks.different();
     }
-    let together = images(keys);
+    let together = sorted_hashes(keys);
     together
         .windows(2)
         .filter(|pair| pair[0] == pair[1])
@@ -37,7 +37,7 @@ pub fn repeated(keys: &[u64]) -> usize {
 /// # Panics
 /// As [`argsort`].
 pub fn distances(keys: &[u64], low: u64, end: u64) -> Vec<u64> {
-    let marks = Marks::of(keys, low).filter(|marks| marks.different() == keys.len());
+    let marks = Bitmap::of(keys, low).filter(|marks| marks.different() == keys.len());
     if let Some(marks) = marks {
         let distance = |key: &u64| marks.next(*key).unwrap_or(end).wrapping_sub(*key);
         return keys.par_iter().map(distance).collect();
@@ -54,7 +54,7 @@ pub fn distances(keys: &[u64], low: u64, end: u64) -> Vec<u64> {
 
 /// Keys that lie close together, as most numbers of rows and customers do: a bit for each number from the least
 /// to the greatest. In these the next key is found without sorting.
-struct Marks {
+struct Bitmap {
     least: u64,
     bits: Vec<u64>,
 }
@@ -62,7 +62,7 @@ struct Marks {
 /// Numbers to a key up to which a bit for each takes less time than sorting.
 const SPARSE: u64 = 16;
 
-impl Marks {
+impl Bitmap {
     /// `None` where they lie too far apart in the order from `low` on.
     fn of(keys: &[u64], low: u64) -> Option<Self> {
         let (least, most) = span(keys, low)?;
@@ -75,7 +75,7 @@ impl Marks {
             let place = key.wrapping_sub(least);
             bits[(place / 64) as usize] |= 1 << (place % 64);
         }
-        Some(Marks { least, bits })
+        Some(Bitmap { least, bits })
     }
 
     fn different(&self) -> usize {
@@ -127,7 +127,7 @@ fn sorted(keys: &[u64], low: u64) -> Vec<Pair> {
     }
     let shift = (64 - (most - least).leading_zeros()).saturating_sub(PART_BITS);
     let part = |pair: &Pair| ((pair.0 - least) >> shift) as usize;
-    dealt(keys, pair, 1 << PART_BITS, part, |part| {
+    partition(keys, pair, 1 << PART_BITS, part, |part| {
         if part.len() < keys.len() / 2 {
             return by_key(part);
         }
