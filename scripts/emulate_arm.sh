@@ -17,7 +17,7 @@ rustup target add "$target"
 python3 -m venv "$work/tools"
 "$work/tools/bin/pip" install -q cargo-zigbuild
 CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER=qemu-aarch64 PATH="$work/tools/bin:$PATH" cargo-zigbuild test \
-    --manifest-path core/Cargo.toml --profile checks --quiet --target "$target.2.28" --package zkp-kernels --lib --test small
+    --manifest-path core/Cargo.toml --profile checks --quiet --target "$target.2.28" --package zkp-kernels --lib --test smoke
 
 echo "=== The wheel, in Python for ARM"
 OUT="$work/dist" scripts/wheels.sh "$target"

@@ -2,7 +2,7 @@
 # Runs tests of the engine on an emulated processor with AVX-512 IFMA, for machines that have none.
 #
 #   scripts/emulate_ifma.sh                                     the quick tests of the kernels
-#   scripts/emulate_ifma.sh transforms 'proofs two_proofs'      test programs, each with its arguments
+#   scripts/emulate_ifma.sh field_and_fft 'proofs two_proofs'   test programs, each with its arguments
 #
 # A test program is a file of core/*/tests, or zkp_kernels or zkp_engine for the unit tests. Each runs here first, on
 # the path that this processor takes, which also makes the files of the tests' set-up; then in Bochs, on one thread.
@@ -14,7 +14,7 @@
 # LIMIT is the most seconds that the emulator may take, 3600 if not set.
 set -euo pipefail
 cd "$(dirname "$0")/../core"
-[ $# -gt 0 ] || set -- small path roots zkp_kernels
+[ $# -gt 0 ] || set -- smoke dispatch sqrt zkp_kernels
 export RAYON_NUM_THREADS=1 RUST_TEST_THREADS=1
 # Bochs 2.7 gives other results for ADCX and ADOX than processors and QEMU do. Other flags, another folder.
 export RUSTFLAGS="--cfg without_adx" CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$PWD/target}/emulated

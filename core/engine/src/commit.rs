@@ -13,7 +13,7 @@ use ark_ff::AdditiveGroup;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
-use zkp_kernels::{msm_bases, msm_rows, msm_watched, Fr, G1Projective, Rows, Scalars};
+use zkp_kernels::{msm_bases, msm_rows, msm_with_progress, Fr, G1Projective, Rows, Scalars};
 
 /// Terms of the longest multi-scalar multiplication: more would need fewer additions, but take longer as they lie
 /// further apart.
@@ -63,9 +63,9 @@ pub(crate) fn msm_of_cells(
         Some((different, dictionary)) => {
             let joined = (grid.bases).joined(&[(cells.start, &dictionary.codes)], different.len());
             let scalars = Scalars::Field(&different);
-            msm_watched(&joined, 0..different.len(), scalars, &watch)
+            msm_with_progress(&joined, 0..different.len(), scalars, &watch)
         }
-        None => msm_watched(&grid.bases, cells, scalars, &watch),
+        None => msm_with_progress(&grid.bases, cells, scalars, &watch),
     };
     task.step(all.saturating_sub(done.into_inner()))?;
     sum.ok_or(Error::Interrupted)

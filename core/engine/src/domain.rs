@@ -4,7 +4,8 @@
 use ark_ff::{AdditiveGroup, Field};
 use std::sync::{Arc, OnceLock};
 use zkp_kernels::{
-    batch_invert, detect, on_path, root_of_unity, zero_packs, FieldPath, Fr, Portable, Twiddles,
+    batch_invert, detect, on_backend, root_of_unity, zero_packs, FieldBackend, Fr, Portable,
+    Twiddles,
 };
 
 /// Most lanes of a grid, `B`; a program uses the first of them.
@@ -108,24 +109,24 @@ impl Domain {
         if factor == Fr::ZERO {
             return None;
         }
-        Some(on_path!(detect(), path => self.lagrange_on(path, x, factor)))
+        Some(on_backend!(detect(), backend => self.lagrange_on(backend, x, factor)))
     }
 
     /// `factor a / (x - a)` for each point `a`, none of them `x`.
-    fn lagrange_on<P: FieldPath>(&self, path: P, x: Fr, factor: Fr) -> Vec<Fr> {
+    fn lagrange_on<P: FieldBackend>(&self, backend: P, x: Fr, factor: Fr) -> Vec<Fr> {
         let mut out = vec![Fr::ZERO; self.size];
         if !self.size.is_multiple_of(P::WIDTH) {
             return self.lagrange_on(Portable, x, factor);
         }
         let mut points = zero_packs::<P>(self.size / P::WIDTH);
         let mut distances = points.clone();
-        path.load(&mut points, &self.points);
-        path.fill(&mut distances, x);
-        path.sub_assign(&mut distances, &points);
-        path.invert(&mut distances);
-        path.scale(&mut points, factor);
-        path.mul_assign(&mut distances, &points);
-        path.store(&mut out, &distances);
+        backend.load(&mut points, &self.points);
+        backend.fill(&mut distances, x);
+        backend.sub_assign(&mut distances, &points);
+        backend.invert(&mut distances);
+        backend.scale(&mut points, factor);
+        backend.mul_assign(&mut distances, &points);
+        backend.store(&mut out, &distances);
         out
     }
 

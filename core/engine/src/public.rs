@@ -4,7 +4,7 @@ use crate::program::Extent;
 use ark_ff::AdditiveGroup;
 use serde::Deserialize;
 use std::ops::Range;
-use zkp_kernels::{FieldPath, Fr};
+use zkp_kernels::{FieldBackend, Fr};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -174,9 +174,9 @@ impl AlongDepth<Fr> {
 impl<T: Clone> AlongDepth<Vec<T>> {
     /// The lane's vector, of which a range is asked for; `buffer` is used where it has to be computed, `zero` is a
     /// zero vector.
-    pub fn lane<'a, P: FieldPath<Pack = T>>(
+    pub fn lane<'a, P: FieldBackend<Pack = T>>(
         &'a self,
-        path: P,
+        backend: P,
         lane: usize,
         range: &Range<usize>,
         buffer: &'a mut [T],
@@ -194,7 +194,7 @@ impl<T: Clone> AlongDepth<Vec<T>> {
         }
         let wanted = &mut buffer[range.clone()];
         wanted.clone_from_slice(&self.constant[range.clone()]);
-        path.add_scaled(wanted, &self.slope[range.clone()], Fr::from(lane as u64));
+        backend.add_scaled(wanted, &self.slope[range.clone()], Fr::from(lane as u64));
         buffer
     }
 }

@@ -11,7 +11,7 @@ use crate::public::Axis;
 use crate::transcript::{Instance, Transcript};
 use ark_ec::AffineRepr;
 use ark_ff::{AdditiveGroup, Field, One};
-use zkp_kernels::{pairing_product, sums_of_few, Fr, G1Affine, Prepared};
+use zkp_kernels::{pairing_product, small_msms, Fr, G1Affine, Prepared};
 
 /// Reads the elements of a proof and absorbs each.
 ///
@@ -208,7 +208,7 @@ pub(crate) fn holds(key: &VerificationKey, claims: &[(Fr, Sides)]) -> Result<()>
             }
         }
     }
-    let pairs: Vec<_> = sums_of_few(&terms).into_iter().zip(with).collect();
+    let pairs: Vec<_> = small_msms(&terms).into_iter().zip(with).collect();
     if pairing_product(&pairs).is_one() {
         return Ok(());
     }

@@ -10,11 +10,11 @@ use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
 use support::{best, halo2curves_points, halo2curves_scalars, points};
 use zkp_kernels::affine::{multiply_on, Multiplier, BATCH};
 use zkp_kernels::{
-    msm_bases, msm_rows, on_path, zero_packs, Bases, FieldPath, Fr, G1Affine, G1Projective,
+    msm_bases, msm_rows, on_backend, zero_packs, Bases, FieldBackend, Fr, G1Affine, G1Projective,
 };
-use zkp_kernels::{Path, Rows, Scalars, Sum, Twiddles};
+use zkp_kernels::{Backend, Rows, Scalars, Sum, Twiddles};
 
-fn field<P: FieldPath>(name: &str, p: P) {
+fn field<P: FieldBackend>(name: &str, p: P) {
     let rng = &mut StdRng::seed_from_u64(1);
     let x: Vec<Fr> = (0..1024).map(|_| Fr::rand(rng)).collect();
     let mut a = vec![P::Pack::default(); x.len() / P::WIDTH];
@@ -76,8 +76,8 @@ fn sums(threads: usize, n: usize, points: &[G1Affine]) {
     let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build();
     let pool = pool.expect("a thread pool");
     let size = n.trailing_zeros();
-    for path in Path::available() {
-        let bases = Bases::with_path(path, &points[..n]);
+    for backend in Backend::available() {
+        let bases = Bases::with_backend(backend, &points[..n]);
         let row = |what: &str, scalars: Scalars<'_>| {
             let (elapsed, cpu) = pool.install(|| {
                 best(|| {
@@ -86,7 +86,7 @@ fn sums(threads: usize, n: usize, points: &[G1Affine]) {
             });
             println!(
                 "  {:9} 2^{size:<2} {what:7} {threads} threads {:9.2} ms ({:.2} ms of processors)",
-                path.name(),
+                backend.name(),
                 elapsed,
                 cpu
             );
@@ -110,7 +110,7 @@ fn sums(threads: usize, n: usize, points: &[G1Affine]) {
         });
         println!(
             "  {:9} 2^{size:<2} {rows} sums of 1024, 64-bit, {threads} threads {:9.2} ms ({:.2} ms of processors)",
-            path.name(),
+            backend.name(),
             elapsed, cpu
         );
     }
@@ -138,12 +138,12 @@ fn sums(threads: usize, n: usize, points: &[G1Affine]) {
 /// Each of some points times a scalar of its own or all times the same one, which takes as long.
 fn products(points: &[G1Affine]) {
     let by = Multiplier::new::<Config>(&Fr::rand(&mut StdRng::seed_from_u64(4)));
-    for path in Path::available() {
+    for backend in Backend::available() {
         let mut points = points[..BATCH].to_vec();
-        let (_, cpu) = best(|| multiply_on(path, &mut points, |_| &by));
+        let (_, cpu) = best(|| multiply_on(backend, &mut points, |_| &by));
         println!(
             "  {:9} a point times a scalar {:8.2} us",
-            path.name(),
+            backend.name(),
             cpu * 1e3 / BATCH as f64
         );
     }
@@ -174,8 +174,8 @@ fn halo2curves_field() {
 
 fn main() {
     println!("field vectors, processor time of one thread");
-    for path in Path::available() {
-        on_path!(path, p => field(path.name(), p));
+    for backend in Backend::available() {
+        on_backend!(backend, p => field(backend.name(), p));
     }
     halo2curves_field();
     println!("sums of multiples of points");

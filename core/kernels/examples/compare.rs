@@ -13,8 +13,8 @@ use halo2curves::ff::{Field, PrimeField};
 use std::hint::black_box;
 use support::{best, halo2curves_points, halo2curves_scalars, points};
 use zkp_kernels::{
-    msm_bases, on_path, zero_packs, Bases, FieldPath, Fr, G1Affine, G1Projective, Path, Scalars,
-    Twiddles,
+    msm_bases, on_backend, zero_packs, Backend, Bases, FieldBackend, Fr, G1Affine, G1Projective,
+    Scalars, Twiddles,
 };
 
 const LOG: u32 = 20;
@@ -32,7 +32,7 @@ fn report(name: &str, operation: &str, f: impl FnMut()) {
     println!("{name} {operation} {:.4}", cpu * unit);
 }
 
-fn field<P: FieldPath>(name: &str, p: P, x: &[Fr]) {
+fn field<P: FieldBackend>(name: &str, p: P, x: &[Fr]) {
     let mut a = zero_packs::<P>(x.len() / P::WIDTH);
     p.load(&mut a, x);
     let (short, rest) = a.split_at_mut(SHORT / P::WIDTH);
@@ -55,8 +55,8 @@ fn main() {
     let points = points(n);
     let pool = rayon::ThreadPoolBuilder::new().num_threads(1).build();
     pool.expect("a thread pool").install(|| {
-        for path in Path::available() {
-            ours(path, &points, &full, &u64s, &u16s);
+        for backend in Backend::available() {
+            ours(backend, &points, &full, &u64s, &u16s);
         }
         let wide: Vec<Fr> = u64s.iter().map(|x| Fr::from(*x)).collect();
         let short: Vec<Fr> = u16s.iter().map(|x| Fr::from(*x)).collect();
@@ -75,10 +75,10 @@ fn main() {
     });
 }
 
-fn ours(path: Path, points: &[G1Affine], full: &[Fr], u64s: &[u64], u16s: &[u16]) {
-    let name = path.name();
-    on_path!(path, p => field(name, p, full));
-    let bases = Bases::with_path(path, points);
+fn ours(backend: Backend, points: &[G1Affine], full: &[Fr], u64s: &[u64], u16s: &[u16]) {
+    let name = backend.name();
+    on_backend!(backend, p => field(name, p, full));
+    let bases = Bases::with_backend(backend, points);
     let lists = [
         ("msm-full", Scalars::Field(full)),
         ("msm-64", Scalars::U64(u64s)),

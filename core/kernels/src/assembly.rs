@@ -66,7 +66,7 @@ macro_rules! assembly {
         }
 
         /// `t + a b` by columns of halves of products, for five digits `a` and one digit `b`: the upper half of product
-        /// `j` is added to column `j + 1`, the lower one to column `j` (`doubles/field.rs` says how).
+        /// `j` is added to column `j + 1`, the lower one to column `j` (`float_limbs/field.rs` says how).
         ///
         /// The steps of all five products are taken in turn. The compiler finishes one product after the other; then
         /// the processor waits for results much of the time, and the sum takes twice as long.

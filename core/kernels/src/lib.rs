@@ -1,12 +1,12 @@
 //! Kernels over BN254: vectors of field elements, FFTs of one lane, multi-scalar multiplication.
 //!
 //! The engine works lane by lane: a lane is `A` contiguous field elements that fit into cache.
-//! A [`FieldPath`] keeps such a lane in its own form (64-bit limbs on the portable path, eight
+//! A [`FieldBackend`] keeps such a lane in its own form (64-bit limbs on the portable path, eight
 //! elements across 52-bit limbs with AVX-512 IFMA, four or eight across floating-point digits with AVX2 or
 //! AVX-512) and offers slice operations only, so that each operation can be compiled for the processor it
 //! runs on. All paths give bit-equal results.
 
-// `doubles` is compiled for vectors of two widths: instructions are chosen for functions, and functions that
+// `float_limbs` is compiled for vectors of two widths: instructions are chosen for functions, and functions that
 // are generic over vectors would all have those of one width.
 #![allow(clippy::duplicate_mod)]
 
@@ -21,6 +21,7 @@ mod assembly;
 pub mod avx2;
 #[cfg(target_arch = "x86_64")]
 pub mod avx512;
+mod dispatch;
 #[cfg(target_arch = "x86_64")]
 pub mod ifma;
 mod invert;
@@ -28,13 +29,12 @@ mod memory;
 mod modulus;
 mod msm;
 mod pairing;
-mod path;
 pub mod portable;
-mod roots;
+#[cfg(target_arch = "x86_64")]
+mod simd;
+mod sqrt;
 mod sum;
 mod twiddles;
-#[cfg(target_arch = "x86_64")]
-mod vectors;
 mod words;
 #[cfg(all(target_arch = "x86_64", not(miri)))]
 mod x86_64;
@@ -43,16 +43,16 @@ mod x86_64;
 pub use avx2::Avx2;
 #[cfg(target_arch = "x86_64")]
 pub use avx512::Avx512;
+pub use dispatch::{detect, Backend};
 #[cfg(target_arch = "x86_64")]
 pub use ifma::Ifma;
 pub use invert::batch_invert;
 pub use msm::{
-    msm, msm_bases, msm_rows, msm_watched, sums_of_few, sums_of_few_on, Bases, Rows, Watch,
+    msm, msm_bases, msm_rows, msm_with_progress, small_msms, small_msms_on, Bases, Progress, Rows,
 };
 pub use pairing::{pairing_product, pairing_product_on, Prepared};
-pub use path::{detect, Path};
 pub use portable::Portable;
-pub use roots::{square_roots, square_roots_on};
+pub use sqrt::{square_roots, square_roots_on};
 pub use sum::{Sum, MAX_PRODUCTS, MAX_SMALL};
 pub use twiddles::{root_of_unity, Coset, Twiddles};
 
@@ -62,9 +62,9 @@ pub use ark_bn254::{Fq, Fr, G1Affine, G1Projective};
 
 /// Field arithmetic on cache-sized vectors in a form chosen by the path.
 ///
-/// Lengths are in packs; a pack holds [`FieldPath::WIDTH`] elements. Operands of one call have
+/// Lengths are in packs; a pack holds [`FieldBackend::WIDTH`] elements. Operands of one call have
 /// equal lengths; a mismatch panics.
-pub trait FieldPath: Copy + Send + Sync + 'static {
+pub trait FieldBackend: Copy + Send + Sync + 'static {
     /// `WIDTH` field elements in the path's own form. `Default` is zero.
     type Pack: Copy + Default + Send + Sync + 'static;
     /// Field elements to a pack.
@@ -129,16 +129,16 @@ pub trait FieldPath: Copy + Send + Sync + 'static {
 
     /// Coefficients in natural order to values in bit-reversed order (value `i` is at
     /// `root^bitrev(i)`), in place. `x` holds `twiddles.len` elements, so that lengths below
-    /// [`FieldPath::WIDTH`] need a path of narrower packs.
+    /// [`FieldBackend::WIDTH`] need a path of narrower packs.
     fn fft(self, x: &mut [Self::Pack], twiddles: &Twiddles);
-    /// As [`FieldPath::fft`] with values on a coset: value `i` is at `shift root^bitrev(i)`.
+    /// As [`FieldBackend::fft`] with values on a coset: value `i` is at `shift root^bitrev(i)`.
     fn coset_fft(self, x: &mut [Self::Pack], coset: &Coset);
-    /// Inverse of [`FieldPath::fft`], the factor 1/n included.
+    /// Inverse of [`FieldBackend::fft`], the factor 1/n included.
     fn ifft(self, x: &mut [Self::Pack], twiddles: &Twiddles);
 }
 
 /// `n` packs of zeros; large arrays ask the system for large pages, which long transforms need.
-pub fn zero_packs<P: FieldPath>(n: usize) -> Vec<P::Pack> {
+pub fn zero_packs<P: FieldBackend>(n: usize) -> Vec<P::Pack> {
     memory::vec(n, P::Pack::default())
 }
 

@@ -6,7 +6,7 @@ use crate::sum::Sum;
 use crate::twiddles::Levels;
 use crate::words::{add, below_twice, canonical, near, sub, with_arithmetic, Arithmetic};
 use crate::words::{Constants, Factor, IntegerFactor, Products, Words};
-use crate::{invert::batch_invert_serial, Coset, FieldPath, Fr, Twiddles};
+use crate::{invert::batch_invert_serial, Coset, FieldBackend, Fr, Twiddles};
 
 /// Field vectors of arkworks elements. Runs everywhere and is the reference for the other paths.
 #[derive(Clone, Copy, Debug, Default)]
@@ -35,7 +35,7 @@ fn element(x: Words) -> Fr {
     FrMod::from_raw(canonical::<FrMod>(x))
 }
 
-impl FieldPath for Portable {
+impl FieldBackend for Portable {
     type Pack = Fr;
     const WIDTH: usize = 1;
 

@@ -1,6 +1,6 @@
 //! Sums of products, which take one reduction for all of them where a path can.
 
-use crate::{FieldPath, Fr};
+use crate::{FieldBackend, Fr};
 
 /// Most products and scaled vectors of a [`Sum`] together.
 pub const MAX_PRODUCTS: usize = 8;
@@ -39,7 +39,7 @@ impl<T> Sum<'_, T> {
     }
 
     /// By the other operations of a path.
-    pub(crate) fn plain<P: FieldPath<Pack = T>>(&self, path: P, dst: &mut [T])
+    pub(crate) fn plain<P: FieldBackend<Pack = T>>(&self, backend: P, dst: &mut [T])
     where
         T: Copy + Default,
     {
@@ -47,29 +47,29 @@ impl<T> Sum<'_, T> {
         let mut products = self.products;
         match self.products {
             [(a, b), others @ ..] if self.constant == Fr::default() => {
-                path.mul(dst, a, b);
+                backend.mul(dst, a, b);
                 products = others;
             }
-            _ => path.fill(dst, self.constant),
+            _ => backend.fill(dst, self.constant),
         }
         for (a, b) in products {
-            path.add_mul(dst, a, b);
+            backend.add_mul(dst, a, b);
         }
         if !self.minus.is_empty() {
             let mut product = vec![T::default(); dst.len()];
             for (a, b) in self.minus {
-                path.mul(&mut product, a, b);
-                path.sub_assign(dst, &product);
+                backend.mul(&mut product, a, b);
+                backend.sub_assign(dst, &product);
             }
         }
         for (a, c) in self.scaled {
-            path.add_scaled(dst, a, *c);
+            backend.add_scaled(dst, a, *c);
         }
         for (a, k) in self.small {
             match k {
-                1 => path.add_assign(dst, a),
-                -1 => path.sub_assign(dst, a),
-                k => path.add_scaled(dst, a, Fr::from(*k)),
+                1 => backend.add_assign(dst, a),
+                -1 => backend.sub_assign(dst, a),
+                k => backend.add_scaled(dst, a, Fr::from(*k)),
             }
         }
     }

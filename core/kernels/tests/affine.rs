@@ -6,7 +6,7 @@ use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, UniformRand};
 use ark_std::rand::{rngs::StdRng, SeedableRng};
 use zkp_kernels::affine::{add, double, multiply_on, Group, Multiplier};
-use zkp_kernels::{Fr, Path, Portable};
+use zkp_kernels::{Backend, Fr, Portable};
 
 /// Small scalars, their opposites and others.
 fn scalars() -> Vec<Fr> {
@@ -36,23 +36,23 @@ fn sums_agree<C: Group>() {
     }
 }
 
-fn products_agree<C: Group>(path: Path) {
+fn products_agree<C: Group>(backend: Backend) {
     let (scalars, points) = (scalars(), points::<C>());
     let multipliers: Vec<_> = scalars.iter().map(Multiplier::new::<C>).collect();
     let known = |i: usize, k: usize| (points[i] * scalars[k]).into_affine();
     // With scalars of 0 and without, of their own and shared, of a few points and of many.
     for (from, count) in [(0, 36), (2, 34), (2, 0), (2, 1), (5, 8), (6, 9)] {
         let mut products = points[from..from + count].to_vec();
-        multiply_on(path, &mut products, |i| &multipliers[from + i]);
+        multiply_on(backend, &mut products, |i| &multipliers[from + i]);
         for (i, product) in products.iter().enumerate() {
-            assert_eq!(*product, known(from + i, from + i), "{}", path.name());
+            assert_eq!(*product, known(from + i, from + i), "{}", backend.name());
         }
     }
     for k in [0, 3, 4, 5] {
         let mut products = points.clone();
-        multiply_on(path, &mut products, |_| &multipliers[k]);
+        multiply_on(backend, &mut products, |_| &multipliers[k]);
         for (i, product) in products.iter().enumerate() {
-            assert_eq!(*product, known(i, k), "{}", path.name());
+            assert_eq!(*product, known(i, k), "{}", backend.name());
         }
     }
 }
@@ -60,29 +60,29 @@ fn products_agree<C: Group>(path: Path) {
 #[test]
 fn points_of_g1_agree_with_the_group_law() {
     sums_agree::<g1::Config>();
-    for path in Path::available() {
-        products_agree::<g1::Config>(path);
+    for backend in Backend::available() {
+        products_agree::<g1::Config>(backend);
     }
 }
 
 #[test]
 fn points_of_g2_agree_with_the_group_law() {
     sums_agree::<g2::Config>();
-    products_agree::<g2::Config>(Path::Portable(Portable));
+    products_agree::<g2::Config>(Backend::Portable(Portable));
 }
 
 #[test]
 fn lanes_need_no_other_way_but_for_0() {
     let scalars = scalars();
     let multipliers: Vec<_> = scalars.iter().map(Multiplier::new::<g1::Config>).collect();
-    for path in Path::available() {
+    for backend in Backend::available() {
         let in_lanes = |by: &[&Multiplier]| {
             let mut points = vec![g1::G1Affine::generator(); by.len()];
-            g1::Config::multiply_in_lanes(path, &mut points, by)
+            g1::Config::multiply_in_lanes(backend, &mut points, by)
         };
         for (scalar, by) in scalars.iter().zip(&multipliers) {
-            let expected = path.name() != "portable" && *scalar != Fr::ZERO;
-            assert_eq!(in_lanes(&[by]), expected, "{scalar} on {}", path.name());
+            let expected = backend.name() != "portable" && *scalar != Fr::ZERO;
+            assert_eq!(in_lanes(&[by]), expected, "{scalar} on {}", backend.name());
         }
     }
 }

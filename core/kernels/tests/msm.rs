@@ -5,7 +5,8 @@ use ark_ff::{AdditiveGroup, Field, PrimeField, UniformRand};
 use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
 use std::sync::Mutex;
 use zkp_kernels::{
-    msm, msm_bases, msm_rows, msm_watched, Bases, Fr, G1Affine, G1Projective, Path, Rows, Scalars,
+    msm, msm_bases, msm_rows, msm_with_progress, Backend, Bases, Fr, G1Affine, G1Projective, Rows,
+    Scalars,
 };
 
 const LENGTHS: [usize; 8] = [0, 1, 2, 7, 8, 9, 65, 1000];
@@ -77,12 +78,12 @@ fn sparse(rng: &mut StdRng, n: usize) -> Vec<Fr> {
 }
 
 /// The sum by every path that this processor has, which must all agree.
-fn by_every_path(bases: &[G1Affine], scalars: Scalars<'_>) -> G1Projective {
+fn by_every_backend(bases: &[G1Affine], scalars: Scalars<'_>) -> G1Projective {
     let expected = msm(bases, scalars);
-    for path in Path::available() {
-        let kept = Bases::with_path(path, bases);
+    for backend in Backend::available() {
+        let kept = Bases::with_backend(backend, bases);
         let sum = msm_bases(&kept, 0..bases.len(), scalars);
-        assert_eq!(sum, expected, "path {}", path.name());
+        assert_eq!(sum, expected, "path {}", backend.name());
     }
     expected
 }
@@ -93,7 +94,7 @@ fn field_scalars_agree_with_the_group_law() {
     for n in LENGTHS {
         for bases in base_lists(rng, n) {
             for scalars in field_scalars(rng, n) {
-                let sum = by_every_path(&bases, Scalars::Field(&scalars));
+                let sum = by_every_backend(&bases, Scalars::Field(&scalars));
                 assert_eq!(sum, naive(&bases, &scalars));
             }
         }
@@ -116,7 +117,7 @@ fn narrow_scalars_agree_with_the_group_law() {
             }
             let bools: Vec<u8> = (0..n).map(|_| rng.gen_range(0..2)).collect();
             let check = |scalars: Scalars<'_>, wide: Vec<Fr>| {
-                assert_eq!(by_every_path(&bases, scalars), naive(&bases, &wide));
+                assert_eq!(by_every_backend(&bases, scalars), naive(&bases, &wide));
             };
             check(
                 Scalars::U64(&u64s),
@@ -140,7 +141,7 @@ fn narrow_scalars_agree_with_the_group_law() {
 
 /// Sizes at which points are grouped, buckets cut into pieces and terms split among threads.
 #[test]
-fn large_sums_agree_on_every_path() {
+fn large_sums_agree_on_every_backend() {
     let rng = &mut StdRng::seed_from_u64(5);
     let n = 100_000;
     let some = points(rng, 300);
@@ -165,13 +166,13 @@ fn large_sums_agree_on_every_path() {
             .collect();
         let bools = vec![1; n];
         let narrow: Vec<i64> = (0..n).map(|_| rng.gen::<i32>().into()).collect();
-        let _ = by_every_path(&bases, Scalars::Field(&random));
-        let _ = by_every_path(&bases, Scalars::U16(&skewed));
-        let _ = by_every_path(&bases, Scalars::I64(&narrow));
-        let all = by_every_path(&bases, Scalars::Bool(&bools));
+        let _ = by_every_backend(&bases, Scalars::Field(&random));
+        let _ = by_every_backend(&bases, Scalars::U16(&skewed));
+        let _ = by_every_backend(&bases, Scalars::I64(&narrow));
+        let all = by_every_backend(&bases, Scalars::Bool(&bools));
         assert_eq!(all, bases.iter().sum::<G1Projective>());
         let negated = vec![-Fr::from(1u64); n];
-        assert_eq!(by_every_path(&bases, Scalars::Field(&negated)), -all);
+        assert_eq!(by_every_backend(&bases, Scalars::Field(&negated)), -all);
     }
 }
 
@@ -201,8 +202,8 @@ fn rows_agree_with_single_sums() {
                 naive(&bases, &wide)
             })
             .collect();
-        for path in Path::available() {
-            let kept = Bases::with_path(path, &bases);
+        for backend in Backend::available() {
+            let kept = Bases::with_backend(backend, &bases);
             assert_eq!(msm_rows(&kept, layout, Scalars::I64(&scalars)), expected);
             let none = Rows { rows: 0, ..layout };
             assert!(msm_rows(&kept, none, Scalars::I64(&[])).is_empty());
@@ -214,8 +215,8 @@ fn rows_agree_with_single_sums() {
 fn bases_come_back_as_they_went_in() {
     let rng = &mut StdRng::seed_from_u64(7);
     for list in base_lists(rng, 20) {
-        for path in Path::available() {
-            let kept = Bases::with_path(path, &list);
+        for backend in Backend::available() {
+            let kept = Bases::with_backend(backend, &list);
             assert_eq!(
                 (0..kept.len()).map(|i| kept.get(i)).collect::<Vec<_>>(),
                 list
@@ -229,8 +230,8 @@ fn one_range_of_the_bases_is_used() {
     let rng = &mut StdRng::seed_from_u64(8);
     let bases = points(rng, 50);
     let scalars: Vec<Fr> = (0..20).map(|_| Fr::rand(rng)).collect();
-    for path in Path::available() {
-        let kept = Bases::with_path(path, &bases);
+    for backend in Backend::available() {
+        let kept = Bases::with_backend(backend, &bases);
         let sum = msm_bases(&kept, 7..27, Scalars::Field(&scalars));
         assert_eq!(sum, naive(&bases[7..27], &scalars));
     }
@@ -241,18 +242,18 @@ fn long_sums_are_watched() {
     let rng = &mut StdRng::seed_from_u64(10);
     let bases = points(rng, 500);
     let scalars: Vec<Fr> = (0..500).map(|_| Fr::rand(rng)).collect();
-    for path in Path::available() {
-        let kept = Bases::with_path(path, &bases);
+    for backend in Backend::available() {
+        let kept = Bases::with_backend(backend, &bases);
         let shares = Mutex::new(Vec::new());
-        let watch = |share: f64| {
+        let progress = |share: f64| {
             shares.lock().unwrap().push(share);
             true
         };
-        let sum = msm_watched(&kept, 0..500, Scalars::Field(&scalars), &watch);
+        let sum = msm_with_progress(&kept, 0..500, Scalars::Field(&scalars), &progress);
         assert_eq!(sum, Some(naive(&bases, &scalars)));
         let total: f64 = shares.into_inner().unwrap().into_iter().sum();
         assert!((total - 1.0).abs() < 1e-9, "{total}");
-        let stopped = msm_watched(&kept, 0..500, Scalars::Field(&scalars), &|_| false);
+        let stopped = msm_with_progress(&kept, 0..500, Scalars::Field(&scalars), &|_| false);
         assert_eq!(stopped, None);
     }
 }
@@ -273,8 +274,8 @@ fn points_of_one_number_are_added() {
             }
             let sums = G1Projective::normalize_batch(&sums[1..]);
             let scalars: Vec<Fr> = (0..count).map(|_| Fr::rand(rng)).collect();
-            for path in Path::available() {
-                let joined = Bases::with_path(path, &list).joined(&lists, count);
+            for backend in Backend::available() {
+                let joined = Bases::with_backend(backend, &list).joined(&lists, count);
                 let found: Vec<G1Affine> = (0..joined.len()).map(|i| joined.get(i)).collect();
                 assert_eq!(found, sums);
                 let sum = msm_bases(&joined, 0..count, Scalars::Field(&scalars));
@@ -298,8 +299,8 @@ fn tables_of_multiples_change_nothing() {
         let row = |w: u32| bases[..290].iter().map(move |p| *p * window(w));
         let all: Vec<G1Projective> = (0..253u32.div_ceil(C)).flat_map(row).collect();
         let multiples = G1Projective::normalize_batch(&all);
-        for path in Path::available() {
-            let kept = Bases::with_path(path, &bases).with_multiples(&multiples, C);
+        for backend in Backend::available() {
+            let kept = Bases::with_backend(backend, &bases).with_multiples(&multiples, C);
             for scalars in &lists {
                 for range in [0..n, 0..290, 3..50, 5..5, 289..290, 299..300] {
                     let scalars = &scalars[range.clone()];

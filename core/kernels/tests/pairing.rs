@@ -4,7 +4,7 @@ use ark_bn254::{Bn254, Fq12, G2Affine, G2Projective};
 use ark_ec::pairing::Pairing;
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
-use zkp_kernels::{pairing_product_on, Fr, G1Affine, G1Projective, Path, Prepared};
+use zkp_kernels::{pairing_product_on, Backend, Fr, G1Affine, G1Projective, Prepared};
 
 fn g1(k: u64) -> G1Projective {
     // Projective, with a z that is not 1.
@@ -20,7 +20,7 @@ fn products_are_those_of_arkworks() {
     let points: Vec<_> = (1..7u64)
         .map(|k| (g1(k * k), Prepared::from(g2(3 * k + 1)), g2(3 * k + 1)))
         .collect();
-    for path in Path::available() {
+    for backend in Backend::available() {
         for n in 0..points.len() {
             let pairs: Vec<_> = points[..n].iter().map(|(p, q, _)| (*p, q)).collect();
             let known = Bn254::multi_pairing(
@@ -29,10 +29,10 @@ fn products_are_those_of_arkworks() {
             )
             .0;
             assert_eq!(
-                pairing_product_on(path, &pairs),
+                pairing_product_on(backend, &pairs),
                 known,
                 "{n} by {}",
-                path.name()
+                backend.name()
             );
         }
     }
@@ -42,8 +42,8 @@ fn products_are_those_of_arkworks() {
 fn a_product_that_is_one_is_found() {
     let (one, five) = (Prepared::from(g2(1)), Prepared::from(g2(5)));
     let none = Prepared::from(G2Projective::ZERO.into_affine());
-    for path in Path::available() {
-        let product = |pairs: &[_]| pairing_product_on(path, pairs);
+    for backend in Backend::available() {
+        let product = |pairs: &[_]| pairing_product_on(backend, pairs);
         assert_eq!(product(&[(g1(35), &one), (-g1(7), &five)]), Fq12::ONE);
         assert_ne!(product(&[(g1(35), &one), (-g1(8), &five)]), Fq12::ONE);
         assert_eq!(

@@ -14,7 +14,7 @@ use ark_ff::{AdditiveGroup, Field};
 use compile::Compiler;
 use folded::Folded;
 use graph::{Graph, Value};
-use zkp_kernels::{FieldPath, Fr, Sum};
+use zkp_kernels::{FieldBackend, Fr, Sum};
 
 /// Where a value lies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -191,9 +191,9 @@ impl Tape {
 
     /// Runs the tape on slices of equal length, one for each column and public column of the
     /// program (those that are not read may be empty), and hands each root to `emit(root, values)`.
-    pub fn run<P: FieldPath>(
+    pub fn run<P: FieldBackend>(
         &self,
-        path: P,
+        backend: P,
         registers: &mut Registers<P>,
         length: usize,
         columns: &[&[P::Pack]],
@@ -215,9 +215,9 @@ impl Tape {
             let dst = &mut out[..length];
             let get = |s: Source| source(all, columns, publics, s, length);
             match op {
-                Op::Add(_, a, b) => path.add(dst, get(*a), get(*b)),
-                Op::Sub(_, a, b) => path.sub(dst, get(*a), get(*b)),
-                Op::Mul(_, a, b) => path.mul(dst, get(*a), get(*b)),
+                Op::Add(_, a, b) => backend.add(dst, get(*a), get(*b)),
+                Op::Sub(_, a, b) => backend.sub(dst, get(*a), get(*b)),
+                Op::Mul(_, a, b) => backend.mul(dst, get(*a), get(*b)),
                 Op::Sum(_, sum) => {
                     let sum = sum.map(get);
                     let sum = Sum {
@@ -227,9 +227,9 @@ impl Tape {
                         small: &sum.small,
                         constant: sum.constant,
                     };
-                    path.combine(dst, &sum);
+                    backend.combine(dst, &sum);
                 }
-                Op::Fill(_, s) => path.fill(dst, *s),
+                Op::Fill(_, s) => backend.fill(dst, *s),
                 Op::Emit(..) => {}
             }
             all[d] = out;
@@ -252,15 +252,15 @@ fn source<'a, T>(
 }
 
 /// Working memory of [`Tape::run`].
-pub struct Registers<P: FieldPath>(Vec<Vec<P::Pack>>);
+pub struct Registers<P: FieldBackend>(Vec<Vec<P::Pack>>);
 
-impl<P: FieldPath> Default for Registers<P> {
+impl<P: FieldBackend> Default for Registers<P> {
     fn default() -> Self {
         Registers(Vec::new())
     }
 }
 
-impl<P: FieldPath> Registers<P> {
+impl<P: FieldBackend> Registers<P> {
     fn reserve(&mut self, count: usize, length: usize) {
         if self.0.len() < count {
             self.0.resize_with(count, Vec::new);

@@ -4,7 +4,7 @@ use super::{at_point, Output, Registers, Root, Tape};
 use crate::program::{Node, Program};
 use ark_ff::{AdditiveGroup, Field, UniformRand};
 use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
-use zkp_kernels::{on_path, FieldPath, Fr, Path};
+use zkp_kernels::{on_backend, Backend, FieldBackend, Fr};
 
 const COLUMNS: usize = 4;
 const PUBLICS: usize = 3;
@@ -92,7 +92,7 @@ fn helper(rng: &mut StdRng) -> (Vec<Node>, Vec<usize>) {
     (nodes, roots)
 }
 
-fn check<P: FieldPath>(path: P, rng: &mut StdRng, (nodes, roots): (Vec<Node>, Vec<usize>)) {
+fn check<P: FieldBackend>(backend: P, rng: &mut StdRng, (nodes, roots): (Vec<Node>, Vec<usize>)) {
     let program = program(nodes);
     let challenges = [Fr::rand(rng), Fr::rand(rng)];
     let scalars = program.scalars(&challenges).unwrap();
@@ -105,7 +105,7 @@ fn check<P: FieldPath>(path: P, rng: &mut StdRng, (nodes, roots): (Vec<Node>, Ve
     let publics: Vec<Vec<Fr>> = zero.iter().map(|zero| vector(*zero)).collect();
     let packed = |x: &Vec<Fr>| {
         let mut out = vec![P::Pack::default(); LENGTH / P::WIDTH];
-        path.load(&mut out, x);
+        backend.load(&mut out, x);
         out
     };
     let packed_columns: Vec<_> = columns.iter().map(packed).collect();
@@ -129,12 +129,12 @@ fn check<P: FieldPath>(path: P, rng: &mut StdRng, (nodes, roots): (Vec<Node>, Ve
         let mut found = vec![None; roots.len()];
         let emit = |root: &Root, values: &[P::Pack]| {
             let mut out = vec![Fr::ZERO; LENGTH];
-            path.store(&mut out, values);
+            backend.store(&mut out, values);
             out.iter_mut().for_each(|v| *v *= root.scale);
             assert!(found[root.number].replace(out).is_none());
         };
         let registers = &mut Registers::default();
-        tape.run(path, registers, packs, &columns, &publics, emit);
+        tape.run(backend, registers, packs, &columns, &publics, emit);
         found
     };
     let is_zero = |node: Node| matches!(node, Node::Public(p) if zero[p]);
@@ -168,8 +168,8 @@ fn tapes_compute_what_programs_say() {
             0 => random(rng),
             _ => helper(rng),
         };
-        for path in Path::available() {
-            on_path!(path, path => check(path, rng, case.clone()));
+        for backend in Backend::available() {
+            on_backend!(backend, backend => check(backend, rng, case.clone()));
         }
     }
 }

@@ -14,7 +14,7 @@ use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use std::collections::BTreeSet;
 use zeroize::Zeroizing;
-use zkp_kernels::{msm_bases, Bases, FieldPath, Fr, G1Projective, Portable, Scalars};
+use zkp_kernels::{msm_bases, Bases, FieldBackend, Fr, G1Projective, Portable, Scalars};
 
 /// Terms from which on an operand is added up once and kept, where helpers make a proof read it four times.
 const MANY_TERMS: usize = 4;
@@ -49,7 +49,7 @@ fn commit_blind(bases: &Bases, lanes: &Domain, e: &[Fr]) -> G1Projective {
     msm_bases(bases, 0..coefficients.len(), Scalars::Field(&coefficients))
 }
 
-impl<'a, P: FieldPath> Prover<'a, P> {
+impl<'a, P: FieldBackend> Prover<'a, P> {
     /// Blinds, commits to and sends the aux columns.
     pub fn aux<'w>(&mut self, witness: &Witness<'w>) -> Result<Vec<GridColumn<'w>>> {
         let columns = witness.aux.par_iter().zip(&self.program.aux).enumerate();
@@ -192,18 +192,18 @@ impl<'a, P: FieldPath> Prover<'a, P> {
                     true => {
                         small = axis.interpolate(small);
                         small.resize(depth, Fr::ZERO);
-                        load(self.path, &small)
+                        load(self.backend, &small)
                     }
                     false => {
-                        let mut values = load(self.path, &small);
-                        self.path.ifft(&mut values, &axis.twiddles);
+                        let mut values = load(self.backend, &small);
+                        self.backend.ifft(&mut values, &axis.twiddles);
                         values.resize(depth / P::WIDTH, P::Pack::default());
                         values
                     }
                 };
-                self.path.fft(&mut values, &self.domains.depth.twiddles);
+                self.backend.fft(&mut values, &self.domains.depth.twiddles);
                 small.resize(depth, Fr::ZERO);
-                self.path.store(&mut small, &values);
+                self.backend.store(&mut small, &values);
                 Portable.add_assign(&mut lane, &small);
             }
         }

@@ -7,54 +7,59 @@ use crate::public::{AlongDepth, Public};
 use ark_ff::Field;
 use std::collections::BTreeSet;
 use std::ops::Range;
-use zkp_kernels::{Coset, FieldPath, Fr};
+use zkp_kernels::{Coset, FieldBackend, Fr};
 
 /// Elements that an expression is evaluated on at a time, so that intermediate values stay in the
 /// nearest cache.
 pub const BLOCK: usize = 128;
 
 /// A lane in the form of a path.
-pub type Lane<P> = Vec<<P as FieldPath>::Pack>;
+pub type Lane<P> = Vec<<P as FieldBackend>::Pack>;
 
 /// `values` in packs.
-pub fn load<P: FieldPath>(path: P, values: &[Fr]) -> Lane<P> {
+pub fn load<P: FieldBackend>(backend: P, values: &[Fr]) -> Lane<P> {
     let mut out = zeros::<P>(values.len() / P::WIDTH);
-    path.load(&mut out, values);
+    backend.load(&mut out, values);
     out
 }
 
 /// Packs as elements.
-pub fn store<P: FieldPath>(path: P, packs: &[P::Pack]) -> Vec<Fr> {
+pub fn store<P: FieldBackend>(backend: P, packs: &[P::Pack]) -> Vec<Fr> {
     let mut out = vec![Fr::default(); packs.len() * P::WIDTH];
-    path.store(&mut out, packs);
+    backend.store(&mut out, packs);
     out
 }
 
 /// `packs` packs of zeros.
-pub fn zeros<P: FieldPath>(packs: usize) -> Lane<P> {
+pub fn zeros<P: FieldBackend>(packs: usize) -> Lane<P> {
     vec![P::Pack::default(); packs]
 }
 
 /// `sum += factor * values`; the first sum of every program has the factor one.
-pub fn add_weighted<P: FieldPath>(path: P, sum: &mut [P::Pack], values: &[P::Pack], factor: Fr) {
+pub fn add_weighted<P: FieldBackend>(
+    backend: P,
+    sum: &mut [P::Pack],
+    values: &[P::Pack],
+    factor: Fr,
+) {
     match factor == Fr::ONE {
-        true => path.add_assign(sum, values),
-        false => path.add_scaled(sum, values, factor),
+        true => backend.add_assign(sum, values),
+        false => backend.add_scaled(sum, values, factor),
     }
 }
 
 /// The public columns on the depth axis, on a coset of it, or elsewhere.
-pub struct Publics<P: FieldPath> {
+pub struct Publics<P: FieldBackend> {
     columns: Vec<AlongDepth<Lane<P>>>,
     /// Whether it is the axis itself, on which a column is zero beyond its data positions.
     on_axis: bool,
     packs: usize,
 }
 
-impl<P: FieldPath> Publics<P> {
+impl<P: FieldBackend> Publics<P> {
     /// On the axis.
-    pub fn new(path: P, program: &Program) -> Self {
-        let along = |p: &Public| p.along_depth(program.depth, |cells| load(path, &cells));
+    pub fn new(backend: P, program: &Program) -> Self {
+        let along = |p: &Public| p.along_depth(program.depth, |cells| load(backend, &cells));
         Publics {
             columns: program.publics.iter().map(along).collect(),
             on_axis: true,
@@ -69,19 +74,19 @@ impl<P: FieldPath> Publics<P> {
     }
 
     /// Coefficients on the axis.
-    pub fn coefficients(mut self, path: P, domain: &Domain) -> Self {
+    pub fn coefficients(mut self, backend: P, domain: &Domain) -> Self {
         for column in &mut self.columns {
-            column.each(|lane| path.ifft(lane, &domain.twiddles));
+            column.each(|lane| backend.ifft(lane, &domain.twiddles));
         }
         self.on_axis = false;
         self
     }
 
     /// Values on a coset from coefficients.
-    pub fn on_coset(&self, path: P, coset: &Coset) -> Self {
+    pub fn on_coset(&self, backend: P, coset: &Coset) -> Self {
         let mut columns = self.columns.clone();
         for column in &mut columns {
-            column.each(|lane| path.coset_fft(lane, coset));
+            column.each(|lane| backend.coset_fft(lane, coset));
         }
         Publics {
             columns,
@@ -93,8 +98,8 @@ impl<P: FieldPath> Publics<P> {
 
 /// Some nodes of a program, ready to be evaluated on lanes of the depth axis, of a coset, or at
 /// other points.
-pub struct Evaluation<P: FieldPath> {
-    path: P,
+pub struct Evaluation<P: FieldBackend> {
+    backend: P,
     stretches: Vec<Stretch>,
     publics: Publics<P>,
     zero: Lane<P>,
@@ -123,16 +128,16 @@ impl Segment {
 }
 
 /// Working memory of one thread.
-pub struct Workspace<P: FieldPath> {
+pub struct Workspace<P: FieldBackend> {
     registers: Registers<P>,
     buffers: Vec<Lane<P>>,
 }
 
-impl<P: FieldPath> Evaluation<P> {
+impl<P: FieldBackend> Evaluation<P> {
     /// Compiles those of the nodes `roots` that are `wanted` on each stretch, given by its first
     /// lane, and segment; see [`Tape::new`]. No stretch lies partly inside the mask of a sum.
     pub fn new<O: Into<Output>>(
-        path: P,
+        backend: P,
         program: &Program,
         scalars: &[Option<Fr>],
         roots: &[usize],
@@ -182,7 +187,7 @@ impl<P: FieldPath> Evaluation<P> {
             }
         };
         Evaluation {
-            path,
+            backend,
             stretches: lanes.iter().map(stretch).collect(),
             publics,
             zero: zeros::<P>(packs),
@@ -252,7 +257,7 @@ impl<P: FieldPath> Evaluation<P> {
         let all = self.publics.columns.iter().zip(buffers).enumerate();
         let publics: Vec<&[P::Pack]> = all
             .map(|(i, (along, buffer))| match tape.publics.contains(&i) {
-                true => along.lane(self.path, lane, &range, buffer, &self.zero),
+                true => along.lane(self.backend, lane, &range, buffer, &self.zero),
                 false => &[],
             })
             .collect();
@@ -261,7 +266,14 @@ impl<P: FieldPath> Evaluation<P> {
             let block = start..(start + step).min(range.end);
             let (columns, publics) = (cut(columns, &block), cut(&publics, &block));
             let emit = |root: &Root, values: &[P::Pack]| emit(root, block.clone(), values);
-            tape.run(self.path, registers, block.len(), &columns, &publics, emit);
+            tape.run(
+                self.backend,
+                registers,
+                block.len(),
+                &columns,
+                &publics,
+                emit,
+            );
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::domain::{Domain, BLINDING};
 use ark_ff::{AdditiveGroup, Field};
 use std::array::from_fn;
 use zeroize::ZeroizeOnDrop;
-use zkp_kernels::{Coset, FieldPath, Fr, Portable, Sum};
+use zkp_kernels::{Coset, FieldBackend, Fr, Portable, Sum};
 
 /// A flat lane of a column.
 #[derive(ZeroizeOnDrop)]
@@ -31,7 +31,7 @@ impl Flat {
     }
 
     /// Its values on the coset of a basis.
-    pub fn on<P: FieldPath>(&self, path: P, basis: &Basis<P>, values: &mut [P::Pack]) {
+    pub fn on<P: FieldBackend>(&self, backend: P, basis: &Basis<P>, values: &mut [P::Pack]) {
         let scaled: [_; BLINDING] = from_fn(|i| (&basis.0[i][..], self.offsets[i]));
         let sum = Sum {
             products: &[],
@@ -40,21 +40,21 @@ impl Flat {
             small: &[],
             constant: self.value,
         };
-        path.combine(values, &sum);
+        backend.combine(values, &sum);
     }
 }
 
 /// The Lagrange polynomials of the blinding positions on a coset.
-pub struct Basis<P: FieldPath>([Lane<P>; BLINDING]);
+pub struct Basis<P: FieldBackend>([Lane<P>; BLINDING]);
 
-impl<P: FieldPath> Basis<P> {
-    pub fn new(path: P, domain: &Domain, coset: &Coset) -> Self {
+impl<P: FieldBackend> Basis<P> {
+    pub fn new(backend: P, domain: &Domain, coset: &Coset) -> Self {
         Basis(from_fn(|i| {
             let mut cells = vec![Fr::ZERO; domain.size];
             cells[domain.data() + i] = Fr::ONE;
-            let mut lane = load(path, &cells);
-            path.ifft(&mut lane, &domain.twiddles);
-            path.coset_fft(&mut lane, coset);
+            let mut lane = load(backend, &cells);
+            backend.ifft(&mut lane, &domain.twiddles);
+            backend.coset_fft(&mut lane, coset);
             lane
         }))
     }

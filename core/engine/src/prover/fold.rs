@@ -3,7 +3,7 @@
 use super::evaluation::{cut, load, present, store, zeros, Lane, BLOCK};
 use super::frequent::Combined;
 use super::grid::GridColumn;
-use super::{path_for, Polynomial, Prover, Witness};
+use super::{backend_for, Polynomial, Prover, Witness};
 use crate::column::Column;
 use crate::commit::{depth_sums, msm_of_cells, units, PIECE};
 use crate::domain::{Cosets, BLINDING};
@@ -14,7 +14,9 @@ use crate::program::Node;
 use ark_ff::{AdditiveGroup, Field};
 use rayon::prelude::*;
 use zeroize::Zeroizing;
-use zkp_kernels::{batch_invert, msm, on_path, FieldPath, Fr, G1Projective, Portable, Scalars};
+use zkp_kernels::{
+    batch_invert, msm, on_backend, FieldBackend, Fr, G1Projective, Portable, Scalars,
+};
 
 /// What batches sums and constraints in `E(X)`.
 pub struct Weights<'a> {
@@ -38,11 +40,11 @@ pub struct AlongLanes {
     pub q: Polynomial,
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     /// `f'_k(beta, b_j)` by column and lane, from the Lagrange polynomials at `beta`.
     pub fn fold(&self, grid: &[GridColumn], lagrange: &[Fr]) -> Result<Vec<Vec<Fr>>> {
-        let (path, depth) = (self.path, self.program.depth);
-        let weights = load(path, lagrange);
+        let (backend, depth) = (self.backend, self.program.depth);
+        let weights = load(backend, lagrange);
         let new = || (Vec::new(), self.lane_reader(), weights.clone());
         let states = for_lanes(0..self.lanes, new, |(found, reader, lane), j| {
             let some = |column: &&GridColumn| j < column.lanes();
@@ -51,7 +53,7 @@ impl<P: FieldPath> Prover<'_, P> {
                     Some(flat) => flat.at(lagrange),
                     None => {
                         reader.read(column, j, lane);
-                        path.dot(lane, &weights)
+                        backend.dot(lane, &weights)
                     }
                 };
                 found.push((k, j, value));
@@ -73,12 +75,12 @@ impl<P: FieldPath> Prover<'_, P> {
         lagrange: &[Fr],
         weights: &Weights,
     ) -> Result<AlongLanes> {
-        on_path!(path_for(self.domains.lanes.size), path => self.along_lanes_on(path, folded, scalars, lagrange, weights))
+        on_backend!(backend_for(self.domains.lanes.size), backend => self.along_lanes_on(backend, folded, scalars, lagrange, weights))
     }
 
-    fn along_lanes_on<L: FieldPath>(
+    fn along_lanes_on<L: FieldBackend>(
         &self,
-        path: L,
+        backend: L,
         folded: &[Vec<Fr>],
         scalars: &[Option<Fr>],
         lagrange: &[Fr],
@@ -108,13 +110,13 @@ impl<P: FieldPath> Prover<'_, P> {
         roots.extend(&program.constraints);
         let tape = Tape::new(program, scalars, |_| false, &roots, present);
         let loaded =
-            |f: &Vec<Polynomial>| -> Vec<Lane<L>> { f.iter().map(|f| load(path, f)).collect() };
+            |f: &Vec<Polynomial>| -> Vec<Lane<L>> { f.iter().map(|f| load(backend, f)).collect() };
         let (packed, packed_publics) = (loaded(&columns), loaded(&publics));
         let e_on = |shift: Fr, kappa: Fr| {
             let coset = lanes.twiddles.coset(shift);
             let on = |f: &Vec<Lane<L>>| -> Vec<Lane<L>> {
                 let mut values = f.clone();
-                values.iter_mut().for_each(|v| path.coset_fft(v, &coset));
+                values.iter_mut().for_each(|v| backend.coset_fft(v, &coset));
                 values
             };
             let (columns, publics) = (on(&packed), on(&packed_publics));
@@ -129,20 +131,29 @@ impl<P: FieldPath> Prover<'_, P> {
                     .number
                     .checked_sub(program.sums.len())
                 {
-                    None => path.add_scaled(&mut sum[block.clone()], v, weights.chis[root.number]),
-                    Some(m) => path.add_scaled(&mut zero[block.clone()], v, weights.thetas[m]),
+                    None => {
+                        backend.add_scaled(&mut sum[block.clone()], v, weights.chis[root.number])
+                    }
+                    Some(m) => backend.add_scaled(&mut zero[block.clone()], v, weights.thetas[m]),
                 };
-                tape.run(path, &mut registers, block.len(), &columns, &publics, emit);
+                tape.run(
+                    backend,
+                    &mut registers,
+                    block.len(),
+                    &columns,
+                    &publics,
+                    emit,
+                );
             }
             // u(x, sigma) = (x^B' - sigma^B') / (x - sigma)
-            let mut u = load(path, &lanes.points);
-            path.scale(&mut u, shift);
-            path.add_scalar(&mut u, -weights.sigma);
-            path.invert(&mut u);
+            let mut u = load(backend, &lanes.points);
+            backend.scale(&mut u, shift);
+            backend.add_scalar(&mut u, -weights.sigma);
+            backend.invert(&mut u);
             let power = weights.sigma.pow([lanes.size as u64]);
-            path.scale(&mut u, weights.constraints * (kappa - power));
-            path.add_mul(&mut sum, &u, &zero);
-            store(path, &sum)
+            backend.scale(&mut u, weights.constraints * (kappa - power));
+            backend.add_mul(&mut sum, &u, &zero);
+            store(backend, &sum)
         };
         let low = lanes.interpolate(e_on(Fr::ONE, Fr::ONE));
         let quotients = cosets
@@ -221,7 +232,7 @@ impl<P: FieldPath> Prover<'_, P> {
             return Ok(sum);
         }
         let data = self.grid.data();
-        let factors = load(self.path, inverses);
+        let factors = load(self.backend, inverses);
         let together = (PIECE / data).clamp(1, self.lanes);
         let mut cells = Zeroizing::new(vec![Fr::ZERO; together * data]);
         let mut total = G1Projective::ZERO;
@@ -233,7 +244,7 @@ impl<P: FieldPath> Prover<'_, P> {
                 || self.combiner(),
                 |combiner, (j, cells)| {
                     combiner.add(&combined, start + j);
-                    combiner.path.mul_assign(&mut combiner.sum, &factors);
+                    combiner.backend.mul_assign(&mut combiner.sum, &factors);
                     cells.copy_from_slice(&combiner.store()[..data]);
                     self.task.step(self.program.depth as u64)
                 },

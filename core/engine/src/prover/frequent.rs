@@ -12,7 +12,7 @@ use ark_ff::AdditiveGroup;
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use zeroize::Zeroizing;
-use zkp_kernels::{msm_bases, FieldPath, Fr, G1Projective, Scalars};
+use zkp_kernels::{msm_bases, FieldBackend, Fr, G1Projective, Scalars};
 
 /// Cells that are looked at before all are.
 const SAMPLE: usize = 1 << 14;
@@ -24,15 +24,15 @@ pub struct Combined<'a> {
 }
 
 /// Working memory of one thread to add up the columns of lanes.
-pub struct Combiner<P: FieldPath> {
-    pub path: P,
+pub struct Combiner<P: FieldBackend> {
+    pub backend: P,
     /// A lane of `f*`.
     pub sum: Lane<P>,
     reader: LaneReader<P>,
     cells: Zeroizing<Vec<Fr>>,
 }
 
-impl<P: FieldPath> Combiner<P> {
+impl<P: FieldBackend> Combiner<P> {
     /// Sets the data cells of `sum` to those of lane `j`.
     pub fn add(&mut self, of: &Combined, j: usize) {
         let columns = of.grid.iter().zip(of.weights.iter().copied());
@@ -41,7 +41,7 @@ impl<P: FieldPath> Combiner<P> {
 
     /// The cells of `sum`.
     pub fn store(&mut self) -> &[Fr] {
-        self.path.store(&mut self.cells, &self.sum);
+        self.backend.store(&mut self.cells, &self.sum);
         &self.cells
     }
 }
@@ -59,11 +59,11 @@ struct Told {
     others: Zeroizing<Vec<Fr>>,
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     /// For one thread.
     pub fn combiner(&self) -> Combiner<P> {
         Combiner {
-            path: self.path,
+            backend: self.backend,
             sum: zeros::<P>(self.program.depth / P::WIDTH),
             reader: self.lane_reader(),
             cells: Zeroizing::new(vec![Fr::ZERO; self.program.depth]),

@@ -9,7 +9,7 @@ use crate::program::Extent;
 use ark_ff::{AdditiveGroup, Field};
 use std::ops::Range;
 use zeroize::Zeroizing;
-use zkp_kernels::{FieldPath, Fr};
+use zkp_kernels::{FieldBackend, Fr};
 
 /// A column of a proof: a linear combination of cells, and random values beside them.
 pub struct GridColumn<'a> {
@@ -74,35 +74,35 @@ pub enum Source<'a> {
 const BLOCK: usize = 512;
 
 /// Working memory of one thread to read lanes with.
-pub struct LaneReader<P: FieldPath> {
-    path: P,
+pub struct LaneReader<P: FieldBackend> {
+    backend: P,
     integers: Zeroizing<Vec<u64>>,
     packs: Vec<P::Pack>,
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     /// For one thread.
     pub fn lane_reader(&self) -> LaneReader<P> {
         let block = self.program.depth.min(BLOCK);
         LaneReader {
-            path: self.path,
+            backend: self.backend,
             integers: Zeroizing::new(vec![0; block]),
             packs: vec![P::Pack::default(); block / P::WIDTH],
         }
     }
 }
 
-impl<P: FieldPath> LaneReader<P> {
+impl<P: FieldBackend> LaneReader<P> {
     /// Lane `j` of a column.
     pub fn read(&mut self, column: &GridColumn, j: usize, lane: &mut [P::Pack]) {
         self.add_up([(column, Fr::ONE)], j, lane);
         let first = lane.len() - BLINDING.div_ceil(P::WIDTH);
         let tail = &mut lane[first..];
         let mut elements = Zeroizing::new(vec![Fr::ZERO; tail.len() * P::WIDTH]);
-        self.path.store(&mut elements, tail);
+        self.backend.store(&mut elements, tail);
         let cells = elements.len() - BLINDING;
         elements[cells..].copy_from_slice(&column.blinding_of(j));
-        self.path.load(tail, &elements);
+        self.backend.load(tail, &elements);
     }
 
     /// The data cells of lane `j` of a sum of columns with weights; what its blinding cells hold means nothing.
@@ -126,12 +126,12 @@ impl<P: FieldPath> LaneReader<P> {
         if let [(term, factor)] = others[..] {
             let as_it_is = factor == Fr::ONE && constant == Fr::ZERO;
             if let (Source::Computed(cells), true) = (&term.cells, as_it_is) {
-                return load_cells(self.path, lane, &cells[term.extent.rows_of_lane(j)]);
+                return load_cells(self.backend, lane, &cells[term.extent.rows_of_lane(j)]);
             }
         }
         let block = self.packs.len();
         for (number, lane) in lane.chunks_mut(block).enumerate() {
-            self.path.fill(lane, constant);
+            self.backend.fill(lane, constant);
             let start = number * block * P::WIDTH;
             for (term, factor) in &others {
                 let of_lane = term.extent.rows_of_lane(j);
@@ -177,29 +177,29 @@ impl<P: FieldPath> LaneReader<P> {
             *to = word(*x);
         }
         rest.fill(0);
-        self.path
+        self.backend
             .add_scaled_integers(&mut lane[..packs], words, signed, c);
     }
 
     fn add_elements(&mut self, cells: &[Fr], c: Fr, lane: &mut [P::Pack]) {
         let packs = cells.len().div_ceil(P::WIDTH);
         let (packs, lane) = (&mut self.packs[..packs], &mut lane[..packs]);
-        load_cells(self.path, packs, cells);
+        load_cells(self.backend, packs, cells);
         match c == Fr::ONE {
-            true => self.path.add_assign(lane, packs),
-            false => self.path.add_scaled(lane, packs, c),
+            true => self.backend.add_assign(lane, packs),
+            false => self.backend.add_scaled(lane, packs, c),
         }
     }
 }
 
 /// Sets the first packs to some cells, the last of them filled up with zeros.
-fn load_cells<P: FieldPath>(path: P, packs: &mut [P::Pack], cells: &[Fr]) {
+fn load_cells<P: FieldBackend>(backend: P, packs: &mut [P::Pack], cells: &[Fr]) {
     let (whole, rest) = cells.split_at(cells.len() / P::WIDTH * P::WIDTH);
     let (full, after) = packs.split_at_mut(whole.len() / P::WIDTH);
-    path.load(full, whole);
+    backend.load(full, whole);
     if !rest.is_empty() {
         let mut elements = Zeroizing::new(vec![Fr::ZERO; P::WIDTH]);
         elements[..rest.len()].copy_from_slice(rest);
-        path.load(&mut after[..1], &elements);
+        backend.load(&mut after[..1], &elements);
     }
 }

@@ -11,7 +11,7 @@ use ark_ff::AdditiveGroup;
 use rayon::prelude::*;
 use std::ops::Range;
 use zeroize::Zeroizing;
-use zkp_kernels::{FieldPath, Fr, Scalars};
+use zkp_kernels::{FieldBackend, Fr, Scalars};
 
 /// Cells of a group of lanes, or of a part of a lane, whose denominators share inversions: few
 /// enough that those of all fractions fit the second-level cache.
@@ -21,7 +21,7 @@ const TOGETHER: usize = 1024;
 type Fractions = Vec<(usize, usize)>;
 
 /// The fractions of some helpers.
-struct All<P: FieldPath> {
+struct All<P: FieldBackend> {
     /// All numerators, then all denominators.
     terms: Evaluation<P>,
     /// How many each helper has.
@@ -38,7 +38,7 @@ struct Place {
     start: usize,
 }
 
-struct State<P: FieldPath> {
+struct State<P: FieldBackend> {
     workspace: Workspace<P>,
     reader: LaneReader<P>,
     columns: Vec<Lane<P>>,
@@ -48,7 +48,7 @@ struct State<P: FieldPath> {
     lane: Zeroizing<Vec<Fr>>,
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     /// Computes, blinds, commits to and sends the helpers; appends them to `columns`.
     pub fn helpers(&mut self, columns: &mut Vec<GridColumn>, scalars: &[Option<Fr>]) -> Result<()> {
         let program = self.program;
@@ -101,7 +101,7 @@ impl<P: FieldPath> Prover<'_, P> {
         if helpers.is_empty() {
             return Ok(Vec::new());
         }
-        let (path, depth, data) = (self.path, self.program.depth, self.grid.data());
+        let (backend, depth, data) = (self.backend, self.program.depth, self.grid.data());
         let packs = depth / P::WIDTH;
         let fractions = helpers.iter().copied().flatten();
         let count = fractions.clone().count();
@@ -114,8 +114,8 @@ impl<P: FieldPath> Prover<'_, P> {
             let numerators = (0..count).filter(|f| degrees[*f].is_some());
             numerators.flat_map(|f| [f, count + f]).collect()
         };
-        let publics = Publics::new(path, self.program);
-        let terms = Evaluation::new(path, self.program, scalars, &roots, publics, wanted);
+        let publics = Publics::new(backend, self.program);
+        let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
         let all = All {
             terms,
             counts: helpers.iter().map(|helper| helper.len()).collect(),
@@ -167,7 +167,7 @@ impl<P: FieldPath> Prover<'_, P> {
         range: &Range<usize>,
         lanes: &mut [Vec<&mut [Fr]>],
     ) {
-        let path = self.path;
+        let backend = self.backend;
         // The denominators of the group lie together.
         let mut places = Vec::new();
         let mut end = 0;
@@ -180,7 +180,7 @@ impl<P: FieldPath> Prover<'_, P> {
             }
             end = self.fractions(all, state, (first, lane), range, &mut places, end);
         }
-        path.invert(&mut state.denominators[..end]);
+        backend.invert(&mut state.denominators[..end]);
         let (sum, cells) = (&mut state.sum, &mut state.lane);
         let position = range.start * P::WIDTH;
         for (lane, outputs) in lanes.iter_mut().enumerate() {
@@ -190,15 +190,15 @@ impl<P: FieldPath> Prover<'_, P> {
             for (count, output) in all.counts.iter().zip(outputs) {
                 let own = first..first + count;
                 first = own.end;
-                path.fill(sum, Fr::ZERO);
+                backend.fill(sum, Fr::ZERO);
                 for place in of_lane.clone().filter(|p| own.contains(&p.fraction)) {
                     let values = place.start..place.start + place.packs.len();
                     let numerators = &state.numerators[values.clone()];
                     let inverses = &state.denominators[values];
                     let packs = place.packs.start - range.start..place.packs.end - range.start;
-                    path.add_mul(&mut sum[packs], numerators, inverses);
+                    backend.add_mul(&mut sum[packs], numerators, inverses);
                 }
-                path.store(cells, sum);
+                backend.store(cells, sum);
                 let output = output.iter_mut().skip(position);
                 output.zip(&**cells).for_each(|(o, cell)| *o = *cell);
             }

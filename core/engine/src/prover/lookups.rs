@@ -17,7 +17,7 @@ use rayon::prelude::*;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use zeroize::Zeroizing;
-use zkp_kernels::{batch_invert, msm_bases, Bases, FieldPath, Fr, G1Projective, Scalars};
+use zkp_kernels::{batch_invert, msm_bases, Bases, FieldBackend, Fr, G1Projective, Scalars};
 
 /// Cells of a lane that are looked up together: few enough that their numbers leave the table's inverses in the
 /// second-level cache.
@@ -103,7 +103,7 @@ struct Lane<'a> {
     flat: Fr,
 }
 
-struct State<P: FieldPath> {
+struct State<P: FieldBackend> {
     workspace: Workspace<P>,
     reader: LaneReader<P>,
     columns: Vec<Packs<P>>,
@@ -162,7 +162,7 @@ impl Inverses {
     }
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     /// The cells of a helper of lookups, and the parts of its commitment. There are none where a weight is not 0
     /// or 1, or a number not in the table, as in false statements.
     pub fn look_up(
@@ -171,7 +171,7 @@ impl<P: FieldPath> Prover<'_, P> {
         grid: &[GridColumn],
         scalars: &[Option<Fr>],
     ) -> Result<(Zeroizing<Vec<Fr>>, Option<Parts>)> {
-        let (path, depth, data) = (self.path, self.program.depth, self.grid.data());
+        let (backend, depth, data) = (self.backend, self.program.depth, self.grid.data());
         let count = lookups.lookups.len();
         let (weights, numbers): (Vec<_>, Vec<_>) = lookups.lookups.iter().copied().unzip();
         let roots = [weights, numbers, lookups.tallies.clone()].concat();
@@ -182,8 +182,8 @@ impl<P: FieldPath> Prover<'_, P> {
                 .filter(weighed)
                 .collect::<Vec<_>>()
         };
-        let publics = Publics::new(path, self.program);
-        let terms = Evaluation::new(path, self.program, scalars, &roots, publics, wanted);
+        let publics = Publics::new(backend, self.program);
+        let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
         let inverses = Inverses::new(scalars[lookups.gamma].unwrap_or(Fr::ZERO), lookups.size);
 
         let mut values = self.empty_cells(self.lanes);
@@ -270,9 +270,11 @@ impl<P: FieldPath> Prover<'_, P> {
             numbers,
             ..
         } = state;
-        let path = self.path;
+        let backend = self.backend;
         let (from, start) = (packs.start * P::WIDTH, packs.start);
-        roots.iter_mut().for_each(|root| path.fill(root, Fr::ZERO));
+        roots
+            .iter_mut()
+            .for_each(|root| backend.fill(root, Fr::ZERO));
         terms.run(workspace, j, packs, columns, |root, block, v| {
             roots[root.number][block.start - start..block.end - start].copy_from_slice(v);
         });
@@ -281,13 +283,13 @@ impl<P: FieldPath> Prover<'_, P> {
         let cells = &mut lane.cells[from..];
         let mut known = true;
         for ((weight, number), codes) in of_weights.iter().zip(of_numbers).zip(&mut lane.codes) {
-            path.store(weights, weight);
-            path.scale(number, inverses.plain);
-            path.store(numbers, number);
+            backend.store(weights, weight);
+            backend.scale(number, inverses.plain);
+            backend.store(numbers, number);
             known &= inverses.add(weights, numbers, &mut codes[from..], cells);
         }
         for tally in tallies {
-            path.store(weights, tally);
+            backend.store(weights, tally);
             let of_part = inverses.of.iter().skip(j * self.grid.data() + from);
             let sides = lane.own.iter_mut().skip(from).zip(cells.iter_mut());
             for ((own, cell), (tally, inverse)) in sides.zip(weights.iter().zip(of_part)) {

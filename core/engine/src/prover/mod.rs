@@ -32,16 +32,17 @@ use rayon::prelude::*;
 use secrets::Secrets;
 use std::sync::Arc;
 use zkp_kernels::{
-    detect, msm_bases, on_path, Bases, FieldPath, Fr, G1Projective, Path, Portable, Scalars,
+    detect, msm_bases, on_backend, Backend, Bases, FieldBackend, Fr, G1Projective, Portable,
+    Scalars,
 };
 
 /// Depths below this are left to the portable path: transforms take two packs.
 const MIN_FAST_SIZE: usize = 16;
 
 /// The path for transforms of so many elements.
-fn path_for(size: usize) -> Path {
+fn backend_for(size: usize) -> Backend {
     match size < MIN_FAST_SIZE {
-        true => Path::Portable(Portable),
+        true => Backend::Portable(Portable),
         false => detect(),
     }
 }
@@ -102,11 +103,11 @@ pub fn prove(
     task: &Task,
 ) -> Result<Vec<u8>> {
     witness.check(program)?;
-    on_path!(path_for(program.depth), path => Prover::new(path, srs, program, instance, task)?.run(witness))
+    on_backend!(backend_for(program.depth), backend => Prover::new(backend, srs, program, instance, task)?.run(witness))
 }
 
 struct Prover<'a, P> {
-    path: P,
+    backend: P,
     program: &'a Program,
     /// Beyond the first so many lanes all data cells are zero.
     lanes: usize,
@@ -125,9 +126,9 @@ struct Prover<'a, P> {
 /// A polynomial in one variable by its coefficients.
 type Polynomial = Vec<Fr>;
 
-impl<'a, P: FieldPath> Prover<'a, P> {
+impl<'a, P: FieldBackend> Prover<'a, P> {
     fn new(
-        path: P,
+        backend: P,
         srs: &Srs,
         program: &'a Program,
         instance: &Instance,
@@ -136,7 +137,7 @@ impl<'a, P: FieldPath> Prover<'a, P> {
         let domains = Domains::new(program);
         let (lanes, in_use) = (domains.lanes.size, program.lanes_in_use());
         Ok(Prover {
-            path,
+            backend,
             program,
             lanes: in_use,
             task,

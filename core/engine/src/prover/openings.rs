@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::openings::{reversed_value, shifts, OpeningPoints, OPENINGS};
 use ark_ff::Field;
 use zeroize::Zeroizing;
-use zkp_kernels::{FieldPath, Fr};
+use zkp_kernels::{FieldBackend, Fr};
 
 /// The polynomials sent so far.
 pub struct Polynomials {
@@ -32,7 +32,7 @@ pub struct Values {
     pub mu: Fr,
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     /// Sends steps 8 to 10. False where an identity of the proof does not hold at its challenge,
     /// that is, where the cells do not satisfy the program.
     pub fn open(&mut self, f: &Polynomials, v: &Values) -> Result<bool> {

@@ -4,7 +4,7 @@ use super::evaluation::{add_weighted, Evaluation, Lane, Workspace};
 use super::sums::Inside;
 use crate::eval::Root;
 use std::ops::Range;
-use zkp_kernels::{Coset, FieldPath, Fr};
+use zkp_kernels::{Coset, FieldBackend, Fr};
 
 /// What is summed over the lanes by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -46,7 +46,7 @@ impl Roots {
 }
 
 /// What is evaluated on one coset, or on the blinding cells.
-pub struct Pass<P: FieldPath> {
+pub struct Pass<P: FieldBackend> {
     pub terms: Evaluation<P>,
     /// What is accumulated, rising.
     pub classes: Vec<Class>,
@@ -55,12 +55,12 @@ pub struct Pass<P: FieldPath> {
     pub coset: Option<Coset>,
 }
 
-impl<P: FieldPath> Pass<P> {
+impl<P: FieldBackend> Pass<P> {
     /// Adds the terms of a lane to the accumulators.
     #[allow(clippy::too_many_arguments)]
     pub fn add(
         &self,
-        path: P,
+        backend: P,
         workspace: &mut Workspace<P>,
         lane: usize,
         range: Range<usize>,
@@ -79,7 +79,7 @@ impl<P: FieldPath> Pass<P> {
                 .binary_search(&self.roots.class(root.number, root.degree))
             {
                 let block = block.start - first..block.end - first;
-                add_weighted(path, &mut sums[number][block], values, factor);
+                add_weighted(backend, &mut sums[number][block], values, factor);
             }
         };
         self.terms.run(workspace, lane, range, columns, emit);

@@ -13,7 +13,7 @@ use crate::lanes::for_lanes;
 use ark_ff::Field;
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
-use zkp_kernels::{batch_invert, FieldPath, Fr};
+use zkp_kernels::{batch_invert, FieldBackend, Fr};
 
 /// What batches sums and constraints, and what is subtracted in step 4.
 pub struct Batching<'a> {
@@ -28,7 +28,7 @@ pub struct Batching<'a> {
     pub mask: &'a [Fr],
 }
 
-struct State<P: FieldPath> {
+struct State<P: FieldBackend> {
     reader: LaneReader<P>,
     workspace: Workspace<P>,
     coefficients: Vec<Lane<P>>,
@@ -37,7 +37,7 @@ struct State<P: FieldPath> {
     sums: Vec<Vec<Lane<P>>>,
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     fn sum_degree(&self) -> usize {
         let terms = self.program.sums.iter().map(|s| s.term);
         self.largest_degree(terms)
@@ -156,7 +156,7 @@ impl<P: FieldPath> Prover<'_, P> {
 
     /// One pass to a coset, and one for the blinding cells.
     fn passes(&self, cosets: &Cosets, scalars: &[Option<Fr>], batching: &Batching) -> Vec<Pass<P>> {
-        let (path, program, domain) = (self.path, self.program, &self.domains.depth);
+        let (backend, program, domain) = (self.backend, self.program, &self.domains.depth);
         let constraints = program.constraints.len();
         let nodes = [program.constraints.clone(), self.sum_roots()].concat();
         let chis = &batching.chis[..program.sums.len()];
@@ -184,7 +184,7 @@ impl<P: FieldPath> Prover<'_, P> {
                 }
                 sums.into_values().map(Output::Sum).collect::<Vec<_>>()
             };
-            let terms = Evaluation::new(path, program, scalars, &nodes, publics, some);
+            let terms = Evaluation::new(backend, program, scalars, &nodes, publics, some);
             let found = terms.all_segments().flat_map(|s| s.roots());
             let classes: BTreeSet<Class> = found.map(|r| roots.class(r.number, r.degree)).collect();
             Pass {
@@ -194,12 +194,12 @@ impl<P: FieldPath> Prover<'_, P> {
                 coset,
             }
         };
-        let on_axis = Publics::new(path, program);
-        let coefficients = on_axis.coefficients(path, domain);
+        let on_axis = Publics::new(backend, program);
+        let coefficients = on_axis.coefficients(backend, domain);
         let sums = self.sum_degree();
         let on_coset = |(c, shift): (usize, &Fr)| {
             let coset = domain.twiddles.coset(*shift);
-            let publics = coefficients.on_coset(path, &coset);
+            let publics = coefficients.on_coset(backend, &coset);
             pass(publics, Some(coset), &|class| match class {
                 Class::Constraints(degree) => degree > c + 1,
                 Class::Inside(inside) => inside.degree > c + 1,
@@ -208,7 +208,7 @@ impl<P: FieldPath> Prover<'_, P> {
         };
         let numbered = cosets.shifts.par_iter().enumerate();
         let mut passes: Vec<Pass<P>> = numbered.map(on_coset).collect();
-        let cells = Publics::new(path, program).by_lanes();
+        let cells = Publics::new(backend, program).by_lanes();
         let few = |class| matches!(class, Class::Constraints(degree) if degree <= BLINDING);
         passes.push(pass(cells, None, &few));
         passes
@@ -222,7 +222,7 @@ impl<P: FieldPath> Prover<'_, P> {
         passes: &[Pass<P>],
         weights: &[Fr],
     ) -> Result<Vec<Vec<Vec<Fr>>>> {
-        let (path, domain) = (self.path, &self.domains.depth);
+        let (backend, domain) = (self.backend, &self.domains.depth);
         let depth = domain.size;
         let packs = depth / P::WIDTH;
         let [on_cosets @ .., blinding] = passes else {
@@ -231,7 +231,7 @@ impl<P: FieldPath> Prover<'_, P> {
         let tail = packs - BLINDING.div_ceil(P::WIDTH)..packs;
         let reads = |k: usize, j: usize| passes.iter().any(|p| p.terms.columns(j).contains(&k));
         let cosets: Vec<_> = on_cosets.iter().flat_map(|pass| &pass.coset).collect();
-        let basis = |coset: &&_| Basis::new(path, domain, coset);
+        let basis = |coset: &&_| Basis::new(backend, domain, coset);
         let bases: Vec<Basis<P>> = cosets.par_iter().map(basis).collect();
         let zero_sums = || {
             let cosets = on_cosets
@@ -260,7 +260,7 @@ impl<P: FieldPath> Prover<'_, P> {
                 reader.read(&grid[*k], j, &mut coefficients[*k]);
             }
             blinding.add(
-                path,
+                backend,
                 workspace,
                 j,
                 tail.clone(),
@@ -270,12 +270,12 @@ impl<P: FieldPath> Prover<'_, P> {
             );
             let flat: Vec<_> = grid.iter().map(|c| c.flat(j, domain.data())).collect();
             for k in wanted.iter().filter(|k| flat[**k].is_none()) {
-                path.ifft(&mut coefficients[*k], &domain.twiddles);
+                backend.ifft(&mut coefficients[*k], &domain.twiddles);
             }
             for (c, (pass, sums)) in on_cosets.iter().zip(sums).enumerate() {
                 for k in pass.terms.columns(j) {
                     if let Some(flat) = &flat[*k] {
-                        flat.on(path, &bases[c], &mut values[*k]);
+                        flat.on(backend, &bases[c], &mut values[*k]);
                         continue;
                     }
                     match c + 1 == on_cosets.len() {
@@ -283,9 +283,9 @@ impl<P: FieldPath> Prover<'_, P> {
                         true => std::mem::swap(&mut values[*k], &mut coefficients[*k]),
                         false => values[*k].copy_from_slice(&coefficients[*k]),
                     }
-                    path.coset_fft(&mut values[*k], cosets[c]);
+                    backend.coset_fft(&mut values[*k], cosets[c]);
                 }
-                pass.add(path, workspace, j, 0..packs, values, weights[j], sums);
+                pass.add(backend, workspace, j, 0..packs, values, weights[j], sums);
                 if c < self.coset_passes() {
                     self.task.step(depth as u64)?;
                 }
@@ -299,9 +299,9 @@ impl<P: FieldPath> Prover<'_, P> {
                 .iter_mut()
                 .flatten()
                 .zip(of_state)
-                .for_each(|(t, s)| path.add_assign(t, s));
+                .for_each(|(t, s)| backend.add_assign(t, s));
         }
-        let to_fields = |sums: &Vec<Lane<P>>| sums.iter().map(|s| store(path, s)).collect();
+        let to_fields = |sums: &Vec<Lane<P>>| sums.iter().map(|s| store(backend, s)).collect();
         Ok(totals.iter().map(to_fields).collect())
     }
 }

@@ -11,7 +11,7 @@ use crate::eval::Root;
 use crate::lanes::for_lanes;
 use ark_ff::{AdditiveGroup, Field};
 use std::collections::{BTreeMap, BTreeSet};
-use zkp_kernels::{FieldPath, Fr, Portable};
+use zkp_kernels::{FieldBackend, Fr, Portable};
 
 /// Lanes inside a mask, where the mask is the same polynomial on each and can be multiplied in
 /// after they are summed: the sum has one degree less, and its polynomial needs one coset less.
@@ -23,7 +23,7 @@ pub struct Inside {
     pub degree: usize,
 }
 
-struct State<P: FieldPath> {
+struct State<P: FieldBackend> {
     workspace: Workspace<P>,
     reader: LaneReader<P>,
     columns: Vec<Lane<P>>,
@@ -38,7 +38,7 @@ pub struct GridSums {
     pub inside: BTreeMap<Inside, Vec<Fr>>,
 }
 
-impl<P: FieldPath> Prover<'_, P> {
+impl<P: FieldBackend> Prover<'_, P> {
     /// Nodes of all sums, with their masks and then without.
     pub fn sum_roots(&self) -> Vec<usize> {
         let sums = self.program.sums.iter();
@@ -114,7 +114,7 @@ impl<P: FieldPath> Prover<'_, P> {
         scalars: &[Option<Fr>],
         chis: &[Fr],
     ) -> Result<GridSums> {
-        let (path, depth) = (self.path, self.program.depth);
+        let (backend, depth) = (self.backend, self.program.depth);
         let packs = depth / P::WIDTH;
         let mut out = GridSums {
             values: vec![Fr::ZERO; depth],
@@ -125,8 +125,8 @@ impl<P: FieldPath> Prover<'_, P> {
         }
         let roots = self.sum_roots();
         let wanted = |lane: usize, degrees: &[Option<usize>]| self.roots_of_lane(lane, degrees);
-        let publics = Publics::new(path, self.program).by_lanes();
-        let terms = Evaluation::new(path, self.program, scalars, &roots, publics, wanted);
+        let publics = Publics::new(backend, self.program).by_lanes();
+        let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
         let found = terms.all_segments().flat_map(|s| s.roots());
         let places: BTreeSet<Option<Inside>> = found.map(|r| self.inside(r)).collect();
         let places: Vec<Option<Inside>> = places.into_iter().collect();
@@ -149,7 +149,7 @@ impl<P: FieldPath> Prover<'_, P> {
             terms.run(workspace, j, 0..packs, columns, |root, block, values| {
                 if let Ok(place) = places.binary_search(&self.inside(root)) {
                     let chi = chis[root.number % self.program.sums.len()];
-                    add_weighted(path, &mut sums[place][block], values, chi);
+                    add_weighted(backend, &mut sums[place][block], values, chi);
                 }
             });
             self.task.step(depth as u64)
@@ -157,9 +157,9 @@ impl<P: FieldPath> Prover<'_, P> {
         for (i, place) in places.iter().enumerate() {
             let mut total = zeros::<P>(packs);
             for state in &states {
-                path.add_assign(&mut total, &state.sums[i]);
+                backend.add_assign(&mut total, &state.sums[i]);
             }
-            let mut total = store(path, &total);
+            let mut total = store(backend, &total);
             if let Some(inside) = place {
                 out.inside.insert(*inside, total.clone());
                 Portable.mul_assign(&mut total, &self.inside_mask(inside.mask));
@@ -185,13 +185,14 @@ impl<P: FieldPath> Prover<'_, P> {
 
     /// Says which constraint does not hold, and where.
     pub fn violation(&self, grid: &[GridColumn], scalars: &[Option<Fr>]) -> Result<String> {
-        let (path, depth, data) = (self.path, self.program.depth, self.grid.data());
+        let (backend, depth, data) = (self.backend, self.program.depth, self.grid.data());
         let packs = depth / P::WIDTH;
         let roots = &self.program.constraints;
-        let publics = Publics::new(path, self.program);
-        let constraints = Evaluation::new(path, self.program, scalars, roots, publics, |_, d| {
-            present(d)
-        });
+        let publics = Publics::new(backend, self.program);
+        let constraints =
+            Evaluation::new(backend, self.program, scalars, roots, publics, |_, d| {
+                present(d)
+            });
         let mut workspace = constraints.workspace();
         let mut reader = self.lane_reader();
         let mut columns = vec![zeros::<P>(packs); grid.len()];
@@ -204,7 +205,7 @@ impl<P: FieldPath> Prover<'_, P> {
                 values[root.number][block].copy_from_slice(v);
             });
             for (m, values) in values.iter().enumerate() {
-                let mut cells = store(path, values).into_iter().take(data);
+                let mut cells = store(backend, values).into_iter().take(data);
                 if let Some(i) = cells.position(|x| x != Fr::ZERO) {
                     return Ok(format!(
                         "constraint {m} does not hold at lane {j}, position {i}"

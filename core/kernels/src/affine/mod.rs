@@ -1,18 +1,18 @@
 //! Many points at a time, in affine coordinates: one inversion serves a batch.
 
-pub(crate) mod multiplier;
+pub(crate) mod glv;
 
 #[cfg(target_arch = "x86_64")]
 use crate::{avx2, avx512, ifma, G1Affine};
-use crate::{batch_invert, detect, Fq, Fr, Path};
+use crate::{batch_invert, detect, Backend, Fq, Fr};
 use ark_bn254::{g1, g2, Fq2};
 use ark_ec::scalar_mul::glv::GLVConfig;
 use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
-use multiplier::{Digit, CHAIN, DIGITS, FACTOR, NEGATIVE, TURNS, TWICE};
+use glv::{Digit, CHAIN, DIGITS, FACTOR, NEGATIVE, TURNS, TWICE};
 
-pub use multiplier::Multiplier;
+pub use glv::Multiplier;
 
 /// Points that share an inversion.
 pub const BATCH: usize = 1024;
@@ -44,19 +44,19 @@ impl Coordinate for Fq2 {
 pub trait Group: GLVConfig<BaseField: Coordinate, ScalarField = Fr> {
     /// As [`multiply`], several points at once. False, with the points untouched, where the path has no way to do that, or
     /// where an addition has one of its special cases.
-    fn multiply_in_lanes(_: Path, _: &mut [Affine<Self>], _: &[&Multiplier]) -> bool {
+    fn multiply_in_lanes(_: Backend, _: &mut [Affine<Self>], _: &[&Multiplier]) -> bool {
         false
     }
 }
 
 impl Group for g1::Config {
     #[cfg(target_arch = "x86_64")]
-    fn multiply_in_lanes(path: Path, points: &mut [G1Affine], by: &[&Multiplier]) -> bool {
-        match path {
-            Path::Portable(_) => false,
-            Path::Avx2(path) => avx2::multiply(path.simd(), points, by),
-            Path::Avx512(path) => avx512::multiply(path.simd(), points, by),
-            Path::Ifma(path) => ifma::multiply(path.simd(), points, by),
+    fn multiply_in_lanes(backend: Backend, points: &mut [G1Affine], by: &[&Multiplier]) -> bool {
+        match backend {
+            Backend::Portable(_) => false,
+            Backend::Avx2(backend) => avx2::multiply(backend.simd(), points, by),
+            Backend::Avx512(backend) => avx512::multiply(backend.simd(), points, by),
+            Backend::Ifma(backend) => ifma::multiply(backend.simd(), points, by),
         }
     }
 }
@@ -111,12 +111,12 @@ pub fn multiply<'a, C: Group>(
 
 /// As [`multiply`], on a given path.
 pub fn multiply_on<'a, C: Group>(
-    path: Path,
+    backend: Backend,
     points: &mut [Affine<C>],
     multiplier: impl Fn(usize) -> &'a Multiplier,
 ) {
     let multipliers: Vec<&Multiplier> = (0..points.len()).map(multiplier).collect();
-    if !C::multiply_in_lanes(path, points, &multipliers) {
+    if !C::multiply_in_lanes(backend, points, &multipliers) {
         multiply_any(points, &multipliers);
     }
 }

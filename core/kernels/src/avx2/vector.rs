@@ -187,7 +187,7 @@ impl Simd {
     /// Word `i` of each element in vector `i`.
     #[inline(always)]
     pub(crate) fn columns(self, x: [[u64; 4]; LANES]) -> [Words; 4] {
-        self.turn([
+        self.transpose([
             self.load_words(&x[0]),
             self.load_words(&x[1]),
             self.load_words(&x[2]),
@@ -199,7 +199,7 @@ impl Simd {
     #[inline(always)]
     pub(crate) fn elements(self, columns: [Words; 4]) -> [[u64; 4]; LANES] {
         let mut out = [[0; 4]; LANES];
-        for (x, row) in out.iter_mut().zip(self.turn(columns)) {
+        for (x, row) in out.iter_mut().zip(self.transpose(columns)) {
             // SAFETY: `self` proves that the CPU has AVX2 and FMA, and `x` holds the 32 bytes that are written.
             unsafe { _mm256_storeu_si256(x.as_mut_ptr().cast(), row) }
         }
@@ -208,7 +208,7 @@ impl Simd {
 
     /// Rows to columns.
     #[inline(always)]
-    fn turn(self, r: [Words; 4]) -> [Words; 4] {
+    fn transpose(self, r: [Words; 4]) -> [Words; 4] {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe {
             let (e0, o0) = (

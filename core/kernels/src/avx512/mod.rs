@@ -1,12 +1,12 @@
 //! The path for x86-64 with AVX-512 but without IFMA: eight field elements at once, in digits of 51 bits that are
 //! floating-point numbers.
 
-#[path = "../doubles/mod.rs"]
-mod doubles;
+#[path = "../float_limbs/mod.rs"]
+mod float_limbs;
 mod vector;
 
-pub use doubles::Vectors as Avx512;
-pub(crate) use doubles::{hard_part, miller, multiply, roots, sums, Table};
+pub use float_limbs::Vectors as Avx512;
+pub(crate) use float_limbs::{hard_part, miller, multiply, roots, sums, Table};
 pub use vector::Lanes;
 
 use crate::{Coset, Twiddles};
@@ -17,7 +17,7 @@ use std::sync::OnceLock;
 /// A kernel may be called from another kernel, or from an `unsafe` block that holds a [`Simd`].
 macro_rules! kernels {
     ($($function:tt)*) => {
-        $crate::vectors::compiled_for! { "avx512f": $($function)* }
+        $crate::simd::compiled_for! { "avx512f": $($function)* }
     };
 }
 pub(crate) use kernels;
@@ -36,11 +36,11 @@ impl Simd {
 }
 
 /// Where this path keeps its tables for transforms forward and back.
-fn kept(twiddles: &Twiddles) -> &OnceLock<[Table; 2]> {
+fn cached_tables(twiddles: &Twiddles) -> &OnceLock<[Table; 2]> {
     &twiddles.packed_avx512
 }
 
 /// Where it keeps its table for transforms to a coset.
-fn kept_coset(coset: &Coset) -> &OnceLock<Table> {
+fn cached_coset_table(coset: &Coset) -> &OnceLock<Table> {
     &coset.packed_avx512
 }

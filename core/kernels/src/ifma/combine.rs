@@ -25,7 +25,7 @@ enum Linear {
     Small([u64; 6]),
 }
 
-/// `dst`, as [`crate::FieldPath::combine`] describes it.
+/// `dst`, as [`crate::FieldBackend::combine`] describes it.
 pub(super) fn combine(s: Simd, dst: &mut [Lanes], sum: &Sum<'_, Lanes>) {
     sum.check(dst.len());
     let mut scaled = [[0; 5]; MAX_PRODUCTS];

@@ -8,7 +8,7 @@ use super::modulus::{FqMod, Modulus};
 use super::{kernels, Simd};
 use crate::invert::batch_invert_serial;
 use crate::modulus::Prime;
-use crate::msm::few::jacobian;
+use crate::msm::straus::jacobian;
 use crate::msm::{Adder, Row, ABSENT, NEGATIVE};
 use crate::{Fq, G1Affine, G1Projective};
 use ark_ec::AffineRepr;
@@ -194,7 +194,7 @@ impl Simd {
     /// The x (`HALF` 0) or y (1) of eight points.
     #[inline(always)]
     pub(super) fn coordinate<const HALF: usize>(self, p: &[&Packed; 8]) -> E {
-        self.turn_rows(self.all_rows::<HALF>(p))
+        self.transpose_rows(self.all_rows::<HALF>(p))
     }
 
     /// The same as it lies in memory.
@@ -210,7 +210,7 @@ impl Simd {
 
     /// Words of points to limbs.
     #[inline(always)]
-    fn turn_rows(self, [r0, r1, r2, r3]: [__m512i; 4]) -> E {
+    fn transpose_rows(self, [r0, r1, r2, r3]: [__m512i; 4]) -> E {
         let (low, high) = (self.load8(&TWOS[0]), self.load8(&TWOS[1]));
         // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         unsafe {
@@ -448,7 +448,7 @@ kernels! {
                 let codes = row.codes::<8>(i, row.k).unwrap_or(&NONE);
                 presents[l] = s.present(codes);
                 // Now in [0, 2p], limbs not normal.
-                let y2 = s.turn_rows([0, 1, 2, 3].map(|r| s.load8(&sum.added[r])));
+                let y2 = s.transpose_rows([0, 1, 2, 3].map(|r| s.load8(&sum.added[r])));
                 let y2 = s.negate(y2, codes);
                 // Of value in [0, 4p]; its product with a settled element is below 4.4 p^2.
                 let rise = s.carry_up(s.sub_from::<FqMod>(&y2, &s.load(&sum.y), 2));

@@ -18,9 +18,9 @@
 //! turned round.
 
 use super::field::Lanes;
-use super::prepared::{products, Factor, Folded, Narrow, SPAN};
-use super::table::{Inner, Table, Within, BLOCK};
-use super::turn::turn;
+use super::shoup::{products, Factor, Folded, Narrow, SPAN};
+use super::transpose::transpose;
+use super::twiddles::{Inner, InnerTwiddles, Table, BLOCK};
 use super::{for_each_two, kernels, Simd};
 
 /// Values are kept around this many p, the middle of what five limbs hold.
@@ -29,7 +29,7 @@ const _: () = assert!(CENTRE >= 4 * SPAN + 2 && CENTRE + 4 * SPAN + 2 <= 84);
 
 /// How lower halves come to a level.
 #[derive(Clone, Copy, PartialEq)]
-enum Lower {
+enum LowerHalf {
     /// Settled, to be raised to the centre.
     Fresh,
     /// The first of the two is settled again.
@@ -44,15 +44,15 @@ fn split<F: Factor, const N: usize>(
     lo: [&mut Lanes; 2],
     hi: [&mut Lanes; 2],
     c: [&F; N],
-    how: Lower,
+    how: LowerHalf,
 ) {
     let a = [s.carry_up(s.load(hi[0])), s.carry_up(s.load(hi[1]))];
     let p = products(s, &a, c);
     let mut y = [s.load(lo[0]), s.load(lo[1])];
     match how {
-        Lower::Fresh => y = [s.raise::<CENTRE>(&y[0]), s.raise::<CENTRE>(&y[1])],
-        Lower::First => y[0] = s.settle_loose::<CENTRE>(&y[0]),
-        Lower::Loose => {}
+        LowerHalf::Fresh => y = [s.raise::<CENTRE>(&y[0]), s.raise::<CENTRE>(&y[1])],
+        LowerHalf::First => y[0] = s.settle_loose::<CENTRE>(&y[0]),
+        LowerHalf::Loose => {}
     }
     let [lo0, lo1] = lo;
     let [hi0, hi1] = hi;
@@ -65,12 +65,12 @@ fn split<F: Factor, const N: usize>(
 /// Two levels of two times four elements; the factors are those of the first level and of the two
 /// blocks of the second.
 #[inline(always)]
-fn split4<F: Factor>(s: Simd, x: [&mut [Lanes; 2]; 4], c: [&F; 3], how: Lower) {
+fn split4<F: Factor>(s: Simd, x: [&mut [Lanes; 2]; 4], c: [&F; 3], how: LowerHalf) {
     let [[x0, y0], [x1, y1], [x2, y2], [x3, y3]] = x;
     split(s, [x0, x1], [x2, x3], [c[0]], how);
     split(s, [y0, y1], [y2, y3], [c[0]], how);
-    split(s, [x0, y0], [x1, y1], [c[1]], Lower::Loose);
-    split(s, [x2, y2], [x3, y3], [c[2]], Lower::Loose);
+    split(s, [x0, y0], [x1, y1], [c[1]], LowerHalf::Loose);
+    split(s, [x2, y2], [x3, y3], [c[2]], LowerHalf::Loose);
 }
 
 /// The last three levels of a block that is turned round. Values come from 15 p to 70.1 p, by one
@@ -80,7 +80,7 @@ fn last_levels<F: Factor>(s: Simd, x: &mut [Lanes; BLOCK], c: &Inner<F>) {
     let ([x0, x1, x2, x3], _) = x.as_chunks_mut() else {
         return;
     };
-    split4(s, [x0, x1, x2, x3], [&c[0], &c[1], &c[2]], Lower::First);
+    split4(s, [x0, x1, x2, x3], [&c[0], &c[1], &c[2]], LowerHalf::First);
     for (four, c) in x
         .as_chunks_mut()
         .0
@@ -88,7 +88,7 @@ fn last_levels<F: Factor>(s: Simd, x: &mut [Lanes; BLOCK], c: &Inner<F>) {
         .zip([[&c[3], &c[4]], [&c[5], &c[6]]])
     {
         let [a0, a1, b0, b1] = four;
-        split(s, [a0, b0], [a1, b1], c, Lower::Loose);
+        split(s, [a0, b0], [a1, b1], c, LowerHalf::Loose);
         for x in four {
             let y = s.load(x);
             s.store(x, s.settle_fully(&y));
@@ -136,7 +136,7 @@ kernels! {
         let (low, _) = low.as_chunks_mut();
         let (high, _) = high.as_chunks_mut();
         for (lo, hi) in low.iter_mut().zip(high) {
-            split(s, lo.each_mut(), hi.each_mut(), [c], Lower::Fresh);
+            split(s, lo.each_mut(), hi.each_mut(), [c], LowerHalf::Fresh);
         }
     }
 
@@ -146,15 +146,15 @@ kernels! {
         block[..x.len()].copy_from_slice(x);
         let [x0, x1, x2, x3, ..] = &mut block;
         if x.len() == 2 {
-            split(s, [x0, x2], [x1, x3], [table.factor(0, 0)], Lower::Fresh);
+            split(s, [x0, x2], [x1, x3], [table.factor(0, 0)], LowerHalf::Fresh);
         } else {
-            split(s, [x0, x1], [x2, x3], [table.factor(0, 0)], Lower::Fresh);
+            split(s, [x0, x1], [x2, x3], [table.factor(0, 0)], LowerHalf::Fresh);
             let c = [table.factor(1, 0), table.factor(1, 1)];
-            split(s, [x0, x2], [x1, x3], c, Lower::Loose);
+            split(s, [x0, x2], [x1, x3], c, LowerHalf::Loose);
         }
-        turn(s, &mut block);
+        transpose(s, &mut block);
         within_lanes(s, &mut block, table, 0);
-        turn(s, &mut block);
+        transpose(s, &mut block);
         x.copy_from_slice(&block[..x.len()]);
     }
 
@@ -199,7 +199,7 @@ kernels! {
             table.factor(level + 1, 2 * k),
             table.factor(level + 1, 2 * k + 1),
         ];
-        let how = if FRESH { Lower::Fresh } else { Lower::First };
+        let how = if FRESH { LowerHalf::Fresh } else { LowerHalf::First };
         for_each_two!(x, |x0, x1, x2, x3| split4(s, [x0, x1, x2, x3], c, how));
     }
 
@@ -212,17 +212,17 @@ kernels! {
         for (j, four) in x.as_chunks_mut().0.iter_mut().enumerate() {
             let c = [0, 1].map(|i| table.factor(level + 2, 4 * k + 2 * j + i));
             let [a, b, c0, d] = four;
-            split(s, [a, c0], [b, d], c, Lower::Loose);
+            split(s, [a, c0], [b, d], c, LowerHalf::Loose);
         }
-        turn(s, x);
+        transpose(s, x);
         within_lanes(s, x, table, k);
-        turn(s, x);
+        transpose(s, x);
     }
 
     fn within_lanes(s: Simd, x: &mut [Lanes; BLOCK], table: &Table, k: usize) {
         match &table.within {
-            Within::Folded(c) => last_levels_folded(s, x, &c[k]),
-            Within::Narrow(c) => last_levels_narrow(s, x, &c[k]),
+            InnerTwiddles::Folded(c) => last_levels_folded(s, x, &c[k]),
+            InnerTwiddles::Narrow(c) => last_levels_narrow(s, x, &c[k]),
         }
     }
 

@@ -7,11 +7,11 @@
 //! products.
 
 use super::field::{Lanes, E};
-use super::prepared::{products, Factor, Folded, Narrow, Uniform, SPAN};
-use super::table::{Inner, Table, Within, BLOCK};
-use super::turn::turn;
+use super::shoup::{products, Factor, Folded, Narrow, Uniform, SPAN};
+use super::transpose::transpose;
+use super::twiddles::{Inner, InnerTwiddles, Table, BLOCK};
 use super::{for_each_two, kernels, Simd};
-use crate::vectors::quarters;
+use crate::simd::quarters;
 
 /// The factors of the last pass: 1/n, and the root of -1 over n.
 pub(crate) type Last = [Uniform; 2];
@@ -140,9 +140,9 @@ kernels! {
     fn short(s: Simd, x: &mut [Lanes], table: &Table) {
         let mut block = [Lanes::default(); BLOCK];
         block[..x.len()].copy_from_slice(x);
-        turn(s, &mut block);
+        transpose(s, &mut block);
         within_lanes(s, &mut block, table, 0);
-        turn(s, &mut block);
+        transpose(s, &mut block);
         let [x0, x1, x2, x3, ..] = &mut block;
         if x.len() == 2 {
             merge::<_, _, ONES, true>(s, [x0, x2], [x1, x3], [table.factor(0, 0)]);
@@ -213,9 +213,9 @@ kernels! {
     /// The first six levels, of settled values, to block `k` of the last of them.
     fn within(s: Simd, x: &mut [Lanes], table: &Table, level: usize, k: usize) {
         if let Ok(x) = <&mut [Lanes; BLOCK]>::try_from(&mut *x) {
-            turn(s, x);
+            transpose(s, x);
             within_lanes(s, x, table, k);
-            turn(s, x);
+            transpose(s, x);
             for (j, four) in x.as_chunks_mut().0.iter_mut().enumerate() {
                 let c = [0, 1].map(|i| table.factor(level + 2, 4 * k + 2 * j + i));
                 let [a0, a1, b0, b1] = four;
@@ -227,8 +227,8 @@ kernels! {
 
     fn within_lanes(s: Simd, x: &mut [Lanes; BLOCK], table: &Table, k: usize) {
         match &table.within {
-            Within::Folded(c) => first_levels_folded(s, x, &c[k]),
-            Within::Narrow(c) => first_levels_narrow(s, x, &c[k]),
+            InnerTwiddles::Folded(c) => first_levels_folded(s, x, &c[k]),
+            InnerTwiddles::Narrow(c) => first_levels_narrow(s, x, &c[k]),
         }
     }
 

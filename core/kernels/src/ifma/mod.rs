@@ -1,40 +1,40 @@
 //! The path for x86-64 with AVX-512 IFMA: eight field elements at once in limbs of 52 bits.
 
-#[path = "../affine/lanes.rs"]
+#[path = "../affine/simd.rs"]
 mod affine;
+mod backend;
 mod combine;
 mod complete;
 mod curve;
-mod few;
 mod fft;
 mod field;
 mod ifft;
 mod modulus;
 mod pairing;
-mod path;
 mod points;
-mod prepared;
-mod product;
-mod roots;
-mod table;
+mod shoup;
+mod shoup_asm;
+mod sqrt;
+mod straus;
 mod tower;
-mod turn;
+mod transpose;
+mod twiddles;
 
 pub(crate) use affine::multiply;
-pub(crate) use few::sums;
+pub use backend::Ifma;
+pub(crate) use backend::Inverse;
 pub use field::Lanes;
 pub(crate) use pairing::{hard_part, miller, Lines};
-pub use path::Ifma;
-pub(crate) use path::Inverse;
-pub(crate) use roots::roots;
-pub(crate) use table::Table;
+pub(crate) use sqrt::roots;
+pub(crate) use straus::sums;
+pub(crate) use twiddles::Table;
 
 /// Defines kernels: functions compiled with the target features of this backend.
 ///
 /// A kernel may be called from another kernel, or from an `unsafe` block that holds a [`Simd`].
 macro_rules! kernels {
     ($($function:tt)*) => {
-        $crate::vectors::compiled_for! {
+        $crate::simd::compiled_for! {
             "avx512f,avx512dq,avx512vl,avx512ifma,avx512vbmi2,bmi2,adx": $($function)*
         }
     };
@@ -45,7 +45,7 @@ pub(crate) use kernels;
 /// compiled without the instructions of its caller.)
 macro_rules! for_each_two {
     ($x:ident, |$x0:ident, $x1:ident, $x2:ident, $x3:ident| $body:expr) => {
-        let [x0, x1, x2, x3] = $crate::vectors::quarters($x);
+        let [x0, x1, x2, x3] = $crate::simd::quarters($x);
         let ((x0, _), (x1, _)) = (x0.as_chunks_mut::<2>(), x1.as_chunks_mut::<2>());
         let ((x2, _), (x3, _)) = (x2.as_chunks_mut::<2>(), x3.as_chunks_mut::<2>());
         for (($x0, $x1), ($x2, $x3)) in x0.iter_mut().zip(x1).zip(x2.iter_mut().zip(x3)) {

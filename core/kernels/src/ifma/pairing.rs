@@ -1,11 +1,11 @@
 //! Products of pairings: the loop of Miller, and the last power.
 
+use super::backend::Ifma;
 use super::field::Lanes;
 use super::modulus::FqMod;
-use super::path::Ifma;
-use super::tower::{times, Twelve};
+use super::tower::{times, Fq12Lanes};
 use super::{kernels, Simd};
-use crate::pairing::vectors::{power_of_p, Line, X};
+use crate::pairing::simd::{power_of_p, Line, X};
 use crate::Fq;
 use ark_bn254::{Config, Fq12};
 use ark_ec::bn::BnConfig;
@@ -18,29 +18,29 @@ const LINES: usize = 2;
 pub(crate) struct Lines(Vec<Lanes>);
 
 impl Lines {
-    pub fn new(path: Ifma, lines: &[Line]) -> Self {
+    pub fn new(backend: Ifma, lines: &[Line]) -> Self {
         let packs = lines.chunks(LINES).map(|lines| {
             let mut eight = [Fq::ZERO; 8];
             eight[..4 * lines.len()].copy_from_slice(lines.as_flattened());
             // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
-            unsafe { pack(path.simd(), &eight) }
+            unsafe { pack(backend.simd(), &eight) }
         });
         Lines(packs.collect())
     }
 }
 
 /// The product of what the loop of Miller gives for each pair: the lines of a point of G2, and x/y and 1/y of a point of G1.
-pub(crate) fn miller(path: Ifma, pairs: &[(&Lines, (Fq, Fq))]) -> Fq12 {
+pub(crate) fn miller(backend: Ifma, pairs: &[(&Lines, (Fq, Fq))]) -> Fq12 {
     let (lines, scales): (Vec<_>, Vec<_>) =
         pairs.iter().map(|(lines, by)| (&lines.0[..], *by)).unzip();
     // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
-    unsafe { loops(path.simd(), &lines, &scales) }
+    unsafe { loops(backend.simd(), &lines, &scales) }
 }
 
 /// The last power, but for what all paths have in common of it.
-pub(crate) fn hard_part(path: Ifma, f: &Fq12) -> Fq12 {
+pub(crate) fn hard_part(backend: Ifma, f: &Fq12) -> Fq12 {
     // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
-    unsafe { to_the_end(path.simd(), f) }
+    unsafe { final_exponentiation(backend.simd(), f) }
 }
 
 kernels! {
@@ -59,7 +59,7 @@ kernels! {
                 s.store(pack, line);
             }
         }
-        let mut f = s.import_twelve(&Fq12::ONE);
+        let mut f = s.import_fq12(&Fq12::ONE);
         let mut next = 0;
         let digits = Config::ATE_LOOP_COUNT;
         for digit in digits[..digits.len() - 1].iter().rev() {
@@ -75,11 +75,11 @@ kernels! {
             f = by_lines(s, f, &at_points, next);
             next += 1;
         }
-        s.export_twelve(&f)
+        s.export_fq12(&f)
     }
 
     /// `f` times the line of this number for each pair.
-    fn by_lines(s: Simd, mut f: Twelve, lines: &[Vec<Lanes>], number: usize) -> Twelve {
+    fn by_lines(s: Simd, mut f: Fq12Lanes, lines: &[Vec<Lanes>], number: usize) -> Fq12Lanes {
         let lane = number % LINES * 4;
         for lines in lines {
             let line = &lines[number / LINES];
@@ -93,7 +93,7 @@ kernels! {
     }
 
     /// `f` to the power -x, of the curve's parameter x; `f` as for [`hard_part`].
-    fn power(s: Simd, f: &Twelve) -> Twelve {
+    fn power(s: Simd, f: &Fq12Lanes) -> Fq12Lanes {
         let inverse = s.conjugate(f);
         let mut y = *f;
         for digit in X.iter().rev().skip_while(|digit| **digit == 0).skip(1) {
@@ -109,9 +109,9 @@ kernels! {
 
     /// `f` to the power `2 x (6 x^2 + 3 x + 1) (p^4 - p^2 + 1) / r`, of an `f` whose order divides p^4 - p^2 + 1:
     /// Fuentes-Castaneda, Knapp and Rodriguez-Henriquez, "Faster hashing to G2", section 4, in the steps of arkworks.
-    fn to_the_end(s: Simd, f: &Fq12) -> Fq12 {
-        let f = s.import_twelve(f);
-        let frobenius = |x: &Twelve, power| s.import_twelve(&power_of_p(s.export_twelve(x), power));
+    fn final_exponentiation(s: Simd, f: &Fq12) -> Fq12 {
+        let f = s.import_fq12(f);
+        let frobenius = |x: &Fq12Lanes, power| s.import_fq12(&power_of_p(s.export_fq12(x), power));
         let y0 = power(s, &f);
         let y1 = times(s, &y0, &y0);
         let y2 = times(s, &y1, &y1);
@@ -127,6 +127,6 @@ kernels! {
         let y13 = times(s, &frobenius(&y9, 1), &y11);
         let y14 = times(s, &frobenius(&y8, 2), &y13);
         let y15 = times(s, &s.conjugate(&f), &y9);
-        s.export_twelve(&times(s, &frobenius(&y15, 3), &y14))
+        s.export_fq12(&times(s, &frobenius(&y15, 3), &y14))
     }
 }

@@ -14,7 +14,7 @@ use ark_ff::AdditiveGroup;
 use std::arch::x86_64::*;
 
 /// An element, settled.
-pub(super) type Twelve = [E; 2];
+pub(super) type Fq12Lanes = [E; 2];
 
 /// Where the coefficient of w^0 lies in [`Shifts`].
 const FIRST: usize = 12;
@@ -30,7 +30,7 @@ type Wide = [[__m512i; 10]; 2];
 impl Simd {
     /// `i x` of elements of Fq2, settled; of a settled one.
     #[inline(always)]
-    fn turned(self, x: &E) -> E {
+    fn times_i(self, x: &E) -> E {
         // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
         let swapped = each!(|I| unsafe { _mm512_permutex_epi64::<0b10_11_00_01>(x[I]) });
         let negative = self.sub(&self.zero(), &swapped);
@@ -38,21 +38,21 @@ impl Simd {
     }
 
     #[inline(always)]
-    pub(super) fn shifts(self, b: &Twelve) -> Shifts {
+    pub(super) fn shifts(self, b: &Fq12Lanes) -> Shifts {
         let mut shifts = Shifts([[[0; 28]; 5]; 2]);
-        let turned = [self.turned(&b[0]), self.turned(&b[1])];
+        let times_i = [self.times_i(&b[0]), self.times_i(&b[1])];
         // (9 + i) b is below 11 p.
         for half in 0..2 {
             let nine =
                 // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.
                 each!(|I| unsafe { self.plus(b[half][I], _mm512_slli_epi64::<3>(b[half][I])) });
-            let wrapped = self.settle_wide::<FqMod>(self.carry(self.add(&nine, &turned[half])));
+            let wrapped = self.settle_wide::<FqMod>(self.carry(self.add(&nine, &times_i[half])));
             self.place(&mut shifts.0[0], 8 * half, &wrapped);
-            self.place(&mut shifts.0[1], 8 * half, &self.turned(&wrapped));
+            self.place(&mut shifts.0[1], 8 * half, &self.times_i(&wrapped));
         }
         for half in 0..2 {
             self.place(&mut shifts.0[0], FIRST + 8 * half, &b[half]);
-            self.place(&mut shifts.0[1], FIRST + 8 * half, &turned[half]);
+            self.place(&mut shifts.0[1], FIRST + 8 * half, &times_i[half]);
         }
         shifts
     }
@@ -93,7 +93,7 @@ impl Simd {
     ///
     /// Each product is below 1.3 p^2, so that the sum of all is reduced to 1.2 p.
     #[inline(always)]
-    pub(super) fn reduced(self, wide: &Wide, b: &Twelve) -> Twelve {
+    pub(super) fn reduced(self, wide: &Wide, b: &Fq12Lanes) -> Fq12Lanes {
         let low = self.reduce_product::<FqMod>(wide[0]);
         let high = self.reduce_product::<FqMod>(wide[1]);
         [
@@ -104,7 +104,7 @@ impl Simd {
 
     /// The element to the power p^6: the inverse of one whose order divides p^6 + 1.
     #[inline(always)]
-    pub(super) fn conjugate(self, [low, high]: &Twelve) -> Twelve {
+    pub(super) fn conjugate(self, [low, high]: &Fq12Lanes) -> Fq12Lanes {
         [self.alternating(low), self.alternating(high)]
     }
 
@@ -116,7 +116,7 @@ impl Simd {
     }
 
     #[inline(always)]
-    pub(super) fn import_twelve(self, x: &Fq12) -> Twelve {
+    pub(super) fn import_fq12(self, x: &Fq12) -> Fq12Lanes {
         let parts = [x.c0.c0, x.c1.c0, x.c0.c1, x.c1.c1, x.c0.c2, x.c1.c2];
         let lanes: [Fq; 16] = std::array::from_fn(|l| match parts.get(l / 2) {
             Some(part) if l % 2 == 0 => part.c0,
@@ -131,7 +131,7 @@ impl Simd {
     }
 
     #[inline(always)]
-    pub(super) fn export_twelve(self, x: &Twelve) -> Fq12 {
+    pub(super) fn export_fq12(self, x: &Fq12Lanes) -> Fq12 {
         let lanes = [self.export::<FqMod>(x[0]), self.export::<FqMod>(x[1])];
         let part = |k: usize| Fq2::new(lanes[k / 4][2 * k % 8], lanes[k / 4][2 * k % 8 + 1]);
         Fq12::new(
@@ -142,7 +142,7 @@ impl Simd {
 }
 
 kernels! {
-    pub(super) fn times(s: Simd, a: &Twelve, b: &Twelve) -> Twelve {
+    pub(super) fn times(s: Simd, a: &Fq12Lanes, b: &Fq12Lanes) -> Fq12Lanes {
         let b = s.shifts(b);
         let mut x = [Lanes::default(); 2];
         s.store(&mut x[0], a[0]);

@@ -1,8 +1,8 @@
 //! Buckets as sorted lists of points.
 
+use super::batch_add::{bucket_sums, list_sums};
 use super::lists::{self, Lists};
-use super::sums::{bucket_sums, list_sums};
-use super::{Adder, Digits, Region, Rows, Watch, NEGATIVE};
+use super::{Adder, Digits, Progress, Region, Rows, NEGATIVE};
 use crate::{memory, G1Affine, G1Projective};
 use ark_ff::AdditiveGroup;
 use rayon::prelude::*;
@@ -196,19 +196,19 @@ impl<A: Adder> Points<A> {
         A::to_affine(&self.points[i])
     }
 
-    /// The weighted sum of the buckets of each region; `None` once `watch` says no.
+    /// The weighted sum of the buckets of each region; `None` once `progress` says no.
     pub fn region_sums(
         &self,
         rows: &Rows,
         digits: &Digits<'_>,
         regions: &[Region],
-        watch: Watch<'_>,
+        progress: Progress<'_>,
     ) -> Option<Vec<G1Projective>> {
         let terms = regions.first().map_or(1, |r| r.terms.len());
         let together = regions.par_chunks((TASK / terms).max(1));
         let sums = together.map(|of| {
             let sums = self.task(rows, digits, of).sums();
-            watch(of.len() as f64 / regions.len() as f64).then_some(sums)
+            progress(of.len() as f64 / regions.len() as f64).then_some(sums)
         });
         Some(sums.collect::<Option<Vec<_>>>()?.concat())
     }

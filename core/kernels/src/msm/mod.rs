@@ -4,30 +4,30 @@
 //! window the points with the same digit, up to sign, are summed into a bucket, and the buckets are
 //! summed with their digits as weights; a chain of doublings joins the windows.
 
+mod batch_add;
 mod buckets;
-pub(crate) mod few;
 mod lists;
-mod plain;
+mod portable;
 mod scalars;
-mod sums;
+pub(crate) mod straus;
 
 #[cfg(target_arch = "x86_64")]
 use crate::{avx2, avx512, ifma};
-use crate::{detect, Fr, G1Affine, G1Projective, Path, Scalars};
+use crate::{detect, Backend, Fr, G1Affine, G1Projective, Scalars};
 use ark_ff::{AdditiveGroup, PrimeField};
 use buckets::Points;
 use rayon::prelude::*;
 use scalars::{Digits, Magnitudes};
 use std::ops::Range;
 
-pub use few::{sums_of_few, sums_of_few_on};
+pub(crate) use batch_add::Row;
 #[cfg(target_arch = "x86_64")]
 pub(crate) use lists::ABSENT;
-pub(crate) use plain::Plain;
+pub(crate) use portable::Plain;
 #[cfg(target_arch = "x86_64")]
-pub(crate) use plain::Point;
+pub(crate) use portable::Point;
 pub(crate) use scalars::NEGATIVE;
-pub(crate) use sums::Row;
+pub use straus::{small_msms, small_msms_on};
 
 impl Scalars<'_> {
     /// Number of scalars.
@@ -137,19 +137,19 @@ macro_rules! in_same_form {
 impl Bases {
     /// The points in the form of the path of [`detect`].
     pub fn new(points: &[G1Affine]) -> Self {
-        Self::with_path(detect(), points)
+        Self::with_backend(detect(), points)
     }
 
     /// The points in the form of a given path.
-    pub fn with_path(path: Path, points: &[G1Affine]) -> Self {
-        Bases(match path {
-            Path::Portable(_) => Form::Plain(Points::new(Plain, points)),
+    pub fn with_backend(backend: Backend, points: &[G1Affine]) -> Self {
+        Bases(match backend {
+            Backend::Portable(_) => Form::Plain(Points::new(Plain, points)),
             #[cfg(target_arch = "x86_64")]
-            Path::Avx2(path) => Form::Avx2(Points::new(path.simd(), points)),
+            Backend::Avx2(backend) => Form::Avx2(Points::new(backend.simd(), points)),
             #[cfg(target_arch = "x86_64")]
-            Path::Avx512(path) => Form::Avx512(Points::new(path.simd(), points)),
+            Backend::Avx512(backend) => Form::Avx512(Points::new(backend.simd(), points)),
             #[cfg(target_arch = "x86_64")]
-            Path::Ifma(path) => Form::Ifma(Points::new(path.simd(), points)),
+            Backend::Ifma(backend) => Form::Ifma(Points::new(backend.simd(), points)),
         })
     }
 
@@ -280,21 +280,21 @@ pub fn msm(bases: &[G1Affine], scalars: Scalars<'_>) -> G1Projective {
 /// # Panics
 /// If the range has not as many bases as there are scalars.
 pub fn msm_bases(bases: &Bases, range: Range<usize>, scalars: Scalars<'_>) -> G1Projective {
-    msm_watched(bases, range, scalars, &|_| true).unwrap_or_default()
+    msm_with_progress(bases, range, scalars, &|_| true).unwrap_or_default()
 }
 
 /// Is told, from any thread, what share of the work was done since it was last; whether to go on.
-pub type Watch<'a> = &'a (dyn Fn(f64) -> bool + Sync);
+pub type Progress<'a> = &'a (dyn Fn(f64) -> bool + Sync);
 
-/// As [`msm_bases`], for long sums; `None` once `watch` says no.
+/// As [`msm_bases`], for long sums; `None` once `progress` says no.
 ///
 /// # Panics
 /// If the range has not as many bases as there are scalars.
-pub fn msm_watched(
+pub fn msm_with_progress(
     bases: &Bases,
     range: Range<usize>,
     scalars: Scalars<'_>,
-    watch: Watch<'_>,
+    progress: Progress<'_>,
 ) -> Option<G1Projective> {
     assert_eq!(range.len(), scalars.len(), "as many scalars as bases");
     assert!(range.end <= bases.len(), "a term beyond the bases");
@@ -305,9 +305,9 @@ pub fn msm_watched(
     if magnitudes.present < magnitudes.len() / SPARSE && bases.table_bits(range.end).is_none() {
         let places = magnitudes.compact();
         let near = bases.gather(range.start, &places);
-        return msm_magnitudes(&near, 0..places.len(), magnitudes, watch);
+        return msm_magnitudes(&near, 0..places.len(), magnitudes, progress);
     }
-    msm_magnitudes(bases, range, magnitudes, watch)
+    msm_magnitudes(bases, range, magnitudes, progress)
 }
 
 /// One in how many scalars at most is not zero where zeros are left out beforehand: each window
@@ -318,7 +318,7 @@ fn msm_magnitudes(
     bases: &Bases,
     range: Range<usize>,
     magnitudes: Magnitudes<'_>,
-    watch: Watch<'_>,
+    progress: Progress<'_>,
 ) -> Option<G1Projective> {
     if let Some(c) = bases.table_bits(range.end) {
         let digits = magnitudes.recode(c);
@@ -331,7 +331,11 @@ fn msm_magnitudes(
         column: 1,
         start: range.start,
     };
-    Some(row_sums(bases, rows, magnitudes, watch)?.into_iter().sum())
+    Some(
+        row_sums(bases, rows, magnitudes, progress)?
+            .into_iter()
+            .sum(),
+    )
 }
 
 /// Several sums of equally many terms each: sum `i` of the result is
@@ -354,13 +358,13 @@ fn row_sums(
     bases: &Bases,
     rows: Rows,
     magnitudes: Magnitudes<'_>,
-    watch: Watch<'_>,
+    progress: Progress<'_>,
 ) -> Option<Vec<G1Projective>> {
     let c = bases.window_bits(rows.terms, magnitudes.bits);
     let digits = magnitudes.recode(c);
     let regions = regions(&rows, &digits);
     let sums =
-        in_any_form!(&bases.0, points => points.region_sums(&rows, &digits, &regions, watch))?;
+        in_any_form!(&bases.0, points => points.region_sums(&rows, &digits, &regions, progress))?;
     // Regions lie row by row, windows from the highest down.
     let each = regions.len() / rows.rows;
     let join = |sums: &[G1Projective]| {

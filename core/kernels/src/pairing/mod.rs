@@ -1,9 +1,9 @@
 //! Products of pairings.
 
 #[cfg(target_arch = "x86_64")]
-pub(crate) mod vectors;
+pub(crate) mod simd;
 
-use crate::{detect, G1Projective, Path};
+use crate::{detect, Backend, G1Projective};
 use ark_bn254::{Bn254, Fq12, G2Affine};
 use ark_ec::pairing::Pairing;
 use std::sync::OnceLock;
@@ -13,7 +13,7 @@ pub struct Prepared {
     point: G2Affine,
     plain: OnceLock<<Bn254 as Pairing>::G2Prepared>,
     #[cfg(target_arch = "x86_64")]
-    lines: vectors::Lines,
+    lines: simd::Lines,
 }
 
 impl From<G2Affine> for Prepared {
@@ -22,7 +22,7 @@ impl From<G2Affine> for Prepared {
             point,
             plain: OnceLock::new(),
             #[cfg(target_arch = "x86_64")]
-            lines: vectors::Lines::default(),
+            lines: simd::Lines::default(),
         }
     }
 }
@@ -44,13 +44,13 @@ pub fn pairing_product(pairs: &[(G1Projective, &Prepared)]) -> Fq12 {
 }
 
 /// As [`pairing_product`], on a given path.
-pub fn pairing_product_on(path: Path, pairs: &[(G1Projective, &Prepared)]) -> Fq12 {
+pub fn pairing_product_on(backend: Backend, pairs: &[(G1Projective, &Prepared)]) -> Fq12 {
     #[cfg(target_arch = "x86_64")]
-    if let Some(product) = vectors::product(path, pairs) {
+    if let Some(product) = simd::product(backend, pairs) {
         return product;
     }
     #[cfg(not(target_arch = "x86_64"))]
-    let _ = path;
+    let _ = backend;
     let (p, q): (Vec<_>, Vec<_>) = pairs.iter().map(|(p, q)| (*p, q.plain().clone())).unzip();
     Bn254::multi_pairing(p, q).0
 }

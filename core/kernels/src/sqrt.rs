@@ -1,7 +1,7 @@
 //! Square roots in the curve's field, many at once: as p = 3 mod 4, the root of a square x is x^((p+1)/4).
 
 use crate::modulus::{FqMod, Prime};
-use crate::{detect, Fq, Path};
+use crate::{detect, Backend, Fq};
 use ark_ff::Field;
 
 /// (p + 1)/4, from the highest digit of four bits down.
@@ -32,17 +32,17 @@ pub fn square_roots(x: &[Fq]) -> Vec<Option<Fq>> {
 }
 
 /// As [`square_roots`], on a given path.
-pub fn square_roots_on(path: Path, x: &[Fq]) -> Vec<Option<Fq>> {
+pub fn square_roots_on(backend: Backend, x: &[Fq]) -> Vec<Option<Fq>> {
     #[cfg(target_arch = "x86_64")]
-    let roots = match path {
-        Path::Portable(_) => None,
-        Path::Avx2(path) => Some(crate::avx2::roots(path.simd(), x)),
-        Path::Avx512(path) => Some(crate::avx512::roots(path.simd(), x)),
-        Path::Ifma(path) => Some(crate::ifma::roots(path, x)),
+    let roots = match backend {
+        Backend::Portable(_) => None,
+        Backend::Avx2(backend) => Some(crate::avx2::roots(backend.simd(), x)),
+        Backend::Avx512(backend) => Some(crate::avx512::roots(backend.simd(), x)),
+        Backend::Ifma(backend) => Some(crate::ifma::roots(backend, x)),
     };
     #[cfg(not(target_arch = "x86_64"))]
     let roots: Option<Vec<Fq>> = {
-        let _ = path;
+        let _ = backend;
         None
     };
     let Some(roots) = roots else {

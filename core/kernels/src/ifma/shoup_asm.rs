@@ -12,7 +12,7 @@
 //! `t - 8 p floor(q / 8)` lies from 0 to 17 p, and as it is below 2^260, all is taken modulo that.
 
 use super::field::E;
-use super::prepared::{Folded, Uniform, EIGHTFOLD, LOWERED};
+use super::shoup::{Folded, Uniform, EIGHTFOLD, LOWERED};
 use super::{kernels, Simd};
 use std::arch::{asm, x86_64::__m512i as M};
 
@@ -86,7 +86,7 @@ macro_rules! round {
 macro_rules! products {
     ($name:ident, $n:tt, $factor:ty, $size:literal, $load:literal, $all:literal) => {
         kernels! {
-            /// Products as `prepared` describes them.
+            /// Products as `shoup` describes them.
             #[inline]
             pub(super) fn $name(_s: Simd, a: &[E; 2], c: [&$factor; 2]) -> [E; 2] {
                 let (t0, t1, t2, t3, t4): (M, M, M, M, M);

@@ -1,15 +1,15 @@
 //! Square roots, sixteen at once.
 
+use super::backend::Ifma;
 use super::field::E;
 use super::modulus::FqMod;
-use super::path::Ifma;
 use super::{kernels, Simd};
-use crate::roots::EXPONENT;
+use crate::sqrt::EXPONENT;
 use crate::Fq;
 use ark_ff::{AdditiveGroup, Field};
 
 /// The square root of each element that has one; of the others anything.
-pub(crate) fn roots(path: Ifma, x: &[Fq]) -> Vec<Fq> {
+pub(crate) fn roots(backend: Ifma, x: &[Fq]) -> Vec<Fq> {
     let mut out = Vec::with_capacity(x.len().next_multiple_of(16));
     for chunk in x.chunks(16) {
         let mut both = [[Fq::ZERO; 8]; 2];
@@ -17,7 +17,7 @@ pub(crate) fn roots(path: Ifma, x: &[Fq]) -> Vec<Fq> {
             *to = *x;
         }
         // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
-        out.extend_from_slice(unsafe { power(path.simd(), &both) }.as_flattened());
+        out.extend_from_slice(unsafe { power(backend.simd(), &both) }.as_flattened());
     }
     out.truncate(x.len());
     out

@@ -4,7 +4,7 @@ use super::complete::{add, twice, Homogeneous};
 use super::field::Lanes;
 use super::modulus::FqMod;
 use super::{kernels, Simd};
-use crate::msm::few::{digits, jacobian, DIGITS, WINDOW};
+use crate::msm::straus::{digits, jacobian, DIGITS, WINDOW};
 use crate::{Fq, Fr, G1Affine, G1Projective};
 use ark_ec::AffineRepr;
 use ark_ff::AdditiveGroup;

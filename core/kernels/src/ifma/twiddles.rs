@@ -1,7 +1,7 @@
 //! The factors of a transform, in the order in which it reads them.
 
 use super::modulus::FrMod;
-use super::prepared::{Folded, Narrow, Uniform};
+use super::shoup::{Folded, Narrow, Uniform};
 use super::{kernels, Simd};
 use crate::twiddles::Levels;
 use crate::Fr;
@@ -19,7 +19,7 @@ const LONG: usize = 1 << 11;
 pub(crate) type Inner<F> = [F; 7];
 
 /// The factors of the last three levels of each block.
-pub(crate) enum Within {
+pub(crate) enum InnerTwiddles {
     Folded(Vec<Inner<Folded>>),
     Narrow(Vec<Inner<Narrow>>),
 }
@@ -29,7 +29,7 @@ pub(crate) struct Table {
     /// The factors of levels whose blocks are at least two packs, and where each level begins.
     factors: Vec<Uniform>,
     starts: Vec<usize>,
-    pub within: Within,
+    pub within: InnerTwiddles,
     /// Whether the first block of each level has the factor 1, and the second the root of -1.
     pub plain: bool,
 }
@@ -48,9 +48,9 @@ impl Table {
         }
         let inner = (outer, packs.div_ceil(BLOCK));
         let within = if packs < LONG {
-            Within::Folded(lanes(levels, inner, |x| folded(s, x)))
+            InnerTwiddles::Folded(lanes(levels, inner, |x| folded(s, x)))
         } else {
-            Within::Narrow(lanes(levels, inner, |x| narrow(s, x)))
+            InnerTwiddles::Narrow(lanes(levels, inner, |x| narrow(s, x)))
         };
         Table {
             factors: table,

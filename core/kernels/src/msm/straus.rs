@@ -3,7 +3,7 @@
 
 #[cfg(target_arch = "x86_64")]
 use crate::{avx2, avx512, ifma, Fq};
-use crate::{detect, msm, Fr, G1Affine, G1Projective, Path, Scalars};
+use crate::{detect, msm, Backend, Fr, G1Affine, G1Projective, Scalars};
 use ark_ec::{AffineRepr, CurveGroup};
 #[cfg(target_arch = "x86_64")]
 use ark_ff::Field;
@@ -20,20 +20,20 @@ const FEW: usize = 16;
 pub(crate) type Term = (Fr, G1Affine);
 
 /// The sum of `x P` for the terms `(x, P)` of each list. Meant for a few dozen terms in all.
-pub fn sums_of_few(lists: &[Vec<(Fr, G1Affine)>]) -> Vec<G1Projective> {
-    sums_of_few_on(detect(), lists)
+pub fn small_msms(lists: &[Vec<(Fr, G1Affine)>]) -> Vec<G1Projective> {
+    small_msms_on(detect(), lists)
 }
 
-/// As [`sums_of_few`], on a given path.
-pub fn sums_of_few_on(path: Path, lists: &[Vec<(Fr, G1Affine)>]) -> Vec<G1Projective> {
-    match path {
+/// As [`small_msms`], on a given path.
+pub fn small_msms_on(backend: Backend, lists: &[Vec<(Fr, G1Affine)>]) -> Vec<G1Projective> {
+    match backend {
         #[cfg(target_arch = "x86_64")]
-        Path::Ifma(path) => by_lanes(lists, |lanes| ifma::sums(path.simd(), lanes)),
+        Backend::Ifma(backend) => by_lanes(lists, |lanes| ifma::sums(backend.simd(), lanes)),
         #[cfg(target_arch = "x86_64")]
-        Path::Avx512(path) => by_lanes(lists, |lanes| avx512::sums(path.simd(), lanes)),
+        Backend::Avx512(backend) => by_lanes(lists, |lanes| avx512::sums(backend.simd(), lanes)),
         #[cfg(target_arch = "x86_64")]
-        Path::Avx2(path) => by_lanes(lists, |lanes| avx2::sums(path.simd(), lanes)),
-        Path::Portable(_) => lists.iter().map(|terms| sum(terms)).collect(),
+        Backend::Avx2(backend) => by_lanes(lists, |lanes| avx2::sums(backend.simd(), lanes)),
+        Backend::Portable(_) => lists.iter().map(|terms| sum(terms)).collect(),
     }
 }
 

@@ -9,7 +9,7 @@ use super::field::{each, E};
 use super::vector::{Lanes, LANES};
 use super::{kernels, Simd};
 use crate::modulus::FqMod;
-use crate::pairing::vectors::{coefficients, from_coefficients, power_of_p, Line, X};
+use crate::pairing::simd::{coefficients, from_coefficients, power_of_p, Line, X};
 use crate::Fq;
 use ark_bn254::{Config, Fq12, Fq2};
 use ark_ec::bn::BnConfig;
@@ -19,7 +19,7 @@ use ark_ff::{AdditiveGroup, CyclotomicMultSubgroup, Field};
 type Part = [Lanes; 3];
 
 /// Elements of Fq12 = Fq2(w) with w^6 = 9 + i, by powers of w.
-type Twelve = [Part; 6];
+type Fq12Lanes = [Part; 6];
 
 /// The product of what the loop of Miller gives for each pair: the lines of a point of G2, and x/y and 1/y of a point of G1.
 pub(crate) fn miller(s: Simd, pairs: &[(&[Line], (Fq, Fq))]) -> Fq12 {
@@ -133,7 +133,7 @@ kernels! {
     }
 
     /// `f` times the line of this number for each pair.
-    fn by_lines(s: Simd, mut f: Twelve, pairs: &[(&[Line], (Fq, Fq))], number: usize) -> Twelve {
+    fn by_lines(s: Simd, mut f: Fq12Lanes, pairs: &[(&[Line], (Fq, Fq))], number: usize) -> Fq12Lanes {
         for pairs in pairs.chunks(LANES) {
             // Lanes without a pair have the line 1.
             let (mut line, mut scales) = ([[Fq::ZERO; LANES]; 4], [[Fq::ZERO; LANES]; 2]);
@@ -159,7 +159,7 @@ kernels! {
         f
     }
 
-    fn square(s: Simd, f: &Twelve) -> Twelve {
+    fn square(s: Simd, f: &Fq12Lanes) -> Fq12Lanes {
         // Each by 1 and by w^6, and twice that.
         let mut by = [[[Part::default(); 6]; 2]; 2];
         for k in 0..6 {

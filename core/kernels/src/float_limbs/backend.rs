@@ -2,13 +2,13 @@
 
 use super::field::{E, TOGETHER};
 use super::vector::{Lanes, LANES};
-use super::{combine, fft, kept, kept_coset, kernels, Simd};
+use super::{cached_coset_table, cached_tables, combine, fft, kernels, Simd};
 use crate::invert::batch_invert_serial;
 use crate::modulus::FrMod;
+use crate::simd::{assert_same_len, enter, vector_kernels, vectors};
 use crate::sum::Sum;
 use crate::twiddles::Levels;
-use crate::vectors::{enter, same, vector_kernels, vectors};
-use crate::{Coset, FieldPath, Fr, Portable, Twiddles};
+use crate::{Coset, FieldBackend, Fr, Portable, Twiddles};
 use ark_ff::Field;
 
 /// Field vectors in floating-point digits. [`Vectors::detect`] gives one where the processor allows.
@@ -79,7 +79,7 @@ impl Vectors {
 
     fn twiddles(self, twiddles: &Twiddles) -> &[Table; 2] {
         let levels = || [self.table(&twiddles.forward), self.table(&twiddles.inverse)];
-        kept(twiddles).get_or_init(levels)
+        cached_tables(twiddles).get_or_init(levels)
     }
 
     /// Transforms too short for two packs, by way of the portable path.
@@ -91,11 +91,11 @@ impl Vectors {
     }
 }
 
-impl FieldPath for Vectors {
+impl FieldBackend for Vectors {
     vectors!(LANES);
 
     fn add_scaled_integers(self, dst: &mut [Lanes], src: &[u64], signed: bool, c: Fr) {
-        same(dst.len() * Self::WIDTH, src.len());
+        assert_same_len(dst.len() * Self::WIDTH, src.len());
         let digits = [c, c * Fr::from(1u64 << 51)].map(|c| self.0.splat::<FrMod>(c));
         enter!(add_scaled_integers(self, dst, src, signed, &digits))
     }
@@ -105,7 +105,7 @@ impl FieldPath for Vectors {
     }
 
     fn fft(self, x: &mut [Lanes], twiddles: &Twiddles) {
-        same(x.len() * Self::WIDTH, twiddles.len);
+        assert_same_len(x.len() * Self::WIDTH, twiddles.len);
         if x.len() < 2 {
             return self.short(x, |x| Portable.fft(x, twiddles));
         }
@@ -115,17 +115,17 @@ impl FieldPath for Vectors {
     }
 
     fn coset_fft(self, x: &mut [Lanes], coset: &Coset) {
-        same(x.len() * Self::WIDTH, coset.len);
+        assert_same_len(x.len() * Self::WIDTH, coset.len);
         if x.len() < 2 {
             return self.short(x, |x| Portable.coset_fft(x, coset));
         }
-        let table = kept_coset(coset).get_or_init(|| self.table(&coset.levels));
+        let table = cached_coset_table(coset).get_or_init(|| self.table(&coset.levels));
         // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
         unsafe { fft::forward(self.0, x, table) }
     }
 
     fn ifft(self, x: &mut [Lanes], twiddles: &Twiddles) {
-        same(x.len() * Self::WIDTH, twiddles.len);
+        assert_same_len(x.len() * Self::WIDTH, twiddles.len);
         if x.len() < 2 {
             return self.short(x, |x| Portable.ifft(x, twiddles));
         }

@@ -5,24 +5,24 @@
 //! Generics cannot replace the double compilation: `#[target_feature]` applies to a function, not to
 //! its type parameters.
 
-#[path = "../affine/lanes.rs"]
+#[path = "../affine/simd.rs"]
 mod affine;
+mod backend;
 mod combine;
 mod curve;
-mod few;
 mod fft;
 mod field;
 mod modulus;
 mod multiples;
 mod pairing;
-mod path;
 mod points;
-mod roots;
+mod sqrt;
+mod straus;
 
-use super::{kept, kept_coset, kernels, vector, Simd};
+use super::{cached_coset_table, cached_tables, kernels, vector, Simd};
 pub(crate) use affine::multiply;
-pub(crate) use few::sums;
+pub(crate) use backend::Table;
+pub use backend::Vectors;
 pub(crate) use pairing::{hard_part, miller};
-pub(crate) use path::Table;
-pub use path::Vectors;
-pub(crate) use roots::roots;
+pub(crate) use sqrt::roots;
+pub(crate) use straus::sums;

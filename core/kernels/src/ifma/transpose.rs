@@ -1,7 +1,7 @@
 //! Blocks of eight packs turned round, so that levels within packs become levels between packs.
 
 use super::field::Lanes;
-use super::table::BLOCK;
+use super::twiddles::BLOCK;
 use super::{kernels, Simd};
 use std::arch::x86_64::*;
 
@@ -12,7 +12,7 @@ const FOURS: [[u64; 8]; 2] = [[0, 1, 2, 3, 8, 9, 10, 11], [4, 5, 6, 7, 12, 13, 1
 
 kernels! {
     /// Lane `l` of pack `r` changes places with lane `r` of pack `l`.
-    pub fn turn(s: Simd, x: &mut [Lanes; BLOCK]) {
+    pub fn transpose(s: Simd, x: &mut [Lanes; BLOCK]) {
         for limb in 0..5 {
             let mut v = [s.set(0); BLOCK];
             for (v, x) in v.iter_mut().zip(x.iter()) {

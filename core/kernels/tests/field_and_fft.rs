@@ -3,30 +3,30 @@
 use ark_ff::{AdditiveGroup, BigInt, Field, PrimeField, UniformRand};
 use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
 use zkp_kernels::{
-    batch_invert, on_path, root_of_unity, FieldPath, Fr, Path, Portable, Sum, Twiddles,
+    batch_invert, on_backend, root_of_unity, Backend, FieldBackend, Fr, Portable, Sum, Twiddles,
     MAX_PRODUCTS, MAX_SMALL,
 };
 
 /// Runs a test on each path that this processor has.
-macro_rules! on_every_path {
+macro_rules! on_every_backend {
     ($($name:ident => $test:ident;)*) => {
         $(#[test]
         fn $name() {
-            for path in Path::available() {
-                on_path!(path, p => $test(p));
+            for backend in Backend::available() {
+                on_backend!(backend, p => $test(p));
             }
         })*
     };
 }
 
-on_every_path! {
+on_every_backend! {
     vectors_agree_with_arkworks => vectors;
     sums_agree_with_arkworks => sums;
     inverses_agree_with_arkworks => inverses;
     inner_products_agree_with_arkworks => inner_products;
     long_chains_stay_reduced => chains;
-    transforms_agree_with_evaluation => evaluation;
-    transforms_agree_with_the_portable_path => long_transforms;
+    ffts_agree_with_evaluation => evaluation;
+    ffts_agree_with_the_portable_backend => long_ffts;
 }
 
 /// Elements where carries and reductions are at their edges, in value or in Montgomery form.
@@ -89,19 +89,19 @@ fn integers(rng: &mut StdRng, n: usize) -> Vec<u64> {
     out
 }
 
-fn pack<P: FieldPath>(p: P, x: &[Fr]) -> Vec<P::Pack> {
+fn pack<P: FieldBackend>(p: P, x: &[Fr]) -> Vec<P::Pack> {
     let mut out = vec![P::Pack::default(); x.len() / P::WIDTH];
     p.load(&mut out, x);
     out
 }
 
-fn unpack<P: FieldPath>(p: P, x: &[P::Pack]) -> Vec<Fr> {
+fn unpack<P: FieldBackend>(p: P, x: &[P::Pack]) -> Vec<Fr> {
     let mut out = vec![Fr::ONE; x.len() * P::WIDTH];
     p.store(&mut out, x);
     out
 }
 
-fn vectors<P: FieldPath>(p: P) {
+fn vectors<P: FieldBackend>(p: P) {
     let rng = &mut StdRng::seed_from_u64(10);
     for n in [0, 8, 16, 72, 6400] {
         let (x, y, z) = (samples(rng, n), samples(rng, n), samples(rng, n));
@@ -137,7 +137,7 @@ fn vectors<P: FieldPath>(p: P) {
 
 /// Every number of products of every kind, small coefficients up to their limit, and operands that are
 /// nowhere smaller than a settled element may be.
-fn sums<P: FieldPath>(p: P) {
+fn sums<P: FieldBackend>(p: P) {
     let rng = &mut StdRng::seed_from_u64(20);
     let n = 64;
     let small: [&[i64]; 9] = [
@@ -215,7 +215,7 @@ fn sums<P: FieldPath>(p: P) {
     }
 }
 
-fn inverses<P: FieldPath>(p: P) {
+fn inverses<P: FieldBackend>(p: P) {
     let rng = &mut StdRng::seed_from_u64(11);
     for n in [0, 8, 80, 16400] {
         for x in [samples(rng, n), vec![Fr::ZERO; n], vec![-Fr::ONE; n]] {
@@ -227,7 +227,7 @@ fn inverses<P: FieldPath>(p: P) {
     }
 }
 
-fn inner_products<P: FieldPath>(p: P) {
+fn inner_products<P: FieldBackend>(p: P) {
     let rng = &mut StdRng::seed_from_u64(12);
     for n in [0, 8, 504, 512, 520, 8192] {
         for (x, y) in [
@@ -241,7 +241,7 @@ fn inner_products<P: FieldPath>(p: P) {
 }
 
 /// Many operations without a round trip: a bound that creeps would show.
-fn chains<P: FieldPath>(p: P) {
+fn chains<P: FieldBackend>(p: P) {
     let rng = &mut StdRng::seed_from_u64(13);
     let n = 1024;
     let (mut x, y) = (samples(rng, n), samples(rng, n));
@@ -274,7 +274,7 @@ fn chains<P: FieldPath>(p: P) {
     assert_eq!(unpack(p, &a), x);
 }
 
-fn evaluation<P: FieldPath>(p: P) {
+fn evaluation<P: FieldBackend>(p: P) {
     let rng = &mut StdRng::seed_from_u64(14);
     for log in 2..9 {
         let n = 1usize << log;
@@ -307,7 +307,7 @@ fn evaluation<P: FieldPath>(p: P) {
     }
 }
 
-fn long_transforms<P: FieldPath>(p: P) {
+fn long_ffts<P: FieldBackend>(p: P) {
     let rng = &mut StdRng::seed_from_u64(15);
     for log in 9..16 {
         let n = 1 << log;

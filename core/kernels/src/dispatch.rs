@@ -4,7 +4,7 @@ use crate::Portable;
 
 /// A path that this processor can take.
 #[derive(Clone, Copy, Debug)]
-pub enum Path {
+pub enum Backend {
     /// The arithmetic of arkworks, for every processor.
     Portable(Portable),
     /// Four lanes with AVX2 and FMA.
@@ -18,47 +18,47 @@ pub enum Path {
     Ifma(crate::Ifma),
 }
 
-/// The same expression for the path, whichever it is: `on_path!(path, p => expression)`.
+/// The same expression for the path, whichever it is: `on_backend!(backend, p => expression)`.
 #[macro_export]
-macro_rules! on_path {
-    ($path:expr, $p:ident => $e:expr) => {
-        match $path {
-            $crate::Path::Portable($p) => $e,
+macro_rules! on_backend {
+    ($backend:expr, $p:ident => $e:expr) => {
+        match $backend {
+            $crate::Backend::Portable($p) => $e,
             #[cfg(target_arch = "x86_64")]
-            $crate::Path::Avx2($p) => $e,
+            $crate::Backend::Avx2($p) => $e,
             #[cfg(target_arch = "x86_64")]
-            $crate::Path::Avx512($p) => $e,
+            $crate::Backend::Avx512($p) => $e,
             #[cfg(target_arch = "x86_64")]
-            $crate::Path::Ifma($p) => $e,
+            $crate::Backend::Ifma($p) => $e,
         }
     };
 }
 
-impl Path {
+impl Backend {
     /// The path of this name, `portable`, `avx2`, `avx512` or `ifma`, if there is one and this processor can take it.
     pub fn named(name: &str) -> Option<Self> {
         match name {
-            "portable" => Some(Path::Portable(Portable)),
+            "portable" => Some(Backend::Portable(Portable)),
             #[cfg(target_arch = "x86_64")]
-            "avx2" => crate::Avx2::detect().map(Path::Avx2),
+            "avx2" => crate::Avx2::detect().map(Backend::Avx2),
             #[cfg(target_arch = "x86_64")]
-            "avx512" => crate::Avx512::detect().map(Path::Avx512),
+            "avx512" => crate::Avx512::detect().map(Backend::Avx512),
             #[cfg(target_arch = "x86_64")]
-            "ifma" => crate::Ifma::detect().map(Path::Ifma),
+            "ifma" => crate::Ifma::detect().map(Backend::Ifma),
             _ => None,
         }
     }
 
-    /// The name that [`Path::named`] takes.
+    /// The name that [`Backend::named`] takes.
     pub fn name(self) -> &'static str {
         match self {
-            Path::Portable(_) => "portable",
+            Backend::Portable(_) => "portable",
             #[cfg(target_arch = "x86_64")]
-            Path::Avx2(_) => "avx2",
+            Backend::Avx2(_) => "avx2",
             #[cfg(target_arch = "x86_64")]
-            Path::Avx512(_) => "avx512",
+            Backend::Avx512(_) => "avx512",
             #[cfg(target_arch = "x86_64")]
-            Path::Ifma(_) => "ifma",
+            Backend::Ifma(_) => "ifma",
         }
     }
 
@@ -66,7 +66,7 @@ impl Path {
     pub fn available() -> Vec<Self> {
         ["ifma", "avx512", "avx2", "portable"]
             .into_iter()
-            .filter_map(Path::named)
+            .filter_map(Backend::named)
             .collect()
     }
 }
@@ -74,12 +74,12 @@ impl Path {
 /// The path named by the environment variable `ZKP_NB_KERNELS`, else the fastest one. A name that
 /// is unknown, or means a path that this processor cannot take, is passed over, which is said once
 /// on the standard error stream.
-pub fn detect() -> Path {
-    let fastest = || Path::available().first().copied();
+pub fn detect() -> Backend {
+    let fastest = || Backend::available().first().copied();
     match std::env::var("ZKP_NB_KERNELS") {
-        Ok(name) if !name.is_empty() => Path::named(&name).or_else(|| {
-            PASSED_OVER.call_once(|| {
-                let names: Vec<_> = Path::available().iter().map(|p| p.name()).collect();
+        Ok(name) if !name.is_empty() => Backend::named(&name).or_else(|| {
+            WARNED.call_once(|| {
+                let names: Vec<_> = Backend::available().iter().map(|p| p.name()).collect();
                 eprintln!(
                     "ZKP_NB_KERNELS={name:?} is no path that this processor can take. It takes {}; {} is used.",
                     names.join(", "),
@@ -90,7 +90,7 @@ pub fn detect() -> Path {
         }),
         _ => fastest(),
     }
-    .unwrap_or(Path::Portable(Portable))
+    .unwrap_or(Backend::Portable(Portable))
 }
 
-static PASSED_OVER: std::sync::Once = std::sync::Once::new();
+static WARNED: std::sync::Once = std::sync::Once::new();

@@ -1,7 +1,7 @@
 //! Square roots on every path, beside those of arkworks.
 
 use ark_ff::{AdditiveGroup, Field};
-use zkp_kernels::{square_roots, square_roots_on, Fq, Path};
+use zkp_kernels::{square_roots, square_roots_on, Backend, Fq};
 
 #[test]
 fn roots_are_those_of_squares() {
@@ -14,12 +14,12 @@ fn roots_are_those_of_squares() {
     }
     some.push(x.square());
     some.push(-x.square());
-    for path in Path::available() {
+    for backend in Backend::available() {
         for n in [0, 1, 7, 8, 15, 16, 17, 33, some.len()] {
-            let found = square_roots_on(path, &some[..n]);
+            let found = square_roots_on(backend, &some[..n]);
             assert_eq!(found.len(), n);
             for (x, y) in some.iter().zip(&found) {
-                assert_eq!(y.is_some(), x.sqrt().is_some(), "{x} by {}", path.name());
+                assert_eq!(y.is_some(), x.sqrt().is_some(), "{x} by {}", backend.name());
                 assert!(y.is_none_or(|y| y.square() == *x));
             }
         }

@@ -20,13 +20,13 @@
 //! Blocks within a pack, the last two or three levels, are done on two packs at once, which are
 //! shuffled so that all lower halves lie in one register element and all upper halves in the other.
 
+use super::backend::Factors;
 use super::field::{each, E};
 use super::multiples::Prepared;
-use super::path::Factors;
 use super::vector::{Lanes, LANES};
 use super::{kernels, Simd, Table};
 use crate::modulus::FrMod;
-use crate::vectors::quarters;
+use crate::simd::quarters;
 use crate::Fr;
 
 /// Of two packs the lower halves of blocks of twice `HALF` lanes, and the upper ones; its own inverse.

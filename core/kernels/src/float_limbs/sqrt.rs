@@ -4,7 +4,7 @@ use super::field::E;
 use super::vector::LANES;
 use super::{kernels, Simd};
 use crate::modulus::FqMod;
-use crate::roots::EXPONENT;
+use crate::sqrt::EXPONENT;
 use crate::Fq;
 use ark_ff::{AdditiveGroup, Field};
 

@@ -3,14 +3,14 @@
 use super::Prepared;
 use crate::invert::batch_invert_serial;
 use crate::modulus::FqMod;
-use crate::{avx2, avx512, ifma, Fq, G1Projective, Path};
+use crate::{avx2, avx512, ifma, Backend, Fq, G1Projective};
 use ark_bn254::{Config, Fq12, Fq2, Fq6, G2Affine};
 use ark_ec::bn::{BnConfig, G2Prepared};
 use ark_ff::{AdditiveGroup, Field};
 use std::sync::OnceLock;
 
 /// `None` where the path has no way of its own, or a line is not as [`Line`] has it.
-pub(super) fn product(path: Path, pairs: &[(G1Projective, &Prepared)]) -> Option<Fq12> {
+pub(super) fn product(backend: Backend, pairs: &[(G1Projective, &Prepared)]) -> Option<Fq12> {
     let proper =
         |(p, q): &&(G1Projective, &Prepared)| *p != G1Projective::ZERO && !q.point.infinity;
     let (points, with): (Vec<G1Projective>, Vec<&Prepared>) =
@@ -28,21 +28,21 @@ pub(super) fn product(path: Path, pairs: &[(G1Projective, &Prepared)]) -> Option
         let pairs = lines.zip(&scales).map(|(lines, by)| Some((lines?, *by)));
         pairs.collect::<Option<Vec<_>>>()
     };
-    Some(match path {
-        Path::Portable(_) => return None,
-        Path::Avx2(path) => {
-            let f = avx2::miller(path.simd(), &lines()?);
-            avx2::hard_part(path.simd(), &easy_part(f))
+    Some(match backend {
+        Backend::Portable(_) => return None,
+        Backend::Avx2(backend) => {
+            let f = avx2::miller(backend.simd(), &lines()?);
+            avx2::hard_part(backend.simd(), &easy_part(f))
         }
-        Path::Avx512(path) => {
-            let f = avx512::miller(path.simd(), &lines()?);
-            avx512::hard_part(path.simd(), &easy_part(f))
+        Backend::Avx512(backend) => {
+            let f = avx512::miller(backend.simd(), &lines()?);
+            avx512::hard_part(backend.simd(), &easy_part(f))
         }
-        Path::Ifma(path) => {
-            let packed = with.iter().map(|q| q.lines.packed(path, &q.point));
+        Backend::Ifma(backend) => {
+            let packed = with.iter().map(|q| q.lines.packed(backend, &q.point));
             let pairs = packed.zip(&scales).map(|(lines, by)| Some((lines?, *by)));
-            let f = ifma::miller(path, &pairs.collect::<Option<Vec<_>>>()?);
-            ifma::hard_part(path, &easy_part(f))
+            let f = ifma::miller(backend, &pairs.collect::<Option<Vec<_>>>()?);
+            ifma::hard_part(backend, &easy_part(f))
         }
     })
 }
@@ -80,8 +80,8 @@ impl Lines {
         lines.as_deref()
     }
 
-    fn packed(&self, path: ifma::Ifma, point: &G2Affine) -> Option<&ifma::Lines> {
-        let pack = || Some(ifma::Lines::new(path, self.plain(point)?));
+    fn packed(&self, backend: ifma::Ifma, point: &G2Affine) -> Option<&ifma::Lines> {
+        let pack = || Some(ifma::Lines::new(backend, self.plain(point)?));
         self.packed.get_or_init(pack).as_ref()
     }
 }

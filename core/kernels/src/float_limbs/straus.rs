@@ -11,10 +11,10 @@ use super::affine::{products_of, squares_of, tables_of, third, Bundle, Digits, T
 use super::field::E;
 use super::vector::{Mask, LANES};
 use super::{kernels, Simd};
-use crate::affine::multiplier::DIGITS;
+use crate::affine::glv::DIGITS;
 use crate::affine::Multiplier;
 use crate::modulus::FqMod;
-use crate::msm::few::{jacobian, sum, Term};
+use crate::msm::straus::{jacobian, sum, Term};
 use crate::{Fq, Fr, G1Affine, G1Projective};
 use ark_bn254::g1;
 use ark_ec::AffineRepr;

@@ -2,11 +2,11 @@
 
 use super::field::{Lanes, E};
 use super::modulus::{FrMod, MASK};
-use super::table::{self, Table};
+use super::twiddles::{self, Table};
 use super::{combine, fft, ifft, kernels, Simd};
 use crate::invert::batch_invert_serial;
-use crate::vectors::{enter, same, vector_kernels, vectors};
-use crate::{Coset, FieldPath, Fr, Portable, Sum, Twiddles};
+use crate::simd::{assert_same_len, enter, vector_kernels, vectors};
+use crate::{Coset, FieldBackend, Fr, Portable, Sum, Twiddles};
 use ark_ff::Field;
 use std::arch::x86_64::*;
 
@@ -37,7 +37,7 @@ impl Ifma {
             let table = |levels| Table::new(self.0, twiddles.len / 8, levels);
             // The second factor of a level is the root of -1 or, here, its inverse.
             let root = twiddles.inverse.factors[1] * twiddles.len_inv;
-            let last = [twiddles.len_inv, root].map(|x| table::single(self.0, x));
+            let last = [twiddles.len_inv, root].map(|x| twiddles::single(self.0, x));
             let inverse = Inverse {
                 table: table(&twiddles.inverse),
                 last,
@@ -55,11 +55,11 @@ impl Ifma {
     }
 }
 
-impl FieldPath for Ifma {
+impl FieldBackend for Ifma {
     vectors!(8);
 
     fn add_scaled_integers(self, dst: &mut [Lanes], src: &[u64], signed: bool, c: Fr) {
-        same(dst.len() * 8, src.len());
+        assert_same_len(dst.len() * 8, src.len());
         // Reducing by as many words as an integer has makes up for the power of two.
         let times = |bits: u64| self.0.splat::<FrMod>(c * Fr::from(2u64).pow([bits]));
         enter!(add_scaled_integers(
@@ -76,7 +76,7 @@ impl FieldPath for Ifma {
     }
 
     fn fft(self, x: &mut [Lanes], twiddles: &Twiddles) {
-        same(x.len() * Self::WIDTH, twiddles.len);
+        assert_same_len(x.len() * Self::WIDTH, twiddles.len);
         if x.len() < 2 {
             return self.short(x, |x| Portable.fft(x, twiddles));
         }
@@ -86,7 +86,7 @@ impl FieldPath for Ifma {
     }
 
     fn coset_fft(self, x: &mut [Lanes], coset: &Coset) {
-        same(x.len() * Self::WIDTH, coset.len);
+        assert_same_len(x.len() * Self::WIDTH, coset.len);
         if x.len() < 2 {
             return self.short(x, |x| Portable.coset_fft(x, coset));
         }
@@ -98,7 +98,7 @@ impl FieldPath for Ifma {
     }
 
     fn ifft(self, x: &mut [Lanes], twiddles: &Twiddles) {
-        same(x.len() * Self::WIDTH, twiddles.len);
+        assert_same_len(x.len() * Self::WIDTH, twiddles.len);
         if x.len() < 2 {
             return self.short(x, |x| Portable.ifft(x, twiddles));
         }

@@ -4,8 +4,8 @@
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
 use zkp_kernels::{
-    msm_bases, msm_rows, on_path, Bases, FieldPath, Fr, G1Affine, G1Projective, Path, Portable,
-    Rows, Scalars, Twiddles,
+    msm_bases, msm_rows, on_backend, Backend, Bases, FieldBackend, Fr, G1Affine, G1Projective,
+    Portable, Rows, Scalars, Twiddles,
 };
 
 /// Multiples of the generator, by bits.
@@ -39,10 +39,10 @@ fn sums() {
     let scalars = [1u16, 1, 7, 0, 3, 3, 2, u16::MAX, 1];
     let terms = || bases.iter().zip(scalars);
     let each: Vec<_> = terms().map(|(p, k)| multiple(k, *p)).collect();
-    for path in Path::available() {
-        let kept = Bases::with_path(path, &bases);
+    for backend in Backend::available() {
+        let kept = Bases::with_backend(backend, &bases);
         let sum = msm_bases(&kept, 0..9, Scalars::U16(&scalars));
-        assert_eq!(sum, each.iter().sum::<G1Projective>(), "{}", path.name());
+        assert_eq!(sum, each.iter().sum::<G1Projective>(), "{}", backend.name());
         let rows = Rows {
             rows: 3,
             terms: 3,
@@ -58,7 +58,7 @@ fn sums() {
     }
 }
 
-fn vectors<P: FieldPath>(p: P, name: &str) {
+fn vectors<P: FieldBackend>(p: P, name: &str) {
     let n = 32;
     let x: Vec<Fr> = (0..n).map(|i| Fr::from(i) - Fr::from(5u64)).collect();
     let mut a = vec![P::Pack::default(); x.len() / P::WIDTH];
@@ -88,8 +88,8 @@ fn vectors<P: FieldPath>(p: P, name: &str) {
 }
 
 #[test]
-fn vectors_and_transforms() {
-    for path in Path::available() {
-        on_path!(path, p => vectors(p, path.name()));
+fn vectors_and_ffts() {
+    for backend in Backend::available() {
+        on_backend!(backend, p => vectors(p, backend.name()));
     }
 }

@@ -16,7 +16,7 @@ struct Digits<'a> {
     multiples: usize,
 }
 
-/// `dst`, as [`crate::FieldPath::combine`] describes it.
+/// `dst`, as [`crate::FieldBackend::combine`] describes it.
 pub(super) fn combine(s: Simd, dst: &mut [Lanes], sum: &Sum<'_, Lanes>) {
     sum.check(dst.len());
     let mut scaled = [[0.0; 5]; MAX_PRODUCTS];
@@ -39,7 +39,7 @@ fn is_unit(k: i64) -> bool {
 }
 
 /// A sum that is settled when more would not fit.
-struct Total {
+struct Accumulator {
     sum: E,
     /// What its absolute value is at most, in hundredths of p.
     size: usize,
@@ -62,7 +62,7 @@ struct Group {
 impl Simd {
     /// `total + x`, x normal. What is added has at least 105 hundredths, so that no more than four come together.
     #[inline(always)]
-    fn gain(self, total: &mut Total, x: &E, size: usize) {
+    fn gain(self, total: &mut Accumulator, x: &E, size: usize) {
         if total.size + size > MOST {
             total.sum = self.settle::<FrMod>(total.sum);
             total.size = FRESH;
@@ -73,7 +73,7 @@ impl Simd {
 
     /// Adds `a b`. Of n products the sum, reduced, is at most `(1.05^2 n / 2.645 + 0.63) p`.
     #[inline(always)]
-    fn take(self, group: &mut Group, total: &mut Total, a: &Lanes, b: &E) {
+    fn take(self, group: &mut Group, total: &mut Accumulator, a: &Lanes, b: &E) {
         if group.inside == 0 {
             group.columns = self.starts(group.left.min(TOGETHER));
         }
@@ -106,7 +106,7 @@ kernels! {
             return;
         }
         for (i, d) in dst.iter_mut().enumerate() {
-            let mut total = Total { sum: start.0, size: start.1 };
+            let mut total = Accumulator { sum: start.0, size: start.1 };
             let mut group = Group { columns: s.starts(0), inside: 0, left: products };
             for (a, b) in sum.products {
                 s.take(&mut group, &mut total, &a[i], &s.load(&b[i]));

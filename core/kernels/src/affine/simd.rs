@@ -10,7 +10,7 @@
 
 use super::points::{Lanes, Mask, E, LANES};
 use super::{kernels, Simd};
-use crate::affine::multiplier::*;
+use crate::affine::glv::*;
 use crate::modulus::FqMod;
 use crate::{Fq, G1Affine};
 use ark_bn254::g1::Config;
@@ -66,19 +66,19 @@ impl Simd {
     /// The digit times the point of each lane: sums of two settled elements at most, not normal.
     #[inline(always)]
     pub(super) fn term(self, table: &Table, digits: &Digits) -> [E; 2] {
-        let [x, turned, y] = &table[0];
-        let (mut x, mut turned, mut y) = (self.load(x), self.load(turned), self.load(y));
+        let [x, phi_x, y] = &table[0];
+        let (mut x, mut phi_x, mut y) = (self.load(x), self.load(phi_x), self.load(y));
         for (factor, multiple) in table.iter().enumerate().skip(1) {
             let this = self.chosen(digits, FACTOR, factor as Digit);
             x = self.select(this, &x, &self.load(&multiple[0]));
-            turned = self.select(this, &turned, &self.load(&multiple[1]));
+            phi_x = self.select(this, &phi_x, &self.load(&multiple[1]));
             y = self.select(this, &y, &self.load(&multiple[2]));
         }
         let once: Mask = self.chosen(digits, TURNS, ONCE);
         let twice: Mask = self.chosen(digits, TURNS, TWICE);
         // As 1 + w + w^2 = 0.
-        let back = self.sub(&self.zero(), &self.add(&x, &turned));
-        let x = self.select(twice, &self.select(once, &x, &turned), &back);
+        let back = self.sub(&self.zero(), &self.add(&x, &phi_x));
+        let x = self.select(twice, &self.select(once, &x, &phi_x), &back);
         let negative = self.chosen(digits, NEGATIVE, NEGATIVE);
         let opposite = self.sub(&self.zero(), &y);
         [x, self.select(negative, &y, &opposite)]
@@ -205,11 +205,11 @@ kernels! {
         let w = s.broadcast(s.splat::<FqMod>(Config::ENDO_COEFFS[0]));
         for (sums, tables) in sums.as_chunks::<2>().0.iter().zip(tables.as_chunks_mut::<2>().0) {
             let x = [s.load(&sums[0].x), s.load(&sums[1].x)];
-            let turned = products_of(s, [&x[0], &x[1]], [&w; 2]);
+            let phi_x = products_of(s, [&x[0], &x[1]], [&w; 2]);
             for l in 0..2 {
-                let [to_x, to_turned, to_y] = &mut tables[l][factor];
+                let [to_x, to_phi_x, to_y] = &mut tables[l][factor];
                 (*to_x, *to_y) = (sums[l].x, sums[l].y);
-                s.store(to_turned, turned[l]);
+                s.store(to_phi_x, phi_x[l]);
             }
         }
     }

@@ -6,7 +6,7 @@
 
 use super::field::{Lanes, E};
 use super::modulus::{complement, multiple, FrMod, Modulus, MASK};
-use super::{product, Simd};
+use super::{shoup_asm, Simd};
 use std::arch::x86_64::*;
 
 /// Products lie this many p around zero at most.
@@ -53,13 +53,13 @@ impl Factor for Uniform {
     #[inline(always)]
     fn products(s: Simd, a: &[E; 2], c: [&Self; 2]) -> [E; 2] {
         // SAFETY: `s` proves that the CPU has the kernel's target features.
-        unsafe { product::uniform_two(s, a, c) }
+        unsafe { shoup_asm::uniform_two(s, a, c) }
     }
 
     #[inline(always)]
     fn products_by(&self, s: Simd, a: &[E; 2]) -> [E; 2] {
         // SAFETY: `s` proves that the CPU has the kernel's target features.
-        unsafe { product::uniform_one(s, a, [self; 2]) }
+        unsafe { shoup_asm::uniform_one(s, a, [self; 2]) }
     }
 }
 
@@ -68,13 +68,13 @@ impl Factor for Folded {
     #[inline(always)]
     fn products(s: Simd, a: &[E; 2], c: [&Self; 2]) -> [E; 2] {
         // SAFETY: `s` proves that the CPU has the kernel's target features.
-        unsafe { product::folded_two(s, a, c) }
+        unsafe { shoup_asm::folded_two(s, a, c) }
     }
 
     #[inline(always)]
     fn products_by(&self, s: Simd, a: &[E; 2]) -> [E; 2] {
         // SAFETY: `s` proves that the CPU has the kernel's target features.
-        unsafe { product::folded_one(s, a, [self; 2]) }
+        unsafe { shoup_asm::folded_one(s, a, [self; 2]) }
     }
 }
 

@@ -2,7 +2,7 @@
 //! kernels need not, and then a kernel of the processor does the work.
 
 /// Equal lengths.
-pub(crate) fn same(n: usize, m: usize) {
+pub(crate) fn assert_same_len(n: usize, m: usize) {
     assert_eq!(n, m, "operands of different lengths");
 }
 
@@ -34,20 +34,20 @@ macro_rules! enter {
 }
 pub(crate) use enter;
 
-/// The operations of [`crate::FieldPath`] on vectors, for a path that holds a `Simd`, in a module that
-/// has a kernel for each of them, `Lanes`, `FrMod`, `INVERT_BATCH`, and [`same`] and [`enter`].
+/// The operations of [`crate::FieldBackend`] on vectors, for a path that holds a `Simd`, in a module that
+/// has a kernel for each of them, `Lanes`, `FrMod`, `INVERT_BATCH`, and [`assert_same_len`] and [`enter`].
 macro_rules! vectors {
     ($width:expr) => {
         type Pack = Lanes;
         const WIDTH: usize = $width;
 
         fn load(self, dst: &mut [Lanes], src: &[Fr]) {
-            same(dst.len() * Self::WIDTH, src.len());
+            assert_same_len(dst.len() * Self::WIDTH, src.len());
             enter!(load(self, dst, src))
         }
 
         fn store(self, dst: &mut [Fr], src: &[Lanes]) {
-            same(dst.len(), src.len() * Self::WIDTH);
+            assert_same_len(dst.len(), src.len() * Self::WIDTH);
             enter!(store(self, dst, src))
         }
 
@@ -57,35 +57,35 @@ macro_rules! vectors {
         }
 
         fn add(self, dst: &mut [Lanes], a: &[Lanes], b: &[Lanes]) {
-            same(dst.len(), a.len());
-            same(dst.len(), b.len());
+            assert_same_len(dst.len(), a.len());
+            assert_same_len(dst.len(), b.len());
             enter!(add(self, dst, a, b))
         }
 
         fn sub(self, dst: &mut [Lanes], a: &[Lanes], b: &[Lanes]) {
-            same(dst.len(), a.len());
-            same(dst.len(), b.len());
+            assert_same_len(dst.len(), a.len());
+            assert_same_len(dst.len(), b.len());
             enter!(sub(self, dst, a, b))
         }
 
         fn mul(self, dst: &mut [Lanes], a: &[Lanes], b: &[Lanes]) {
-            same(dst.len(), a.len());
-            same(dst.len(), b.len());
+            assert_same_len(dst.len(), a.len());
+            assert_same_len(dst.len(), b.len());
             enter!(mul(self, dst, a, b))
         }
 
         fn add_assign(self, dst: &mut [Lanes], a: &[Lanes]) {
-            same(dst.len(), a.len());
+            assert_same_len(dst.len(), a.len());
             enter!(add_assign(self, dst, a))
         }
 
         fn sub_assign(self, dst: &mut [Lanes], a: &[Lanes]) {
-            same(dst.len(), a.len());
+            assert_same_len(dst.len(), a.len());
             enter!(sub_assign(self, dst, a))
         }
 
         fn mul_assign(self, dst: &mut [Lanes], a: &[Lanes]) {
-            same(dst.len(), a.len());
+            assert_same_len(dst.len(), a.len());
             enter!(mul_assign(self, dst, a))
         }
 
@@ -100,19 +100,19 @@ macro_rules! vectors {
         }
 
         fn add_scaled(self, dst: &mut [Lanes], a: &[Lanes], c: Fr) {
-            same(dst.len(), a.len());
+            assert_same_len(dst.len(), a.len());
             let c = self.0.splat::<FrMod>(c);
             enter!(add_scaled(self, dst, a, c))
         }
 
         fn add_mul(self, dst: &mut [Lanes], a: &[Lanes], b: &[Lanes]) {
-            same(dst.len(), a.len());
-            same(dst.len(), b.len());
+            assert_same_len(dst.len(), a.len());
+            assert_same_len(dst.len(), b.len());
             enter!(add_mul(self, dst, a, b))
         }
 
         fn dot(self, a: &[Lanes], b: &[Lanes]) -> Fr {
-            same(a.len(), b.len());
+            assert_same_len(a.len(), b.len());
             enter!(dot(self, a, b)).iter().sum()
         }
 

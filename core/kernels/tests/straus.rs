@@ -2,7 +2,7 @@
 
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
-use zkp_kernels::{sums_of_few_on, Fr, G1Affine, G1Projective, Path};
+use zkp_kernels::{small_msms_on, Backend, Fr, G1Affine, G1Projective};
 
 #[test]
 fn a_few_terms_are_added_up_as_many_are() {
@@ -28,24 +28,24 @@ fn a_few_terms_are_added_up_as_many_are() {
     terms.push((-Fr::from(18u64), g));
     terms.extend((0..20u64).map(|k| (Fr::from(k).pow([99]), point(k))));
     let sum = |terms: &[(Fr, G1Affine)]| terms.iter().map(|(x, p)| *p * x).sum::<G1Projective>();
-    for path in Path::available() {
+    for backend in Backend::available() {
         for n in 0..=terms.len() {
             for m in [0, n / 3, n] {
                 let (one, two) = terms[..n].split_at(m);
                 let lists = [one.to_vec(), two.to_vec(), vec![], terms[n..].to_vec()];
-                let sums = sums_of_few_on(path, &lists);
+                let sums = small_msms_on(backend, &lists);
                 assert_eq!(
                     sums,
                     lists.map(|terms| sum(&terms)),
                     "{n} by {}",
-                    path.name()
+                    backend.name()
                 );
             }
         }
         let many: Vec<_> = (0..19).map(|n| terms[n..n + 3].to_vec()).collect();
         let known: Vec<_> = many.iter().map(|terms| sum(terms)).collect();
-        assert_eq!(sums_of_few_on(path, &many), known);
-        assert!(sums_of_few_on(path, &[]).is_empty());
+        assert_eq!(small_msms_on(backend, &many), known);
+        assert!(small_msms_on(backend, &[]).is_empty());
     }
 }
 
@@ -61,7 +61,7 @@ fn different_points_are_added_up() {
         .map(|[x, k]| (*x, (g * k).into_affine()))
         .collect();
     let known: Vec<G1Projective> = terms.iter().map(|(x, p)| *p * x).collect();
-    for path in Path::available() {
+    for backend in Backend::available() {
         for lengths in [[20, 2, 1, 1, 0], [63, 9, 3, 3, 5], [0, 0, 1, 0, 0]] {
             let mut start = 0;
             let (lists, sums): (Vec<_>, Vec<_>) = lengths
@@ -75,7 +75,7 @@ fn different_points_are_added_up() {
                 })
                 .into_iter()
                 .unzip();
-            assert_eq!(sums_of_few_on(path, &lists), sums, "{}", path.name());
+            assert_eq!(small_msms_on(backend, &lists), sums, "{}", backend.name());
         }
     }
 }
