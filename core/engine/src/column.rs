@@ -110,7 +110,7 @@ impl Cells {
     /// The cells at some positions of lanes of `data` rows, position by position and lane after
     /// lane; the last lane is filled up with zeros.
     pub fn by_position(&self, data: usize, positions: Range<usize>) -> Cells {
-        fn turn<T>(v: &[T], zero: T, data: usize, positions: Range<usize>) -> Vec<T>
+        fn transpose<T>(v: &[T], zero: T, data: usize, positions: Range<usize>) -> Vec<T>
         where
             T: Copy + Send + Sync,
         {
@@ -132,11 +132,11 @@ impl Cells {
             out
         }
         match self {
-            Cells::I64(v) => Cells::I64(turn(v, 0, data, positions)),
-            Cells::U64(v) => Cells::U64(turn(v, 0, data, positions)),
-            Cells::U16(v) => Cells::U16(turn(v, 0, data, positions)),
-            Cells::Bool(v) => Cells::Bool(turn(v, 0, data, positions)),
-            Cells::Field(v) => Cells::Field(turn(v, Fr::ZERO, data, positions)),
+            Cells::I64(v) => Cells::I64(transpose(v, 0, data, positions)),
+            Cells::U64(v) => Cells::U64(transpose(v, 0, data, positions)),
+            Cells::U16(v) => Cells::U16(transpose(v, 0, data, positions)),
+            Cells::Bool(v) => Cells::Bool(transpose(v, 0, data, positions)),
+            Cells::Field(v) => Cells::Field(transpose(v, Fr::ZERO, data, positions)),
         }
     }
 }

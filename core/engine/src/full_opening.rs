@@ -15,7 +15,7 @@ use crate::key::VerificationKey;
 use crate::srs::{Grid, Srs};
 use crate::task::Task;
 use crate::transcript::{commitment_blinding, Transcript};
-use crate::verifier::{holds, Sides};
+use crate::verifier::{holds, PairingTerms};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field, One};
 use rayon::prelude::*;
@@ -31,7 +31,7 @@ pub const BYTES: usize = 96;
 const HASHED: usize = 1 << 12;
 
 /// A table with all that its commitments hold.
-pub struct Opened<'a> {
+pub struct OpenedTable<'a> {
     pub depth: usize,
     pub columns: &'a [&'a Column],
     /// For which the blinding of each column is derived.
@@ -43,8 +43,8 @@ pub struct Opened<'a> {
 }
 
 /// A table on its grid.
-struct Placed<'a> {
-    table: &'a Opened<'a>,
+struct GridTable<'a> {
+    table: &'a OpenedTable<'a>,
     /// Those that hold rows, one at least, as the first holds the blinding.
     lanes: usize,
     depths: Arc<Domain>,
@@ -54,7 +54,7 @@ struct Placed<'a> {
 }
 
 /// What is drawn when the table is fixed.
-struct Drawn {
+struct Challenges {
     transcript: Transcript,
     /// Weights of the columns.
     rho: Vec<Fr>,
@@ -63,8 +63,8 @@ struct Drawn {
     lagrange: Vec<Fr>,
 }
 
-impl<'a> Placed<'a> {
-    fn new(table: &'a Opened<'a>, srs_id: &[u8; 32]) -> Result<Self> {
+impl<'a> GridTable<'a> {
+    fn new(table: &'a OpenedTable<'a>, srs_id: &[u8; 32]) -> Result<Self> {
         let n = table.columns.len();
         if n == 0 || [table.labels.len(), table.commitments.len()] != [n; 2] {
             return argument("an opening takes columns, each with a label and a commitment");
@@ -81,7 +81,7 @@ impl<'a> Placed<'a> {
             return argument(format!("{rows} rows do not fit into depth {}", table.depth));
         }
         let blinding = |label: &&[u8]| commitment_blinding(table.seed, srs_id, table.depth, label);
-        Ok(Placed {
+        Ok(GridTable {
             table,
             lanes,
             depths: Domain::of(table.depth),
@@ -92,7 +92,7 @@ impl<'a> Placed<'a> {
 
     /// Fixes set-up, commitments, every cell and every blinding value before anything is drawn: a holder must not be
     /// given other cells that happen to have the same fold.
-    fn draw(&self, srs_id: &[u8; 32]) -> Result<Drawn> {
+    fn draw(&self, srs_id: &[u8; 32]) -> Result<Challenges> {
         let table = self.table;
         let mut transcript = Transcript::default();
         transcript.absorb("protocol", b"zkp-opening/1");
@@ -116,7 +116,7 @@ impl<'a> Placed<'a> {
         let rho = transcript.challenge("rho");
         let beta = transcript.challenge("beta");
         let unlucky = || Error::Argument("a challenge lies on a subgroup in use".into());
-        Ok(Drawn {
+        Ok(Challenges {
             rho: powers(rho, table.columns.len()),
             beta,
             lagrange: self.depths.lagrange(beta).ok_or_else(unlucky)?,
@@ -125,7 +125,7 @@ impl<'a> Placed<'a> {
     }
 
     /// Adds the cells of lane `j` of `f*`, but for its blinding, to those in `lane`, which are 0.
-    fn combine(&self, drawn: &Drawn, j: usize, lane: &mut [Fr]) {
+    fn combine(&self, drawn: &Challenges, j: usize, lane: &mut [Fr]) {
         let rows = self.table.columns[0].rows();
         let start = (j * self.depths.data()).min(rows);
         let range = start..(start + lane.len()).min(rows);
@@ -135,7 +135,7 @@ impl<'a> Placed<'a> {
     }
 
     /// `f*(beta, b_j)` for all lanes of `H_B'`.
-    fn fold(&self, drawn: &Drawn) -> Vec<Fr> {
+    fn fold(&self, drawn: &Challenges) -> Vec<Fr> {
         let data = self.depths.data();
         let new = || Zeroizing::new(vec![Fr::ZERO; data]);
         let lanes = (0..self.lanes).into_par_iter().map_init(new, |lane, j| {
@@ -176,19 +176,19 @@ fn digest_of(cells: &Cells) -> [u8; 32] {
 }
 
 /// How the cells of the quotient are committed to.
-struct Work {
+struct QuotientPlan {
     /// From depth sums, which narrow columns have since their commitment; else all columns together in one sum.
     by_position: bool,
     units: u64,
 }
 
-impl Work {
-    fn of(table: &Opened, srs_id: &[u8; 32]) -> Self {
+impl QuotientPlan {
+    fn of(table: &OpenedTable, srs_id: &[u8; 32]) -> Self {
         let missing = |c: &&&Column| c.known_depth_sums(srs_id, table.depth).is_none();
         let sums = table.columns.iter().filter(missing);
         let apart: u64 = sums.map(|c| 2 * units(&c.cells.scalars())).sum();
         let together = units(&Scalars::Field(&[]));
-        Work {
+        QuotientPlan {
             by_position: apart <= together,
             units: apart.min(together) * table.columns[0].rows() as u64,
         }
@@ -197,8 +197,8 @@ impl Work {
 
 /// `sum f*_ij / (a_i - beta) G_ij` over the data cells.
 fn from_depth_sums(
-    on: &Placed,
-    drawn: &Drawn,
+    on: &GridTable,
+    drawn: &Challenges,
     grid: &Grid,
     srs_id: &[u8; 32],
     inverses: &[Fr],
@@ -214,8 +214,8 @@ fn from_depth_sums(
 
 /// The same from the cells, some lanes at a time.
 fn from_cells(
-    on: &Placed,
-    drawn: &Drawn,
+    on: &GridTable,
+    drawn: &Challenges,
     grid: &Grid,
     inverses: &[Fr],
     task: &Task,
@@ -244,11 +244,11 @@ fn from_cells(
 /// # Errors
 /// [`Error::Argument`] where columns, labels and commitments do not fit each other; [`Error::Setup`];
 /// [`Error::Interrupted`].
-pub fn open_table(srs: &Srs, table: &Opened, task: &Task) -> Result<[u8; BYTES]> {
-    let on = Placed::new(table, srs.id())?;
+pub fn open_table(srs: &Srs, table: &OpenedTable, task: &Task) -> Result<[u8; BYTES]> {
+    let on = GridTable::new(table, srs.id())?;
     let grid = srs.grid(table.depth, on.lanes, task)?;
     let monomials = srs.monomials(on.along.size, task)?;
-    let work = Work::of(table, srs.id());
+    let work = QuotientPlan::of(table, srs.id());
     task.expect(work.units);
     let mut drawn = on.draw(srs.id())?;
     let folded = on.fold(&drawn);
@@ -291,8 +291,8 @@ pub fn open_table(srs: &Srs, table: &Opened, task: &Task) -> Result<[u8; BYTES]>
 ///
 /// # Errors
 /// [`Error::Rejected`] where they are not; [`Error::Argument`] as [`open_table`].
-pub fn check_table(key: &VerificationKey, table: &Opened, opening: &[u8]) -> Result<()> {
-    let on = Placed::new(table, key.srs_id())?;
+pub fn check_table(key: &VerificationKey, table: &OpenedTable, opening: &[u8]) -> Result<()> {
+    let on = GridTable::new(table, key.srs_id())?;
     let shape = (table.depth, on.along.size);
     key.fold(shape)?;
     let Ok(opening) = <&[u8; BYTES]>::try_from(opening) else {
@@ -325,7 +325,7 @@ pub fn check_table(key: &VerificationKey, table: &Opened, opening: &[u8]) -> Res
         (-xi * horner(&polynomial, z), G1Affine::generator()),
         (xi * z, last),
     ]);
-    let sides = Sides {
+    let sides = PairingTerms {
         shape,
         terms: [
             terms,

@@ -23,7 +23,7 @@ struct Reader<'a> {
 }
 
 /// A point that was read, by its number.
-type Place = usize;
+type PointIndex = usize;
 
 impl<'a> Reader<'a> {
     fn take(&mut self) -> Result<&'a [u8; 32]> {
@@ -35,14 +35,14 @@ impl<'a> Reader<'a> {
         Ok(first)
     }
 
-    fn point(&mut self, label: &'static str) -> Result<Place> {
+    fn point(&mut self, label: &'static str) -> Result<PointIndex> {
         let bytes = self.take()?;
         self.transcript.absorb(label, bytes);
         self.points.push((label, bytes));
         Ok(self.points.len() - 1)
     }
 
-    fn points(&mut self, label: &'static str, n: usize) -> Result<Vec<Place>> {
+    fn points(&mut self, label: &'static str, n: usize) -> Result<Vec<PointIndex>> {
         (0..n).map(|_| self.point(label)).collect()
     }
 
@@ -124,7 +124,7 @@ pub fn verify_all(key: &VerificationKey, claims: &[Claim]) -> Result<()> {
 }
 
 /// A random weight for each but the first.
-fn weighted(sides: Vec<Sides>) -> Result<Vec<(Fr, Sides)>> {
+fn weighted(sides: Vec<PairingTerms>) -> Result<Vec<(Fr, PairingTerms)>> {
     let weights = std::iter::once(Ok(Fr::ONE)).chain(std::iter::repeat_with(random_weight));
     let pairs = weights.zip(sides);
     pairs.map(|(weight, sides)| Ok((weight?, sides))).collect()
@@ -138,7 +138,7 @@ fn random_weight() -> Result<Fr> {
 }
 
 /// The sums of points of G1 that are paired with `[1]2, V_{A,B'}, [tau^B]2, [tau]2`.
-pub(crate) struct Sides {
+pub(crate) struct PairingTerms {
     /// `A` and `B'`
     pub shape: (usize, usize),
     pub terms: [Vec<(Fr, G1Affine)>; 4],
@@ -150,7 +150,7 @@ impl Claim<'_> {
     }
 
     /// Everything but the product of pairings.
-    fn sides(&self, key: &VerificationKey) -> Result<Sides> {
+    fn sides(&self, key: &VerificationKey) -> Result<PairingTerms> {
         let (program, proof) = (self.program, self.proof);
         if self.commitments.len() != program.commitments.len() {
             return argument(format!(
@@ -179,12 +179,12 @@ impl Claim<'_> {
             points: Vec::new(),
         };
         let terms = combine(key.shapes.lanes, program, &commitments, &mut reader)?;
-        Ok(Sides { shape, terms })
+        Ok(PairingTerms { shape, terms })
     }
 }
 
 /// The product of the pairings of all claims, each to the power of its weight, is one.
-pub(crate) fn holds(key: &VerificationKey, claims: &[(Fr, Sides)]) -> Result<()> {
+pub(crate) fn holds(key: &VerificationKey, claims: &[(Fr, PairingTerms)]) -> Result<()> {
     let mut with: Vec<&Prepared> = Vec::new();
     let mut terms: Vec<Vec<(Fr, G1Affine)>> = Vec::new();
     for (weight, sides) in claims {
@@ -262,7 +262,7 @@ fn combine(
     let w_last = reader.point("W'")?;
     let xi = reader.challenge("xi");
     let points = reader.decode()?;
-    let at = |place: Place| points[place];
+    let at = |place: PointIndex| points[place];
 
     let largest = depth.size.max(all_lanes) as u64;
     if [beta, beta_lanes, zeta]
@@ -388,7 +388,7 @@ mod tests {
                 [Fr::ONE, -Fr::ONE].map(|x| {
                     let mut terms: [Vec<(Fr, G1Affine)>; 4] = Default::default();
                     terms[side].push((x, G1Affine::generator()));
-                    Sides { shape, terms }
+                    PairingTerms { shape, terms }
                 })
             };
             let alike = wrong().map(|sides| (Fr::ONE, sides));

@@ -5,7 +5,7 @@ mod srs;
 
 use ark_ff::{AdditiveGroup, UniformRand};
 use srs::srs;
-use zkp_engine::{check_table, commit, open_table, Cells, Column, Error, Opened, Task};
+use zkp_engine::{check_table, commit, open_table, Cells, Column, Error, OpenedTable, Task};
 use zkp_kernels::Fr;
 
 const SEED: [u8; 32] = [7; 32];
@@ -34,7 +34,7 @@ fn answer(
     let own: Vec<&Column> = own.iter().take(columns).collect();
     let labels = &LABELS[..columns];
     let commitments = commit(srs, depth, &own, labels, &SEED, &task).unwrap();
-    let opened = Opened {
+    let opened = OpenedTable {
         depth,
         columns: &own,
         labels,
@@ -52,7 +52,7 @@ fn answer(
     };
     edit(&mut held, &mut table);
     let held: Vec<Column> = held.map(|c| Column::new(c).unwrap()).into();
-    let held = Opened {
+    let held = OpenedTable {
         depth,
         columns: &held.iter().take(columns).collect::<Vec<_>>(),
         labels,

@@ -244,12 +244,12 @@ type PyTable = (
 
 fn with_table<T>(
     table: &PyTable,
-    work: impl FnOnce(&engine::Opened) -> PyResult<T>,
+    work: impl FnOnce(&engine::OpenedTable) -> PyResult<T>,
 ) -> PyResult<T> {
     let (depth, columns, labels, seed, commitments, context) = table;
     let commitments: Option<Vec<[u8; 32]>> =
         commitments.iter().map(|c| c[..].try_into().ok()).collect();
-    work(&engine::Opened {
+    work(&engine::OpenedTable {
         depth: *depth,
         columns: &columns.iter().map(|c| &c.get().0).collect::<Vec<_>>(),
         labels: &labels.iter().map(Vec::as_slice).collect::<Vec<_>>(),

@@ -41,7 +41,7 @@ pub enum Start {
 
 /// Who made a set-up.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Members {
+pub struct Participants {
     pub start: Start,
     /// The name and the id of each contribution, in order.
     pub contributions: Vec<(String, [u8; 32])>,
@@ -79,7 +79,7 @@ pub fn key(
 ///
 /// # Errors
 /// [`Error::Rejected`] where that does not hold.
-pub fn members(key: &VerificationKey) -> Result<Option<Members>> {
+pub fn members(key: &VerificationKey) -> Result<Option<Participants>> {
     let (points, ceremony) = key.parts();
     if ceremony.is_empty() {
         return Ok(None);
@@ -131,7 +131,7 @@ pub fn members(key: &VerificationKey) -> Result<Option<Members>> {
         }
         _ => Start::Elsewhere,
     };
-    Ok(Some(Members {
+    Ok(Some(Participants {
         start,
         contributions: record.named(),
     }))

@@ -11,6 +11,6 @@ mod powers;
 mod ptau;
 mod record;
 
-pub use certificate::{members, Members, Start};
+pub use certificate::{members, Participants, Start};
 pub use powers::Powers;
 pub use ptau::read as read_ptau;

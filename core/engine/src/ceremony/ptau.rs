@@ -118,7 +118,7 @@ fn read_g2(file: &mut impl Read) -> io::Result<G2Affine> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ceremony::{members, Members, Start};
+    use crate::ceremony::{members, Participants, Start};
     use crate::Task;
 
     /// Made with snarkjs 0.7.6: `powersoftau new bn128 8`, `contribute`, `beacon`.
@@ -132,7 +132,7 @@ mod tests {
         powers.check().unwrap();
         let folder = std::env::temp_dir().join(format!("zkp-engine-ptau-{}", std::process::id()));
         let of = |powers: &Powers| members(powers.install(&folder, &task).unwrap().key()).unwrap();
-        let none = Members {
+        let none = Participants {
             start: Start::Elsewhere,
             contributions: Vec::new(),
         };

@@ -1,7 +1,7 @@
 //! The constraint of a helper h, that it is a sum of fractions: `h D - N`, of which
 //! `N / D = sum n_i / d_i` is taken apart and put together again with fewer products.
 
-use super::factored::{commonest, without};
+use super::factoring::{commonest, without};
 use super::graph::{Graph, Value};
 use crate::program::{Node, Program};
 use ark_ff::Field;

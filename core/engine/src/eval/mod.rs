@@ -1,8 +1,8 @@
 //! Expressions compiled to slice operations.
 
 mod compile;
-mod factored;
-mod folded;
+mod constant_folding;
+mod factoring;
 mod fractions;
 mod graph;
 mod nodes;
@@ -12,7 +12,7 @@ mod tests;
 use crate::program::{Node, Program};
 use ark_ff::{AdditiveGroup, Field};
 use compile::Compiler;
-use folded::Folded;
+use constant_folding::FoldedConstants;
 use graph::{Graph, Value};
 use zkp_kernels::{FieldBackend, Fr, Sum};
 
@@ -131,7 +131,7 @@ impl Tape {
         roots: &[usize],
         wanted: impl Fn(&[Option<usize>]) -> Vec<O>,
     ) -> Self {
-        let folded = Folded::new(program, scalars, zero);
+        let folded = FoldedConstants::new(program, scalars, zero);
         let all: Vec<usize> = roots.iter().map(|r| folded.same[*r]).collect();
         let degrees: Vec<Option<usize>> = all.iter().map(|r| folded.degree(*r)).collect();
         let outputs: Vec<Output> = wanted(&degrees).into_iter().map(Into::into).collect();
@@ -153,7 +153,7 @@ impl Tape {
             let terms: Vec<(&usize, Value)> = values.by_ref().take(factors.len()).collect();
             let degree = terms.iter().filter_map(|t| degrees[*t.0]).max();
             let weighted = terms.iter().zip(factors).map(|(t, c)| t.1.times(c));
-            let sum = factored::sum(&mut graph, weighted.collect());
+            let sum = factoring::sum(&mut graph, weighted.collect());
             let (value, scale) = match (output, sum.expr) {
                 (Output::Sum(_), Some(expr)) => (Value::of(expr), sum.scale),
                 _ => (sum, Fr::ONE),

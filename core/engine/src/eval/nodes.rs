@@ -1,6 +1,6 @@
 //! From the nodes of a program to expressions.
 
-use super::folded::Folded;
+use super::constant_folding::FoldedConstants;
 use super::fractions::{self, Helper};
 use super::graph::{Graph, Value};
 use super::Source;
@@ -12,7 +12,7 @@ use zkp_kernels::Fr;
 pub fn values(
     graph: &mut Graph,
     program: &Program,
-    folded: &Folded,
+    folded: &FoldedConstants,
     roots: impl Iterator<Item = usize>,
 ) -> Vec<Value> {
     let roots: Vec<usize> = roots.collect();

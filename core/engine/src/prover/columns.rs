@@ -1,7 +1,7 @@
 //! The operands and aux columns (steps 1 and 2).
 
 use super::evaluation::load;
-use super::frequent::Combined;
+use super::frequent_values::Combined;
 use super::grid::{GridColumn, Source, Term};
 use super::{Prover, Witness, MIN_FAST_SIZE};
 use crate::commit::commit_cells;

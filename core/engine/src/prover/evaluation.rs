@@ -100,14 +100,14 @@ impl<P: FieldBackend> Publics<P> {
 /// other points.
 pub struct Evaluation<P: FieldBackend> {
     backend: P,
-    stretches: Vec<Stretch>,
+    stretches: Vec<LaneRun>,
     publics: Publics<P>,
     zero: Lane<P>,
 }
 
 /// Lanes from one on, on which the same public columns are zero and which lie inside the masks of
 /// the same sums.
-struct Stretch {
+struct LaneRun {
     first: usize,
     segments: Vec<Segment>,
     /// The columns that are read, rising.
@@ -180,7 +180,7 @@ impl<P: FieldBackend> Evaluation<P> {
             let segments: Vec<Segment> = ranges.map(|range| segment(*first, range)).collect();
             let columns = segments.iter().flat_map(|s| s.tape.columns.iter().copied());
             let columns: BTreeSet<usize> = columns.collect();
-            Stretch {
+            LaneRun {
                 first: *first,
                 segments,
                 columns: columns.into_iter().collect(),
@@ -199,7 +199,7 @@ impl<P: FieldBackend> Evaluation<P> {
         self.stretches.iter().flat_map(|s| &s.segments)
     }
 
-    fn stretch(&self, lane: usize) -> &Stretch {
+    fn stretch(&self, lane: usize) -> &LaneRun {
         let after = self.stretches.partition_point(|s| s.first <= lane);
         // The first stretch starts at lane 0.
         &self.stretches[after - 1]

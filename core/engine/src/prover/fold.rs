@@ -1,7 +1,7 @@
 //! The fold of the depth axis at `beta` (steps 5 and 7).
 
 use super::evaluation::{cut, load, present, store, zeros, Lane, BLOCK};
-use super::frequent::Combined;
+use super::frequent_values::Combined;
 use super::grid::GridColumn;
 use super::{backend_for, Polynomial, Prover, Witness};
 use crate::column::Column;
@@ -9,7 +9,7 @@ use crate::commit::{depth_sums, msm_of_cells, units, PIECE};
 use crate::domain::{Cosets, BLINDING};
 use crate::error::Result;
 use crate::eval::{Registers, Root, Tape};
-use crate::lanes::for_lanes;
+use crate::parallel::for_lanes;
 use crate::program::Node;
 use ark_ff::{AdditiveGroup, Field};
 use rayon::prelude::*;

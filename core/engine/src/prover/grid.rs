@@ -1,7 +1,7 @@
 //! Columns on the whole grid by their cells, of which a lane is computed whenever it is read: a
 //! lane takes about as long to convert as to fetch, and the grid would take thirty-two bytes a cell.
 
-use super::flat::{common, Flat};
+use super::constant_lanes::{common, ConstantLane};
 use super::Prover;
 use crate::column::Cells;
 use crate::domain::BLINDING;
@@ -32,9 +32,9 @@ impl GridColumn<'_> {
     }
 
     /// Lane `j`, of so many data cells, where each term is the same in all of them.
-    pub fn flat(&self, j: usize, data: usize) -> Option<Flat> {
+    pub fn flat(&self, j: usize, data: usize) -> Option<ConstantLane> {
         let value: Option<Fr> = self.terms.iter().map(|term| term.flat(j, data)).sum();
-        Some(Flat::new(value?, self.blinding_of(j)))
+        Some(ConstantLane::new(value?, self.blinding_of(j)))
     }
 }
 

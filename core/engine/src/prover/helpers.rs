@@ -21,7 +21,7 @@ const TOGETHER: usize = 1024;
 type Fractions = Vec<(usize, usize)>;
 
 /// The fractions of some helpers.
-struct All<P: FieldBackend> {
+struct HelperFractions<P: FieldBackend> {
     /// All numerators, then all denominators.
     terms: Evaluation<P>,
     /// How many each helper has.
@@ -29,7 +29,7 @@ struct All<P: FieldBackend> {
 }
 
 /// A fraction on some packs of a lane.
-struct Place {
+struct FractionSlice {
     /// The lane's number in its group.
     lane: usize,
     fraction: usize,
@@ -116,7 +116,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         };
         let publics = Publics::new(backend, self.program);
         let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
-        let all = All {
+        let all = HelperFractions {
             terms,
             counts: helpers.iter().map(|helper| helper.len()).collect(),
         };
@@ -161,7 +161,7 @@ impl<P: FieldBackend> Prover<'_, P> {
     fn fractions_of(
         &self,
         grid: &[GridColumn],
-        all: &All<P>,
+        all: &HelperFractions<P>,
         state: &mut State<P>,
         first: usize,
         range: &Range<usize>,
@@ -209,11 +209,11 @@ impl<P: FieldBackend> Prover<'_, P> {
     /// and its number there, from `end` on; returns where they end.
     fn fractions(
         &self,
-        all: &All<P>,
+        all: &HelperFractions<P>,
         state: &mut State<P>,
         (first, lane): (usize, usize),
         range: &Range<usize>,
-        places: &mut Vec<Place>,
+        places: &mut Vec<FractionSlice>,
         mut end: usize,
     ) -> usize {
         let j = first + lane;
@@ -226,7 +226,7 @@ impl<P: FieldBackend> Prover<'_, P> {
             let of_segment = places.len();
             let numbers = segment.roots().iter().map(|r| r.number);
             for fraction in numbers.filter(|f| *f < count) {
-                places.push(Place {
+                places.push(FractionSlice {
                     lane,
                     fraction,
                     packs: packs.clone(),

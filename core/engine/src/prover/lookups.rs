@@ -4,8 +4,8 @@
 //! first: that is one addition for each fraction of a row, and full scalars for the table's numbers alone. Where a
 //! lookup has one `v` in a whole lane, the sum of that lane's points serves, and is the same for all such lookups.
 
+use super::constant_lanes::common;
 use super::evaluation::{present, zeros, Evaluation, Lane as Packs, Publics, Workspace};
-use super::flat::common;
 use super::grid::{GridColumn, LaneReader};
 use super::Prover;
 use crate::commit::units;

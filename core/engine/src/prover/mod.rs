@@ -1,17 +1,17 @@
 //! The prover (specification: argument, section 6).
 
 mod columns;
+mod constant_lanes;
 mod evaluation;
-mod flat;
 mod fold;
-mod frequent;
+mod frequent_values;
 mod grid;
 mod helpers;
 mod lookups;
 mod openings;
 mod pass;
 mod quotient;
-mod secrets;
+mod randomness;
 mod sums;
 
 use crate::column::Column;
@@ -28,8 +28,8 @@ use crate::transcript::{Instance, Transcript};
 use ark_ec::CurveGroup;
 use ark_ff::AdditiveGroup;
 use lookups::Lookups;
+use randomness::Randomness;
 use rayon::prelude::*;
-use secrets::Secrets;
 use std::sync::Arc;
 use zkp_kernels::{
     detect, msm_bases, on_backend, Backend, Bases, FieldBackend, Fr, G1Projective, Portable,
@@ -118,7 +118,7 @@ struct Prover<'a, P> {
     blinds: Arc<Bases>,
     monomials: Arc<Bases>,
     srs_id: [u8; 32],
-    secrets: Secrets,
+    secrets: Randomness,
     transcript: Transcript,
     proof: Vec<u8>,
 }
@@ -146,7 +146,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
             blinds: srs.blinds(lanes, task)?,
             monomials: srs.monomials(monomials_needed(program.depth, lanes), task)?,
             srs_id: *srs.id(),
-            secrets: Secrets::new(instance)?,
+            secrets: Randomness::new(instance)?,
             transcript: instance.transcript(srs.id(), program),
             proof: Vec::with_capacity(program.proof_bytes()),
         })

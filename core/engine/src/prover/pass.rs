@@ -1,7 +1,7 @@
 //! What step 4 evaluates on one coset, or on the blinding cells.
 
 use super::evaluation::{add_weighted, Evaluation, Lane, Workspace};
-use super::sums::Inside;
+use super::sums::MaskInterior;
 use crate::eval::Root;
 use std::ops::Range;
 use zkp_kernels::{Coset, FieldBackend, Fr};
@@ -14,7 +14,7 @@ pub enum Class {
     /// determine it.
     Constraints(usize),
     /// The sums on lanes inside their mask, without it.
-    Inside(Inside),
+    MaskInterior(MaskInterior),
     /// The sums on other lanes.
     Sums,
 }
@@ -37,7 +37,7 @@ impl Roots {
         };
         match sum.checked_sub(self.masks.len()) {
             None => Class::Sums,
-            Some(sum) => Class::Inside(Inside {
+            Some(sum) => Class::MaskInterior(MaskInterior {
                 mask: self.masks[sum],
                 degree,
             }),

@@ -1,7 +1,7 @@
 //! `Q` from cosets of the depth axis (step 4).
 
+use super::constant_lanes::Basis;
 use super::evaluation::{present, store, zeros, Evaluation, Lane, Publics, Workspace};
-use super::flat::Basis;
 use super::grid::{GridColumn, LaneReader};
 use super::pass::{Class, Pass, Roots};
 use super::sums::GridSums;
@@ -9,7 +9,7 @@ use super::Prover;
 use crate::domain::{add_scaled, from_roots, horner, interpolate_few, Cosets, BLINDING};
 use crate::error::Result;
 use crate::eval::Output;
-use crate::lanes::for_lanes;
+use crate::parallel::for_lanes;
 use ark_ff::Field;
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
@@ -137,7 +137,7 @@ impl<P: FieldBackend> Prover<'_, P> {
             .map(|shift| domain.evaluate(&low, *shift))
             .collect();
         for (inside, on_axis) in &batching.sums.inside {
-            let others = (1..inside.degree).map(|c| sum_of(c - 1, Class::Inside(*inside)));
+            let others = (1..inside.degree).map(|c| sum_of(c - 1, Class::MaskInterior(*inside)));
             let values = [&on_axis[..]].into_iter().chain(others).collect();
             self.add_inside(&cosets, inside.mask, values, &mut on_cosets);
         }
@@ -202,7 +202,7 @@ impl<P: FieldBackend> Prover<'_, P> {
             let publics = coefficients.on_coset(backend, &coset);
             pass(publics, Some(coset), &|class| match class {
                 Class::Constraints(degree) => degree > c + 1,
-                Class::Inside(inside) => inside.degree > c + 1,
+                Class::MaskInterior(inside) => inside.degree > c + 1,
                 Class::Sums => sums > c + 1,
             })
         };

@@ -8,7 +8,7 @@ use super::Prover;
 use crate::domain::Cosets;
 use crate::error::Result;
 use crate::eval::Root;
-use crate::lanes::for_lanes;
+use crate::parallel::for_lanes;
 use ark_ff::{AdditiveGroup, Field};
 use std::collections::{BTreeMap, BTreeSet};
 use zkp_kernels::{FieldBackend, Fr, Portable};
@@ -16,7 +16,7 @@ use zkp_kernels::{FieldBackend, Fr, Portable};
 /// Lanes inside a mask, where the mask is the same polynomial on each and can be multiplied in
 /// after they are summed: the sum has one degree less, and its polynomial needs one coset less.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Inside {
+pub struct MaskInterior {
     /// Number of the mask.
     pub mask: usize,
     /// Degree of the expressions without it.
@@ -35,7 +35,7 @@ pub struct GridSums {
     /// `G_T`, where masks hide the blinding cells.
     pub values: Vec<Fr>,
     /// The share of the lanes inside masks, without these.
-    pub inside: BTreeMap<Inside, Vec<Fr>>,
+    pub inside: BTreeMap<MaskInterior, Vec<Fr>>,
 }
 
 impl<P: FieldBackend> Prover<'_, P> {
@@ -58,9 +58,9 @@ impl<P: FieldBackend> Prover<'_, P> {
     }
 
     /// What a root of [`Prover::sum_roots`] is summed with, if its mask is left out.
-    pub fn inside(&self, root: &Root) -> Option<Inside> {
+    pub fn inside(&self, root: &Root) -> Option<MaskInterior> {
         let sum = root.number.checked_sub(self.program.sums.len())?;
-        Some(Inside {
+        Some(MaskInterior {
             mask: self.program.sums[sum].mask,
             degree: root.degree.max(1),
         })
@@ -128,8 +128,8 @@ impl<P: FieldBackend> Prover<'_, P> {
         let publics = Publics::new(backend, self.program).by_lanes();
         let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
         let found = terms.all_segments().flat_map(|s| s.roots());
-        let places: BTreeSet<Option<Inside>> = found.map(|r| self.inside(r)).collect();
-        let places: Vec<Option<Inside>> = places.into_iter().collect();
+        let places: BTreeSet<Option<MaskInterior>> = found.map(|r| self.inside(r)).collect();
+        let places: Vec<Option<MaskInterior>> = places.into_iter().collect();
         let new = || State::<P> {
             workspace: terms.workspace(),
             reader: self.lane_reader(),

@@ -8,18 +8,18 @@ use zeroize::Zeroizing;
 use zkp_kernels::Fr;
 
 /// Expands 32 fresh bytes of the operating system; every use has a label of its own.
-pub struct Secrets {
+pub struct Randomness {
     seed: Zeroizing<[u8; 32]>,
     statement: [u8; 32],
 }
 
-impl Secrets {
+impl Randomness {
     pub fn new(instance: &Instance) -> Result<Self> {
         let mut seed = Zeroizing::new([0; 32]);
         getrandom::fill(&mut seed[..]).map_err(|e| {
             Error::Setup(format!("the operating system gives no random bytes: {e}"))
         })?;
-        Ok(Secrets {
+        Ok(Randomness {
             seed,
             statement: Sha256::digest(instance.statement).into(),
         })

@@ -50,7 +50,7 @@ impl<P: FieldBackend> Combiner<P> {
 type Numbers = FxHashMap<[u64; 4], u32>;
 
 /// The cells of `f*`.
-struct Told {
+struct ClassifiedCells {
     /// For each cell one more than the number of its value; zero where it has none.
     codes: Vec<u32>,
     /// Where the cells lie whose values have no number, zeros aside.
@@ -80,11 +80,11 @@ impl<P: FieldBackend> Prover<'_, P> {
             return Ok(None);
         };
         let data = self.grid.data();
-        let Told {
+        let ClassifiedCells {
             codes,
             places,
             others,
-        } = self.tell(combined, inverses, &numbers)?;
+        } = self.classify(combined, inverses, &numbers)?;
         let points = self.grid.bases.gather(0, &places);
         let others = msm_bases(&points, 0..places.len(), Scalars::Field(&others));
 
@@ -107,7 +107,12 @@ impl<P: FieldBackend> Prover<'_, P> {
     }
 
     /// Tells cells of frequent values from others.
-    fn tell(&self, combined: &Combined, inverses: &[Fr], numbers: &Numbers) -> Result<Told> {
+    fn classify(
+        &self,
+        combined: &Combined,
+        inverses: &[Fr],
+        numbers: &Numbers,
+    ) -> Result<ClassifiedCells> {
         let data = self.grid.data();
         let mut codes = vec![0; self.cells_in_use()];
         let of_lane = |combiner: &mut Combiner<P>, (j, codes): (usize, &mut [u32])| {
@@ -130,7 +135,7 @@ impl<P: FieldBackend> Prover<'_, P> {
             .collect::<Result<Vec<_>>>()?;
         let others = others.iter().flat_map(|of_lane| of_lane.iter().copied());
         let (places, others): (Vec<u32>, Vec<Fr>) = others.unzip();
-        Ok(Told {
+        Ok(ClassifiedCells {
             codes,
             places,
             others: Zeroizing::new(others),

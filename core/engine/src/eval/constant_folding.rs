@@ -5,7 +5,7 @@ use ark_ff::AdditiveGroup;
 use zkp_kernels::Fr;
 
 /// What is known of the nodes of a program before it is run.
-pub struct Folded {
+pub struct FoldedConstants {
     /// Values of the nodes that are the same everywhere.
     pub known: Vec<Option<Fr>>,
     /// For each node one before it that has the same values, or itself.
@@ -13,7 +13,7 @@ pub struct Folded {
     degrees: Vec<usize>,
 }
 
-impl Folded {
+impl FoldedConstants {
     /// `zero` says which columns and public columns are zero.
     pub fn new(program: &Program, scalars: &[Option<Fr>], zero: impl Fn(Node) -> bool) -> Self {
         let mut known = scalars.to_vec();
@@ -54,7 +54,7 @@ impl Folded {
                 Node::Constant(_) | Node::Challenge(_) | Node::Inv(_) | Node::Fractions(_) => 0,
             };
         }
-        Folded {
+        FoldedConstants {
             known,
             same,
             degrees,

@@ -13,16 +13,16 @@ use zkp_kernels::{Coset, FieldBackend, Fr, Portable, Sum};
 
 /// A flat lane of a column.
 #[derive(ZeroizeOnDrop)]
-pub struct Flat {
+pub struct ConstantLane {
     value: Fr,
     /// `b_i - v`
     offsets: [Fr; BLINDING],
 }
 
-impl Flat {
+impl ConstantLane {
     pub fn new(value: Fr, blinding: [Fr; BLINDING]) -> Self {
         let offsets = blinding.map(|cell| cell - value);
-        Flat { value, offsets }
+        ConstantLane { value, offsets }
     }
 
     /// Its value at a point, from those of all Lagrange polynomials there.
