@@ -1,6 +1,6 @@
 //! Ceremonies: set-ups that several people make together.
 
-use crate::watch::watch;
+use crate::progress::run_with_progress;
 use crate::{pool, to_python, Srs};
 use pyo3::prelude::*;
 use pyo3::types::PyBytes;
@@ -87,7 +87,7 @@ impl Ceremony {
         name: &str,
         progress: Option<Bound<'py, PyAny>>,
     ) -> PyResult<Bound<'py, PyBytes>> {
-        let id = watch(py, &pool::ALL, progress, |task| {
+        let id = run_with_progress(py, &pool::ALL, progress, |task| {
             let mut held = self.held();
             let mut powers = held.take().ok_or_else(stopped)?;
             let id = powers.contribute(name, task)?;
@@ -104,7 +104,7 @@ impl Ceremony {
         folder: PathBuf,
         progress: Option<Bound<'_, PyAny>>,
     ) -> PyResult<Srs> {
-        let srs = watch(py, &pool::ALL, progress, |task| {
+        let srs = run_with_progress(py, &pool::ALL, progress, |task| {
             (self.held().as_ref().ok_or_else(stopped)?).install(&folder, task)
         })?;
         Ok(Srs { srs: srs.into() })

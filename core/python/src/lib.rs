@@ -3,10 +3,11 @@
 mod cells;
 mod ceremony;
 mod pool;
+mod progress;
 mod vectors;
-mod watch;
 
 use pool::Pool;
+use progress::run_with_progress;
 use pyo3::create_exception;
 use pyo3::exceptions::PyException;
 use pyo3::prelude::*;
@@ -14,7 +15,6 @@ use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::PyBytes;
 use std::path::PathBuf;
 use std::sync::Arc;
-use watch::watch;
 use zeroize::Zeroizing;
 use zkp_engine::{self as engine, Claim, Error, Instance, Program, VerificationKey, Witness};
 
@@ -84,7 +84,7 @@ impl Srs {
         lanes: usize,
         progress: Option<Bound<'_, PyAny>>,
     ) -> PyResult<()> {
-        watch(py, &pool::ALL, progress, |task| {
+        run_with_progress(py, &pool::ALL, progress, |task| {
             self.srs.prepare(depth, lanes, task)
         })
     }
@@ -142,7 +142,7 @@ fn commit<'py>(
     let seed = Zeroizing::new(seed_of(seed)?);
     let columns: Vec<&engine::Column> = columns.iter().map(|c| &c.get().0).collect();
     let labels: Vec<&[u8]> = labels.iter().map(Vec::as_slice).collect();
-    let points = watch(py, &pool::ALL, progress, |task| {
+    let points = run_with_progress(py, &pool::ALL, progress, |task| {
         engine::commit(&srs.srs, depth, &columns, &labels, &seed, task)
     })?;
     Ok(points.iter().map(|p| PyBytes::new(py, p)).collect())
@@ -185,7 +185,7 @@ fn prove<'py>(
     };
     let one = Pool::new(1);
     let pool = if alone { &one } else { &pool::ALL };
-    let proof = watch(py, pool, progress, |task| {
+    let proof = run_with_progress(py, pool, progress, |task| {
         engine::prove(&srs.srs, &program, &instance, &witness, task)
     })?;
     Ok(PyBytes::new(py, &proof))
@@ -268,7 +268,7 @@ fn open_table<'py>(
     progress: Option<Bound<'_, PyAny>>,
 ) -> PyResult<Bound<'py, PyBytes>> {
     let opening = with_table(&table, |table| {
-        watch(py, &pool::ALL, progress, |task| {
+        run_with_progress(py, &pool::ALL, progress, |task| {
             engine::open_table(&srs.srs, table, task)
         })
     })?;
@@ -283,7 +283,7 @@ fn check_table(
     opening: &[u8],
 ) -> PyResult<()> {
     with_table(&table, |table| {
-        watch(py, &pool::ALL, None, |_| {
+        run_with_progress(py, &pool::ALL, None, |_| {
             let key = VerificationKey::cached(verification_key)?;
             engine::check_table(&key, table, opening)
         })

@@ -17,26 +17,26 @@ type Numbers<'py> = Bound<'py, PyArray1<i64>>;
 type Wide<'py> = Bound<'py, PyArray2<u8>>;
 
 /// Cells of any kind, held while they are read.
-enum Held<'py> {
+enum BorrowedCells<'py> {
     Signed(PyReadonlyArray1<'py, i64>),
     Unsigned(Keys<'py>),
     Flags(PyReadonlyArray1<'py, bool>),
     Wide(PyReadonlyArray2<'py, u8>),
 }
 
-impl<'py> Held<'py> {
+impl<'py> BorrowedCells<'py> {
     fn of(cells: &Bound<'py, PyAny>) -> PyResult<Self> {
         if let Ok(held) = cells.extract() {
-            return Ok(Held::Signed(held));
+            return Ok(BorrowedCells::Signed(held));
         }
         if let Ok(held) = cells.extract() {
-            return Ok(Held::Unsigned(held));
+            return Ok(BorrowedCells::Unsigned(held));
         }
         if let Ok(held) = cells.extract() {
-            return Ok(Held::Flags(held));
+            return Ok(BorrowedCells::Flags(held));
         }
         match cells.extract::<PyReadonlyArray2<'_, u8>>() {
-            Ok(held) if held.shape()[1] == WIDE => Ok(Held::Wide(held)),
+            Ok(held) if held.shape()[1] == WIDE => Ok(BorrowedCells::Wide(held)),
             _ => Err(refused(
                 "cells are int64, uint64 or bool, or uint8 of shape (n, 32)",
             )),
@@ -45,10 +45,10 @@ impl<'py> Held<'py> {
 
     fn cells(&self) -> PyResult<Cells<'_>> {
         Ok(match self {
-            Held::Signed(held) => Cells::Signed(held.as_slice()?),
-            Held::Unsigned(held) => Cells::Unsigned(held.as_slice()?),
-            Held::Flags(held) => Cells::Flags(held.as_slice()?),
-            Held::Wide(held) => Cells::Wide(held.as_slice()?.as_chunks().0),
+            BorrowedCells::Signed(held) => Cells::Signed(held.as_slice()?),
+            BorrowedCells::Unsigned(held) => Cells::Unsigned(held.as_slice()?),
+            BorrowedCells::Flags(held) => Cells::Flags(held.as_slice()?),
+            BorrowedCells::Wide(held) => Cells::Wide(held.as_slice()?.as_chunks().0),
         })
     }
 }
@@ -107,7 +107,7 @@ fn hash_rows<'py>(
 ) -> PyResult<Bound<'py, PyArray1<u64>>> {
     let held = columns
         .iter()
-        .map(|(cells, word)| Ok((cells.as_ref().map(Held::of).transpose()?, *word)))
+        .map(|(cells, word)| Ok((cells.as_ref().map(BorrowedCells::of).transpose()?, *word)))
         .collect::<PyResult<Vec<_>>>()?;
     let columns = held.iter().map(|(held, word)| {
         Ok(match held {
@@ -254,7 +254,7 @@ fn group_sums(
     groups: usize,
     cells: &Bound<'_, PyAny>,
 ) -> PyResult<Vec<i128>> {
-    let held = Held::of(cells)?;
+    let held = BorrowedCells::of(cells)?;
     let (of, cells) = (of.as_slice()?, held.cells()?);
     let found = run(py, of.len(), || sums::group_sums(of, groups, cells))?;
     found.ok_or_else(|| refused("a number of a group is missing or too large, or cells are wide"))
@@ -262,7 +262,7 @@ fn group_sums(
 
 #[pyfunction]
 fn dot(py: Python<'_>, a: &Bound<'_, PyAny>, b: &Bound<'_, PyAny>) -> PyResult<(i128, i128)> {
-    let (a, b) = (Held::of(a)?, Held::of(b)?);
+    let (a, b) = (BorrowedCells::of(a)?, BorrowedCells::of(b)?);
     let (a, b) = (a.cells()?, b.cells()?);
     let found = run(py, a.rows(), || sums::dot(a, b))?;
     found.ok_or_else(|| refused("one column is longer, or cells are wide"))
@@ -270,7 +270,7 @@ fn dot(py: Python<'_>, a: &Bound<'_, PyAny>, b: &Bound<'_, PyAny>) -> PyResult<(
 
 #[pyfunction]
 fn scaled<'py>(py: Python<'py>, cells: &Bound<'py, PyAny>, factor: &[u8]) -> PyResult<Wide<'py>> {
-    let held = Held::of(cells)?;
+    let held = BorrowedCells::of(cells)?;
     let cells = held.cells()?;
     wide(py, run(py, cells.rows(), || field::scaled(cells, factor))?)
 }

@@ -12,7 +12,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs `work` on the threads of a pool with the GIL released. Calls `progress(done, total)` at most
 /// ten times a second, and once at the end; its exceptions and Ctrl-C stop the work.
-pub fn watch<T: Send>(
+pub fn run_with_progress<T: Send>(
     py: Python<'_>,
     pool: &Pool,
     progress: Option<Bound<'_, PyAny>>,
