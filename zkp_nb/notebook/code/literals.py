@@ -22,6 +22,7 @@ import numpy as np
 
 from zkp_nb.disclosure.written import Spread, Written
 from zkp_nb.notebook.code.lineage import statements_of, written_by
+from zkp_nb.notebook.code.module_constants import imported_literals
 from zkp_nb.notebook.code.spelling import UnclearError, date_of, duration_of, plain
 from zkp_nb.project.committed_tables import VariableAt
 
@@ -324,6 +325,9 @@ class _Reader:
         calculated = [
             value for each in self._nodes if isinstance(each, ast.expr) for value in self._values(each)
         ]
+        calculated += (
+            leaf for each in imported_literals(self._nodes, self._variables) for leaf in _leaves(each)
+        )
         found = Written.of([*literals, *typed, *(part for each in typed for part in each.split("=")[1:])])
         identifiers = {
             name

@@ -165,8 +165,8 @@ class Follower:
         for name, value in dict(run.frame.f_locals).items():
             called = run.called(name)
             if is_constant(value):
-                # Without an argument it is a default, which the function's own code has, or a library passed it.
-                given = arguments.get(name)
+                # Without an argument it came through a wrapper, is a default of the function, or a library passed it.
+                given = arguments.get(name) or self._passed_above(name, value)
                 source = (
                     f"{run.frame.f_code.co_name}()"
                     if given is None
@@ -180,6 +180,15 @@ class Follower:
         if len(lines) > 1 and any(re.search(rf"\b{name}\b", each) for name in made for each in made.values()):
             lines = [f"{', '.join(made)} = {', '.join(made.values())}"]  # all at once, as in `a, b = b, a`
         return "\n".join([*lines, *constants])
+
+    def _passed_above(self, name: str, value: object) -> ast.expr | None:
+        """The literal argument with this value in a call that is still running, such as that of a decorator."""
+        for statement in (run.statement for run in self._stack if run.statement is not None):
+            for call in (each for each in within(statement) if isinstance(each, ast.Call)):
+                for given in (*call.args, *(each.value for each in call.keywords if each.arg == name)):
+                    if isinstance(given, ast.Constant) and repr(given.value) == repr(value):
+                        return given
+        return None
 
     def _go_on(self, run: Run, statement: ast.stmt | None) -> None:
         """Leaves one statement for another."""
