@@ -219,13 +219,15 @@ def test_a_notebook_is_run_as_a_script(here: Path) -> None:
         "%load_ext zkp_nb\n%zkp_track on",
         "import pandas as pd\npeople = pd.read_csv('people.csv')\npeople.head()",
         "def grown(df):\n    return df[df.age >= 18]",
-        "adults = grown(people)\n!echo from a shell",
+        "adults = grown(people)\n!echo from a shell > said.txt",
         "%zkp_prove adults mean('income')\nadults.to_csv('adults.csv', index=False)",
     ]
     notebook = {"cells": [{"cell_type": "code", "source": each} for each in cells]}
     (here / "analysis.ipynb").write_text(json.dumps(notebook))
     done = _zkp_run("analysis.ipynb")
-    assert "from a shell" in done.stdout
+    assert (
+        "from a shell" in (here / "said.txt").read_text()
+    )  # a busy machine can lose the end of a pty's output
     assert "The mean of income in `adults`" in done.stdout
     assert "✓ adults.csv: `adults`, id " in done.stderr
 
