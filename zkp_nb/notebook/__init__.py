@@ -16,8 +16,8 @@ def load_ipython_extension(shell: Any) -> None:
     """Registers magics, accessors and cards with an IPython shell: what `%load_ext zkp_nb` does."""
     from zkp_nb.notebook.graphcomm import open_comm
     from zkp_nb.notebook.magics import ZkpMagics
-    from zkp_nb.notebook.session import watch_cells
-    from zkp_nb.notebook.views.cards import register_formatters
+    from zkp_nb.notebook.shell import watch_cells
+    from zkp_nb.notebook.views.formatters import register_formatters
 
     register_accessors()
     register_formatters(shell)

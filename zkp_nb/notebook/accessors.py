@@ -7,24 +7,20 @@ keeps nothing but its frame.
 
 from __future__ import annotations
 
-import sys
-import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, Literal, overload
+from typing import TYPE_CHECKING, Literal, overload
+
+from zkp_nb.notebook import registration
 
 if TYPE_CHECKING:
-    from importlib.machinery import ModuleSpec
     from os import PathLike
     from pathlib import Path
-    from types import ModuleType
 
     from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.notebook.views.graphview import GraphView
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.statements import Claim
-
-NAMESPACE: Final = "zkp"
 
 
 class ZkpAccessor:
@@ -67,10 +63,24 @@ class ZkpAccessor:
         )
 
     @overload
-    def prove(self, *claims: Claim, dry_run: Literal[True], **options: Any) -> Disclosure: ...
+    def prove(
+        self,
+        *claims: Claim,
+        parents: object = (),
+        name: str | None = None,
+        quiet: bool = False,
+        dry_run: Literal[True],
+    ) -> Disclosure: ...
 
     @overload
-    def prove(self, *claims: Claim, dry_run: Literal[False] = False, **options: Any) -> Receipt: ...
+    def prove(
+        self,
+        *claims: Claim,
+        parents: object = (),
+        name: str | None = None,
+        quiet: bool = False,
+        dry_run: Literal[False] = False,
+    ) -> Receipt: ...
 
     def prove(
         self,
@@ -172,55 +182,6 @@ def of(table: object) -> ZkpAccessor:
     return ZkpAccessor(table)
 
 
-class _Watch:
-    """Finds no module itself: has the accessors registered once pandas or polars is imported."""
-
-    def find_spec(
-        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
-    ) -> ModuleSpec | None:
-        if name not in ("pandas", "polars"):
-            return None
-        others = (finder for finder in sys.meta_path if finder is not self)
-        spec = next(filter(None, (finder.find_spec(name, path, target) for finder in others)), None)
-        loader: Any = None if spec is None else spec.loader
-        if loader is None:
-            return spec
-
-        def exec_module(module: ModuleType) -> None:
-            # The loader is itself again before it runs: it may load the library's other modules, too.
-            vars(loader).pop("exec_module", None)
-            loader.exec_module(module)
-            register_accessors()
-
-        loader.exec_module = exec_module
-        return spec
-
-
-_WATCH: Final = _Watch()
-
-
 def register_accessors() -> None:
-    """Gives `df.zkp` to pandas and polars, now or when they are imported; doing it again changes nothing."""
-    if _WATCH not in sys.meta_path:
-        sys.meta_path.insert(0, _WATCH)
-    pandas: Any = sys.modules.get("pandas")
-    # A module still being imported has no `api` yet; the next call finds it.
-    if pandas is not None and hasattr(pandas, "api") and not _has(pandas.DataFrame):
-        pandas.api.extensions.register_dataframe_accessor(NAMESPACE)(ZkpAccessor)
-        pandas.api.extensions.register_series_accessor(NAMESPACE)(ZkpAccessor)
-    polars: Any = sys.modules.get("polars")
-    if polars is not None and hasattr(polars, "api") and not _has(polars.DataFrame):
-        with warnings.catch_warnings():
-            warnings.simplefilter("error", UserWarning)
-            polars.api.register_dataframe_namespace(NAMESPACE)(ZkpAccessor)
-            polars.api.register_series_namespace(NAMESPACE)(ZkpAccessor)
-            # It cannot be committed, and says why and what to do.
-            polars.api.register_lazyframe_namespace(NAMESPACE)(ZkpAccessor)
-    if "marimo" in sys.modules:
-        from zkp_nb.notebook.views.cards import show_in_marimo
-
-        show_in_marimo()
-
-
-def _has(frame_type: type) -> bool:
-    return hasattr(frame_type, NAMESPACE)
+    """Adds `df.zkp` to pandas and polars, now or when they are imported. Safe to call again."""
+    registration.register(ZkpAccessor)

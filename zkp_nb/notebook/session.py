@@ -6,7 +6,6 @@ What magics and accessors share. The project is the folder `.zkp` of the working
 
 from __future__ import annotations
 
-import linecache
 import re
 import sys
 import threading
@@ -15,15 +14,15 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from functools import lru_cache, partial
 from pathlib import Path
-from types import FrameType, SimpleNamespace
-from typing import Any, Final, Literal
+from types import FrameType
+from typing import Final, Literal
 
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.disclosure.source import RevealedSource
 from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import ParentMissing, ProvingInterrupted, StatementError, TableError
-from zkp_nb.notebook.accessors import register_accessors
+from zkp_nb.notebook import registration
 from zkp_nb.notebook.code.ancestry import Ancestry
 from zkp_nb.notebook.code.hints import Before, read_history
 from zkp_nb.notebook.code.lineage import (
@@ -34,10 +33,11 @@ from zkp_nb.notebook.code.lineage import (
     written_by,
 )
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
-from zkp_nb.notebook.code.marimo import cells_of
 from zkp_nb.notebook.code.suggested import claims_of
+from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
 from zkp_nb.notebook.sql.calls import in_python
 from zkp_nb.notebook.sql.running import Queried, queried
+from zkp_nb.notebook.versions import Tracking, is_followed
 from zkp_nb.notebook.views.graph import Graph, graph_of
 from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.progress import Progress, progress_bar
@@ -51,9 +51,6 @@ from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import AnyReceipt
 
 _projects: dict[Path, Project] = {}
-_cells: list[str] = []
-_script: Any = None
-"""Stands for IPython's shell where a script is followed."""
 
 MAX_ELEMENTS: Final = 1_000
 """Of lists and dictionaries that are searched for a frame."""
@@ -62,6 +59,9 @@ _SPLITS: Final = ("train", "test", "validation")
 """Keys that libraries give to the parts of a dataset."""
 
 _MAKES_VARIABLES: Final = re.compile(r"\b(globals|locals|vars|exec|setattr)\(")
+
+tracking: Tracking | None = None
+"""The tracker of this session, which sets it; None until tracking is first asked for."""
 
 _opening = threading.Lock()
 
@@ -74,7 +74,7 @@ lock = threading.RLock()
 
 def project() -> Project:
     """The project of the working directory, opened once for each folder."""
-    register_accessors()
+    registration.refresh()
     if (dry := _dry.get()) is not None:
         return dry
     folder = project_folder()
@@ -98,7 +98,7 @@ def connect(
         LedgerError: the server cannot be reached or refuses.
         LedgerInconsistent: it shows another log than before, or one that shrank or forked.
     """
-    register_accessors()
+    registration.refresh()
     connected = _read_by_code(Project.connect(url, token, prover=prover, tell=tell))
     with lock:
         before = _projects.pop(connected.folder, None)
@@ -117,11 +117,9 @@ def set_disclosure(*, label_rows: int = Policy.label_rows, publish: Collection[s
         publish: "code" logs the full source of asserted steps; "values" lets private cell values appear in
             statements and names.
     """
-    from zkp_nb.notebook.tracking import current
-
     policy = Policy(label_rows, publish)
     # Steps that tracking has found but not yet logged were run under the old settings.
-    if (tracking := current()) is not None:
+    if tracking is not None:
         tracking.wait()
     with lock:
         project().policy = policy
@@ -167,39 +165,9 @@ def log_size() -> int:
     return project().ledger.size if folder in _projects or is_project(folder) else 0
 
 
-def watch_cells(shell: Any) -> None:
-    """Remembers the code of each cell from now on: a front end may keep it out of IPython's own history."""
-    if shell_of(shell) is not shell:
-        return
-    _cells[:] = shell.history_manager.input_hist_parsed
-    shell.events.register("pre_run_cell", _remember)
-
-
-def follow_script(shell: Any) -> None:
-    """Takes a script for the notebook of this session."""
-    global _script
-    _script = shell
-    watch_cells(shell)
-
-
-def shell_of(shell: Any) -> Any:
-    """What knows the code and the variables of this session: a script, if one is followed, else IPython's shell."""
-    return _script or shell
-
-
-def cells() -> list[str]:
-    """The code of every cell that ran, oldest first."""
-    shell = _shell()
-    return list(_cells or (shell.history_manager.input_hist_parsed if shell is not None else ()))
-
-
 def code(cells: Sequence[str]) -> list[str]:
     """Cells, with the queries in them written as Python."""
     return in_python(cells, variables())
-
-
-def _remember(info: Any) -> None:
-    _cells.append(getattr(info, "transformed_cell", None) or _shell().transform_cell(info.raw_cell))
 
 
 def commit(
@@ -280,9 +248,6 @@ def prove(
 
 def _proven_by_tracking(frame: object) -> Receipt | None:
     """How a frame came to be, where that was proven in the background: of a part of a split this says the most."""
-    from zkp_nb.notebook.tracking import current
-
-    tracking = current()
     version = "" if tracking is None or not tracking.on else tracking.version_of(frame)
     return None if isinstance(version, str) or version.state != "proven" else version.receipt
 
@@ -291,8 +256,6 @@ def _commit_beginnings(variable: VariableAt, frame: object, progress: Progress |
     """Commits the frames with which the code of a variable's value began, where nobody did in this session: as when the
     notebook is opened again the next day. A frame in between is taken where it was committed before.
     """
-    from zkp_nb.notebook.tracking import is_followed
-
     committed = project().parentage.variables()
     held = {
         at_this_moment(name): each
@@ -351,9 +314,6 @@ def graph(frame: object | None = None) -> GraphView:
         about = dataset.id
 
     def read() -> Graph:
-        from zkp_nb.notebook.tracking import current
-
-        tracking = current()
         return graph_of(project(), tracking.versions() if tracking is not None else (), about)
 
     return GraphView(read, _receipt_of, _watch)
@@ -364,13 +324,11 @@ def _receipt_of(entry: int) -> bytes:
 
 
 def _watch(changed: Callable[[], None]) -> Callable[[], None]:
-    from zkp_nb.notebook.tracking import current
-
-    tracking = current()
     if tracking is None:
         return lambda: None
-    tracking.listeners.append(changed)
-    return lambda: tracking.listeners.remove(changed)
+    listeners = tracking.listeners
+    listeners.append(changed)
+    return lambda: listeners.remove(changed)
 
 
 def hints_for(
@@ -382,7 +340,7 @@ def hints_for(
         parents: what its value was made from; how these were made themselves is not asked.
         before: the values of a column of theirs, which the code may have changed since.
     """
-    shell = _shell()
+    shell = current_shell()
     if shell is None:
         return []
     written = written_about(variable, code(cells()), parents)
@@ -394,10 +352,10 @@ def hints_for(
 
 def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:
     """What the user wrote in the code that made a variable from its parents; for None, in the running cell."""
-    if _shell() is None:
+    if current_shell() is None:
         return Written()
     earlier = [each for each in parents if each.name != variable or each < at_this_moment(each.name)]
-    return read_written(variable, cells(), variables(), earlier, sys.argv[1:] if _script else ())
+    return read_written(variable, cells(), variables(), earlier, script_arguments())
 
 
 def _written_query(query: Queried) -> Written:
@@ -420,7 +378,7 @@ def plain_name(name: str) -> str:
 def _made_from(
     variables: Collection[VariableAt], among: Collection[VariableAt], *, chosen: bool = False
 ) -> dict[VariableAt, list[VariableAt]]:
-    shell = _shell()
+    shell = current_shell()
     if shell is None or not variables or not among:
         return {}
     ancestry = _ancestry(tuple(code(cells())), len(shell.user_ns))
@@ -430,13 +388,10 @@ def _made_from(
 @lru_cache(maxsize=1)
 def _ancestry(code: tuple[str, ...], variables: int) -> Ancestry:
     """Kept for the questions of one verb; where there are more variables, one may be a function that reads others."""
-    return Ancestry(code, partial(globals_read, _shell().user_ns))
+    return Ancestry(code, partial(globals_read, current_shell().user_ns))
 
 
 def _tracked(dataset_id: str) -> Tracked:
-    from zkp_nb.notebook.tracking import current
-
-    tracking = current()
     return Tracked() if tracking is None else tracking.seen(dataset_id)
 
 
@@ -448,15 +403,10 @@ def _variable_now(frame: object) -> VariableAt | None:
 def at_this_moment(name: str) -> VariableAt:
     """A variable as the running line of the notebook finds it; where none runs, as the last cell left it."""
     frame: FrameType | None = sys._getframe()
-    variables = getattr(_shell(), "user_ns", None)
+    variables = getattr(current_shell(), "user_ns", None)
     while frame is not None and not is_cell(frame, variables):
         frame = frame.f_back
     return VariableAt(name, len(cells()), sys.maxsize if frame is None else frame.f_lineno)
-
-
-def is_cell(frame: FrameType, variables: Mapping[str, Any] | None) -> bool:
-    """Whether a frame of the interpreter runs a cell itself, and no function that it calls."""
-    return frame.f_globals is variables and frame.f_code.co_name.startswith(("<module>", "<cell line"))
 
 
 def variable_of(frame: object) -> str | None:
@@ -485,12 +435,6 @@ def is_written_name(name: str) -> bool:
     return any(name in written_by(node) for each in code for node in statements_of(each))
 
 
-def variables() -> Mapping[str, Any]:
-    """Those of the notebook or the script."""
-    shell = _shell()
-    return vars(sys.modules["__main__"]) if shell is None else shell.user_ns
-
-
 def _places(frame: object, value: object) -> list[object]:
     """Where a list or dictionary holds a frame. Keys that no code writes are data, and names are public."""
     if not isinstance(value, (list, tuple, dict)) or len(value) > MAX_ELEMENTS:
@@ -500,21 +444,6 @@ def _places(frame: object, value: object) -> list[object]:
         written = all_literals(cells()) if found else Written()
         return [key for key in found if isinstance(key, (str, int)) and (key in _SPLITS or key in written)]
     return [place for place, each in enumerate(value) if each is frame]
-
-
-def _shell() -> Any:
-    ipython = sys.modules.get("IPython")
-    return shell_of(None if ipython is None else ipython.get_ipython()) or _marimo()
-
-
-def _marimo() -> Any:
-    """Stands for a shell in a marimo notebook, whose file has the code of its cells."""
-    marimo = sys.modules.get("marimo")
-    if marimo is None or not marimo.running_in_notebook():
-        return None
-    main = vars(sys.modules["__main__"])
-    cells = cells_of("".join(linecache.getlines(main.get("__file__") or "")))
-    return SimpleNamespace(user_ns=main, history_manager=SimpleNamespace(input_hist_parsed=cells))
 
 
 @contextmanager

@@ -1,12 +1,12 @@
 """Follows the frames of a notebook: what each cell made from what.
 
-After each cell every frame of pandas or polars, and every dataset of Hugging Face, that was perhaps written to
-(held.py) is hashed: only content tells whether a frame changed, as an edit in place leaves the object what it was.
-What is new is copied, and a thread commits it and looks for the strongest statement between it and the values that
-its code read. A change that no statement covers is logged as asserted, with its code.
+After each cell, every pandas or polars frame and Hugging Face dataset that may have changed (change_detection.py) is
+hashed, since an in-place edit keeps the object's identity. New content is copied. A background thread commits it and
+searches for the strongest statement that links it to the frames its code read. A change that no statement covers is
+logged as asserted.
 
-Content is what has an origin, not a variable: a cell that runs again and makes the same rows makes nothing
-new, and nothing that was said about older content is ever taken for the newer one.
+Provenance belongs to content, not to a variable: rerunning a cell that produces the same rows adds nothing, and a
+statement about older content is never applied to newer content.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ import weakref
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Final, Literal
+from typing import Any, Final
 
 import numpy as np
 
@@ -30,6 +30,8 @@ from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
 from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
+from zkp_nb.notebook.shell import cells, is_cell, shell_of
+from zkp_nb.notebook.versions import State, Version, is_followed
 from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.project.parent_resolution import Tracked
@@ -38,42 +40,11 @@ from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.naming import printable
 from zkp_nb.table import from_frame
 from zkp_nb.table.exports import is_of
-from zkp_nb.table.frames import as_frame, is_labelled_series, is_pandas
+from zkp_nb.table.frames import as_frame, is_labelled_series
 from zkp_nb.verification.verdict import made_by
 
 _MOST_PARTS: Final = 5
 """Beside a frame, of one that was split."""
-
-State = Literal["pending", "proven", "asserted", "committed", "failed"]
-
-
-@dataclass(eq=False)
-class Version:
-    """One content of a frame.
-
-    Attributes:
-        name: the variable that first held it.
-        digest: of the content.
-        state: how far it got; "committed" where it has no origin in this notebook.
-        parents: contents that it was made from.
-        code: the statements that made it.
-        dataset: None until it is committed.
-        receipt: of the step that made it, or of the commitment.
-        trouble: why it failed, one line.
-        variables: those that got this content.
-        frame: a copy of it, until it is committed.
-    """
-
-    name: str
-    digest: bytes = b""
-    parents: tuple[Version, ...] = ()
-    code: str = ""
-    state: State = "pending"
-    dataset: Dataset | None = field(default=None, repr=False)
-    receipt: Receipt | None = field(default=None, repr=False)
-    trouble: str = ""
-    variables: tuple[VariableAt, ...] = field(default=(), repr=False)
-    frame: Any = field(default=None, repr=False)
 
 
 @dataclass(frozen=True, repr=False)
@@ -140,7 +111,7 @@ class Tracker:
         if self.on:
             return
         self.on = True
-        self._bare = any(map(writes_past, session.cells()))
+        self._bare = any(map(writes_past, cells()))
         for event, hook in self._hooks():
             self._shell.events.register(event, hook)
         atexit.register(self.stop)
@@ -250,7 +221,7 @@ class Tracker:
                 failed_at=failed_at,
             )
             made = read(cell)
-            if (without_sql := session.code([*session.cells()[:-1], cell])[-1]) != cell:
+            if (without_sql := session.code([*cells()[:-1], cell])[-1]) != cell:
                 # What is kept with a change is the query itself.
                 made = {
                     name: replace(each, code=made[name].code if name in made else code)
@@ -552,11 +523,6 @@ def _values_of(version: Version | None, column: str) -> Any:
     return None if dataset is None else session.project().values(dataset.id, column)
 
 
-def is_followed(value: object) -> bool:
-    """Whether it is a frame whose changes are seen. A query may find other rows each time, and a stream none."""
-    return is_pandas(value) or is_of(value, "polars", "DataFrame") or is_of(value, "datasets", "Dataset")
-
-
 def _copy(frame: object) -> object:
     if is_of(frame, "datasets", "Dataset"):
         return frame  # nobody can write to it
@@ -571,7 +537,7 @@ def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:
     error = getattr(result, "error_in_exec", None)
     trace = None if error is None else error.__traceback__
     while trace is not None:
-        if session.is_cell(trace.tb_frame, user_ns):
+        if is_cell(trace.tb_frame, user_ns):
             return int(trace.tb_lineno)
         trace = trace.tb_next
     return None
@@ -583,9 +549,9 @@ _tracker: Tracker | None = None
 def tracker(shell: Any) -> Tracker:
     """The tracker of a shell, made on first use."""
     global _tracker
-    shell = session.shell_of(shell)
+    shell = shell_of(shell)
     if _tracker is None or _tracker._shell is not shell:
-        _tracker = Tracker(shell)
+        _tracker = session.tracking = Tracker(shell)
     return _tracker
 
 

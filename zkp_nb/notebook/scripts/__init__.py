@@ -10,13 +10,14 @@ from pathlib import Path
 from typing import Any
 
 from zkp_nb.disclosure.report import Disclosure
-from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.files import FileCall
 from zkp_nb.notebook.scripts.outputs import Input, Output, saved
 from zkp_nb.notebook.scripts.running import INTERRUPTED, run_script
 from zkp_nb.notebook.scripts.shell import ScriptShell
 from zkp_nb.notebook.scripts.tracer import Follower
-from zkp_nb.notebook.tracking import TrackingStatus, Version, tracker
+from zkp_nb.notebook.shell import follow_script
+from zkp_nb.notebook.tracking import TrackingStatus, tracker
+from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import progress_bar
 
 
@@ -62,7 +63,7 @@ def run(
     """
     here, out = Path.cwd(), out and out.absolute()
     shell = ScriptShell()
-    session.follow_script(shell)
+    follow_script(shell)
     tracking = tracker(shell)
     tracking.start()
     read: dict[Path, Version | str] = {}

@@ -11,7 +11,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.receipt import SUFFIX
 from zkp_nb.ledger.records import AssertedEntry
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import State, Version
+from zkp_nb.notebook.versions import State, Version
 from zkp_nb.provenance import trace
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.openings import SUFFIX as OPENING

@@ -28,7 +28,7 @@ from zkp_nb.notebook.scripts.files import FUNCTIONS, FileCall, file_call, read_a
 from zkp_nb.notebook.scripts.runs import Run, own_names, shared_names
 from zkp_nb.notebook.scripts.shell import ScriptShell
 from zkp_nb.notebook.scripts.source import Source, Sources, given, within
-from zkp_nb.notebook.tracking import is_followed
+from zkp_nb.notebook.versions import is_followed
 from zkp_nb.table.exports import is_of
 
 _PAUSING: Final = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 import pyarrow as pa
 
 from zkp_nb.errors import ColumnMissing, StatementError
+from zkp_nb.notebook.shell import variables
 from zkp_nb.table.frames import at_hand, is_frame, is_pandas
 
 if TYPE_CHECKING:
@@ -50,11 +51,10 @@ def sql(query: str, /, **tables: object) -> Any:
     """
     import polars as pl
 
-    from zkp_nb.notebook import session
     from zkp_nb.notebook.sql import overflow, scopes
 
     parsed = _read(query)
-    found = _named(parsed, tables, session.variables())
+    found = _named(parsed, tables, variables())
     frames = {name: _as_polars(name, frame) for name, frame in found.items()}
     try:
         result = overflow.execute(scopes.without_shadowing(query, parsed), frames)

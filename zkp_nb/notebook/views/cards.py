@@ -12,7 +12,7 @@ preference. A status is told by its word and shape as well as by colour.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
 from html import escape
@@ -39,7 +39,6 @@ from zkp_nb.verification.verdict import Verdict, assumes_types, shape_of
 
 if TYPE_CHECKING:
     from zkp_nb.project import LogLine
-    from zkp_nb.provenance import Trace
 
 RECEIPT_TYPE: Final = "application/vnd.zkp.receipt+json"
 """MIME type of a receipt document."""
@@ -157,37 +156,6 @@ def log_bundle(view: LogView) -> Bundle:
     table = grid("Log, newest entries", ("Entry", "When", "Status", "What it says"), rows)
     html = card(f'<div class="zkp-log">{table}</div>')
     return {"text/plain": str(view), "text/html": html}
-
-
-def register_formatters(shell: Any) -> None:
-    """Makes an IPython shell show these types as cards."""
-    formatter = shell.display_formatter.mimebundle_formatter
-    for shown, bundle in _CARDS:
-        formatter.for_type(shown, bundle)
-    # Named, so that nobody pays for what few ask for.
-    formatter.for_type_by_name("zkp_nb.provenance.tables", "Trace", _trace_bundle)
-
-
-def show_in_marimo() -> None:
-    """Lets marimo show these types as cards: it asks the objects themselves."""
-    from zkp_nb.provenance import Trace
-
-    for shown, bundle in (*_CARDS, (Trace, _trace_bundle)):
-        shown._repr_html_ = lambda self, bundle=bundle: bundle(self)["text/html"]  # type: ignore[attr-defined]
-
-
-def _trace_bundle(trace: Trace) -> Bundle:
-    from zkp_nb.notebook.views.traceview import trace_bundle
-
-    return trace_bundle(trace)
-
-
-_CARDS: Final[tuple[tuple[type, Callable[[Any], Bundle]], ...]] = (
-    (Receipt, receipt_bundle),
-    (Dataset, dataset_bundle),
-    (Verdict, verdict_bundle),
-    (LogView, log_bundle),
-)
 
 
 def _timing_rows(timings: Timings) -> list[tuple[str, str]]:

@@ -20,7 +20,7 @@ from zkp_nb.verification.verdict import made_by, sentence_of
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.log import LoggedEntry
-    from zkp_nb.notebook.tracking import Version
+    from zkp_nb.notebook.versions import Version
     from zkp_nb.project import Project
 
 State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]

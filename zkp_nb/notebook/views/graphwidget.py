@@ -2,19 +2,28 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 import anywidget
 import traitlets
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.views.graphview import graph_json
-
-if TYPE_CHECKING:
-    from zkp_nb.notebook.views.graphview import GraphView
 
 _STATIC = Path(__file__).parent / "static"
+
+
+class GraphSource(Protocol):
+    """The part of `graphview.GraphView` that the widget uses."""
+
+    @property
+    def receipt(self) -> Callable[[int], bytes]: ...
+
+    @property
+    def watch(self) -> Callable[[Callable[[], None]], Callable[[], None]] | None: ...
+
+    def to_json(self) -> dict[str, Any]: ...
 
 
 class GraphWidget(anywidget.AnyWidget):
@@ -24,7 +33,7 @@ class GraphWidget(anywidget.AnyWidget):
     _css = _STATIC / "panel.css"
     graph: Any = traitlets.Dict().tag(sync=True)
 
-    def __init__(self, view: GraphView) -> None:
+    def __init__(self, view: GraphSource) -> None:
         super().__init__()
         self._view = view
         self._redraw()
@@ -34,7 +43,7 @@ class GraphWidget(anywidget.AnyWidget):
 
     def _redraw(self) -> None:
         try:
-            self.graph = graph_json(self._view.read())
+            self.graph = self._view.to_json()
         except ZkpError:
             return  # the project was closed; the last picture stays
 

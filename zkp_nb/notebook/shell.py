@@ -1,0 +1,77 @@
+"""The code and variables of this session, whether it runs in IPython, in marimo or as a script."""
+
+from __future__ import annotations
+
+import linecache
+import sys
+from collections.abc import Mapping
+from types import FrameType, SimpleNamespace
+from typing import Any
+
+from zkp_nb.notebook.code.marimo import cells_of
+
+_cells: list[str] = []
+_script: Any = None
+"""Stands for IPython's shell where a script is followed."""
+
+
+def watch_cells(shell: Any) -> None:
+    """Remembers the code of each cell from now on: a front end may keep it out of IPython's own history."""
+    if shell_of(shell) is not shell:
+        return
+    _cells[:] = shell.history_manager.input_hist_parsed
+    shell.events.register("pre_run_cell", _remember)
+
+
+def follow_script(shell: Any) -> None:
+    """Takes a script for the notebook of this session."""
+    global _script
+    _script = shell
+    watch_cells(shell)
+
+
+def shell_of(shell: Any) -> Any:
+    """What knows the code and the variables of this session: a script, if one is followed, else IPython's shell."""
+    return _script or shell
+
+
+def cells() -> list[str]:
+    """The code of every cell that ran, oldest first."""
+    shell = current_shell()
+    return list(_cells or (shell.history_manager.input_hist_parsed if shell is not None else ()))
+
+
+def script_arguments() -> list[str]:
+    """The command-line arguments of the script being followed; empty in a notebook."""
+    return sys.argv[1:] if _script else []
+
+
+def variables() -> Mapping[str, Any]:
+    """The global variables of the notebook or script."""
+    shell = current_shell()
+    return vars(sys.modules["__main__"]) if shell is None else shell.user_ns
+
+
+def is_cell(frame: FrameType, variables: Mapping[str, Any] | None) -> bool:
+    """Whether a frame of the interpreter runs a cell itself, and no function that it calls."""
+    return frame.f_globals is variables and frame.f_code.co_name.startswith(("<module>", "<cell line"))
+
+
+def current_shell() -> Any:
+    """The IPython shell or its stand-in; None in plain Python."""
+    ipython = sys.modules.get("IPython")
+    return shell_of(None if ipython is None else ipython.get_ipython()) or _marimo()
+
+
+def _marimo() -> Any:
+    """Stands for a shell in a marimo notebook, whose file has the code of its cells."""
+    marimo = sys.modules.get("marimo")
+    if marimo is None or not marimo.running_in_notebook():
+        return None
+    main = vars(sys.modules["__main__"])
+    cells = cells_of("".join(linecache.getlines(main.get("__file__") or "")))
+    return SimpleNamespace(user_ns=main, history_manager=SimpleNamespace(input_hist_parsed=cells))
+
+
+def _remember(info: Any) -> None:
+    _cells.append(getattr(info, "transformed_cell", None) or current_shell().transform_cell(info.raw_cell))

@@ -1,0 +1,66 @@
+"""The versions of frames that tracking records, and what the session may ask a tracker."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Literal, Protocol
+
+from zkp_nb.table.exports import is_of
+from zkp_nb.table.frames import is_pandas
+
+if TYPE_CHECKING:
+    from zkp_nb.project.committed_tables import VariableAt
+    from zkp_nb.project.parent_resolution import Tracked
+    from zkp_nb.receipt import Dataset, Receipt
+
+State = Literal["pending", "proven", "asserted", "committed", "failed"]
+
+
+@dataclass(eq=False)
+class Version:
+    """One content of a frame.
+
+    Attributes:
+        name: the variable that first held it.
+        digest: of the content.
+        state: how far it got; "committed" where it has no origin in this notebook.
+        parents: contents that it was made from.
+        code: the statements that made it.
+        dataset: None until it is committed.
+        receipt: of the step that made it, or of the commitment.
+        trouble: why it failed, one line.
+        variables: those that got this content.
+        frame: a copy of it, until it is committed.
+    """
+
+    name: str
+    digest: bytes = b""
+    parents: tuple[Version, ...] = ()
+    code: str = ""
+    state: State = "pending"
+    dataset: Dataset | None = field(default=None, repr=False)
+    receipt: Receipt | None = field(default=None, repr=False)
+    trouble: str = ""
+    variables: tuple[VariableAt, ...] = field(default=(), repr=False)
+    frame: Any = field(default=None, repr=False)
+
+
+class Tracking(Protocol):
+    """The part of `tracking.Tracker` that the session uses."""
+
+    on: bool
+    listeners: list[Callable[[], None]]
+
+    def wait(self) -> None: ...
+
+    def versions(self) -> list[Version]: ...
+
+    def version_of(self, frame: object) -> Version | str: ...
+
+    def seen(self, dataset_id: str) -> Tracked: ...
+
+
+def is_followed(value: object) -> bool:
+    """Whether it is a frame whose changes are seen. A query may find other rows each time, and a stream none."""
+    return is_pandas(value) or is_of(value, "polars", "DataFrame") or is_of(value, "datasets", "Dataset")

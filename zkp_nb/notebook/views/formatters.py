@@ -1,0 +1,51 @@
+"""Tells IPython and marimo which card shows which type."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, Final
+
+from zkp_nb.notebook.views.cards import (
+    Bundle,
+    LogView,
+    dataset_bundle,
+    log_bundle,
+    receipt_bundle,
+    verdict_bundle,
+)
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.verification.verdict import Verdict
+
+if TYPE_CHECKING:
+    from zkp_nb.provenance import Trace
+
+
+def register_formatters(shell: Any) -> None:
+    """Makes an IPython shell show these types as cards."""
+    formatter = shell.display_formatter.mimebundle_formatter
+    for shown, bundle in _CARDS:
+        formatter.for_type(shown, bundle)
+    # Named, so that nobody pays for what few ask for.
+    formatter.for_type_by_name("zkp_nb.provenance.tables", "Trace", _trace_bundle)
+
+
+def show_in_marimo() -> None:
+    """Lets marimo show these types as cards: it asks the objects themselves."""
+    from zkp_nb.provenance import Trace
+
+    for shown, bundle in (*_CARDS, (Trace, _trace_bundle)):
+        shown._repr_html_ = lambda self, bundle=bundle: bundle(self)["text/html"]  # type: ignore[attr-defined]
+
+
+def _trace_bundle(trace: Trace) -> Bundle:
+    from zkp_nb.notebook.views.traceview import trace_bundle
+
+    return trace_bundle(trace)
+
+
+_CARDS: Final[tuple[tuple[type, Callable[[Any], Bundle]], ...]] = (
+    (Receipt, receipt_bundle),
+    (Dataset, dataset_bundle),
+    (Verdict, verdict_bundle),
+    (LogView, log_bundle),
+)
