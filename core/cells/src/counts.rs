@@ -1,4 +1,4 @@
-//! How often numbers occur.
+//! Histograms of small integers.
 
 use crate::PIECE;
 use rayon::prelude::*;

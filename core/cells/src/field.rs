@@ -1,4 +1,4 @@
-//! Field elements of 32 bytes, little-endian, from cells.
+//! Converts cells to 32-byte little-endian field elements.
 
 use crate::{Cells, PIECE, WIDE};
 use ark_ff::PrimeField;

@@ -1,7 +1,7 @@
-//! Equal keys brought together, for those who only ask which keys are equal.
+//! Groups equal keys by sorting their hashes, for callers that need equality but no order.
 //!
-//! The order is that of the keys' images under a fixed permutation, which spreads them evenly whatever they are:
-//! dealt out by their first bits, each part fits a near cache and is sorted by itself.
+//! The hash is a fixed permutation of `u64` that spreads the keys. They are partitioned by its top bits, so that each
+//! partition fits in cache and is sorted on its own.
 
 use crate::partition::partition;
 

@@ -1,7 +1,7 @@
-//! What tables and witnesses need at the speed of memory: hashes of text, hashes of rows, sorting,
-//! matching of multisets, sums, inverses. Slices in, vectors out; nothing here knows of frames or programs.
+//! Vectorised helpers for building tables and witnesses: string and row hashes, sorting, multiset matching, sums and
+//! inverses. They take slices and return vectors, and know nothing of DataFrames or programs.
 //!
-//! Nothing here is trusted: what a witness holds is proven, and what a table holds is committed.
+//! Soundness does not depend on this crate: witnesses are proven, and tables are committed.
 
 pub mod counts;
 pub mod field;

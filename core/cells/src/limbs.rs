@@ -1,4 +1,4 @@
-//! Numbers cut into limbs.
+//! Splits integers into limbs.
 
 use crate::PIECE;
 use rayon::prelude::*;

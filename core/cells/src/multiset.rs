@@ -1,4 +1,4 @@
-//! Multisets of 64-bit keys, matched by bringing equal ones together.
+//! Multiset operations on 64-bit keys: difference, inclusion, lookup counts and grouping.
 
 use crate::hash_sort::{rows, sorted_hashes};
 use rustc_hash::FxHashMap;

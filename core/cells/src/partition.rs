@@ -1,4 +1,4 @@
-//! Items dealt out to parts that fit the near caches, by all threads.
+//! Parallel, stable radix partitioning into cache-sized partitions.
 
 use rayon::prelude::*;
 

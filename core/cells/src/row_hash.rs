@@ -1,4 +1,4 @@
-//! One 64-bit hash for each row of a table: a prover's own check of its claims, keyed at random.
+//! A randomly keyed 64-bit hash of each row, which the prover uses to check its own claims.
 
 use crate::{Cells, PIECE};
 use rayon::prelude::*;

@@ -1,4 +1,4 @@
-//! Sorting of 64-bit keys. Stable.
+//! Stable sorting of 64-bit keys.
 
 use crate::hash_sort::sorted_hashes;
 use crate::partition::partition;

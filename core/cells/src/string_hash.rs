@@ -1,4 +1,4 @@
-//! Cells of text and bytes: parts of SHA-256 (docs/tables.md, "Text and bytes").
+//! Encodes strings and bytes as cells: two slices of their SHA-256 digest (see docs/tables.md).
 
 use crate::{PIECE, WIDE};
 use rayon::prelude::*;

@@ -1,8 +1,8 @@
-//! Phases of commitment and proof for a sum, a shuffle and a filter, or for programs that
-//! `benchmarks/export_programs.py` wrote.
+//! Times each phase of committing and proving, for a sum, a shuffle and a filter, or for programs exported by
+//! `benchmarks/export_programs.py`.
 //!
-//! `cargo run --release --example bench_proofs [ROWS] [FOLDER OF THE SET-UP]`
-//! `cargo run --release --example bench_proofs PROGRAM_FOLDER...`
+//! - `cargo run --release --example bench_proofs [ROWS] [SETUP_FOLDER]`
+//! - `cargo run --release --example bench_proofs PROGRAM_FOLDER...`
 
 #![recursion_limit = "512"]
 

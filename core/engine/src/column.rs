@@ -1,4 +1,4 @@
-//! Cells of a column in the narrowest form that holds them.
+//! Columns, stored in the narrowest type that holds their cells.
 
 use crate::error::{argument, Result};
 use ark_ff::{AdditiveGroup, BigInt, Field};

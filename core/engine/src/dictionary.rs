@@ -1,7 +1,7 @@
-//! Columns with few different cells (specification: argument, section 3).
+//! Dictionary encoding for committing to low-cardinality columns (specification: argument, section 3).
 //!
-//! Where a cell is a full field element, adding the points of equal cells first leaves one addition for
-//! a row in place of one for each window of a scalar, and full scalars for the different cells alone.
+//! Summing the bases of equal cells first costs one addition per row, instead of one per row and MSM window. Only the
+//! distinct values then need full-size scalars.
 
 use crate::column::Cells;
 use ark_ff::AdditiveGroup;

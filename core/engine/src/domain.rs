@@ -1,4 +1,4 @@
-//! The grid's two axes: subgroups, their points in bit-reversed order, Lagrange polynomials, and
+//! Evaluation domains for the grid's two axes: subgroups in bit-reversed order, Lagrange polynomials, and
 //! interpolation from cosets.
 
 use ark_ff::{AdditiveGroup, Field};

@@ -1,4 +1,4 @@
-//! Bytes of scalars and points (specification: encodings, "Scalars and points").
+//! Serialisation of scalars and points (specification: encodings, "Scalars and points").
 
 use ark_bn254::{Fq2, G2Affine};
 use ark_ec::AffineRepr;

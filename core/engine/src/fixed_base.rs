@@ -1,4 +1,4 @@
-//! Many multiples of the generator of G1, in affine coordinates throughout.
+//! Batched fixed-base multiplication of the G1 generator, in affine coordinates.
 
 use crate::error::Result;
 use crate::task::Task;

@@ -1,8 +1,8 @@
-//! Full openings: that somebody's cells are the committed ones (specification: openings).
+//! Full openings: proofs that a whole table, given in the clear, is the committed one (specification: openings).
 //!
-//! Whoever has a table and its seed has all that commitments hold, but needs the bases of the set-up to commit again. Three
-//! points spare that: the combined columns are folded at a random depth, which the holder of the cells does as well, and
-//! the fold is opened.
+//! Someone with the table and its seed could recompute the commitments, but only with the prover's part of the
+//! trusted setup. An opening of three points avoids that. The columns are combined, folded at a random point of the
+//! depth axis and opened; the verifier computes the same fold from the cells.
 
 use crate::column::{Cells, Column};
 use crate::commit::{depth_sums, msm_of_cells, units, PIECE};

@@ -1,5 +1,5 @@
-//! What prover and verifier share of steps 5 to 7: the identity along the lanes at `beta'`, and the weights of the
-//! columns in `f*`.
+//! The parts of steps 5 to 7 that prover and verifier share: the identity along the lanes at `beta'`, and the weights
+//! of the columns in `f*`.
 
 use crate::domain::powers;
 use crate::eval;

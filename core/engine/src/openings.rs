@@ -1,4 +1,4 @@
-//! What prover and verifier share of steps 8 to 10.
+//! The parts of steps 8 to 10 that prover and verifier share.
 
 use crate::domain::Domain;
 use crate::program::Program;

@@ -1,4 +1,4 @@
-//! Work on all lanes, shared among the threads.
+//! Distributes the lanes of a grid over the threads.
 
 use crate::error::Result;
 use rayon::prelude::*;

@@ -1,4 +1,4 @@
-//! Files of points: written whole or not at all, checked when read.
+//! Files of curve points, written atomically and verified by a checksum when read.
 
 use ark_ff::BigInt;
 use sha2::{Digest, Sha256};

@@ -1,4 +1,4 @@
-//! Openings of whole tables to whoever has their cells.
+//! Full openings of tables.
 
 #[path = "support/srs.rs"]
 mod srs;

@@ -1,4 +1,4 @@
-//! Numbers looked up in a public table.
+//! Lookups in a public range table.
 
 mod support;
 

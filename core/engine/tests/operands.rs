@@ -1,4 +1,4 @@
-//! Operands of many terms, which the prover leaves out where they cancel, and keeps added up where they do not.
+//! Operands with many terms: the prover drops terms that cancel, and caches the sum of the others.
 
 mod support;
 

@@ -1,5 +1,6 @@
-//! Times of the kernels beside those of arkworks and halo2curves, in one run: `cargo run --release --example
-//! bench_kernels [log2 of a size ...]`.
+//! Times the kernels against arkworks and halo2curves.
+//!
+//! `cargo run --release --example bench_kernels [LOG2_SIZE...]`
 
 mod support;
 

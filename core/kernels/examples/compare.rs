@@ -1,5 +1,5 @@
-//! Processor times of the kernels, of halo2curves and of arkworks at 2^20 with one thread, in the
-//! lines that `benchmarks/kernels/compare.py` reads: library or path, operation, milliseconds
+//! Single-threaded CPU times of the kernels, halo2curves and arkworks at size 2^20, for
+//! `benchmarks/kernels/compare.py`. Each line holds the library or backend, the operation, and milliseconds
 //! (nanoseconds for a field multiplication).
 
 mod support;

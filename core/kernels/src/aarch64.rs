@@ -1,6 +1,7 @@
-//! Products in words of 64 bits on ARM processors. A compiler adds the two halves of each product of words by
-//! themselves; here each row of products has one chain of carries for the low halves and one for the high ones, which
-//! takes a quarter fewer instructions.
+//! Montgomery multiplication in AArch64 assembly.
+//!
+//! The compiler adds the two halves of each 64-bit product separately. Here each row of products has one carry chain
+//! for the low halves and one for the high halves, which saves a quarter of the instructions.
 
 use crate::words::{add, add_carry, near, Arithmetic, Constants, Factor, Products, Words};
 use std::arch::asm;

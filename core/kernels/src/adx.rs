@@ -1,5 +1,5 @@
-//! Products in words of 64 bits on processors with BMI2 and ADX, whose instructions keep two chains of carries apart. A
-//! compiler has no way to ask for these.
+//! Montgomery multiplication in x86-64 assembly with BMI2 and ADX. These instructions run two independent carry
+//! chains, which the compiler does not emit.
 
 use crate::words::{shift_down_by, Arithmetic, Constants, Factor, Products, Words};
 use std::arch::asm;

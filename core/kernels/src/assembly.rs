@@ -1,7 +1,7 @@
-//! Pieces of assembly that the paths in floating-point digits have in common, for each width of vectors.
+//! Inline assembly that the backends with floating-point limbs share, instantiated for each vector width.
 //!
-//! The empty `asm!` blocks are optimisation barriers. Without them the compiler reassociates the column sums and spills
-//! the pending products, which makes an MSM about 45 % slower on `avx512`.
+//! The empty `asm!` blocks are optimisation barriers. Without them the compiler reassociates the column sums and
+//! spills the pending products, which makes an MSM about 45 % slower on `avx512`.
 
 /// The operations below for one class of registers, whose vectors have so many bytes, where a module has `Simd`,
 /// `Doubles`, `Words` and `Lanes`.

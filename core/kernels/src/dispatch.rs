@@ -1,4 +1,4 @@
-//! Choice of a path at run time.
+//! Selects a backend at run time.
 
 use crate::Portable;
 

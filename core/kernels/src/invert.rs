@@ -1,4 +1,4 @@
-//! Inverses: one by one by binary steps on approximations, many by Montgomery's trick.
+//! Field inversion: binary GCD for one element, Montgomery's trick for a batch.
 
 use crate::modulus::{Ark, Prime};
 use crate::words::{

@@ -1,10 +1,10 @@
-//! Kernels over BN254: vectors of field elements, FFTs of one lane, multi-scalar multiplication.
+//! BN254 kernels: field vectors, FFTs, multi-scalar multiplication (MSM) and pairings.
 //!
-//! The engine works lane by lane: a lane is `A` contiguous field elements that fit into cache.
-//! A [`FieldBackend`] keeps such a lane in its own form (64-bit limbs on the portable path, eight
-//! elements across 52-bit limbs with AVX-512 IFMA, four or eight across floating-point digits with AVX2 or
-//! AVX-512) and offers slice operations only, so that each operation can be compiled for the processor it
-//! runs on. All paths give bit-equal results.
+//! The engine works on one *lane* of the grid at a time: `A` contiguous field elements that fit in cache. (Inside the
+//! SIMD backends, "lane" has its usual meaning of one slot of a vector register.) A [`FieldBackend`] stores such a
+//! slice as *packs* in its own representation: one element in 64-bit words on `portable`, eight in 52-bit limbs on
+//! `ifma`, four or eight in floating-point limbs on `avx2` and `avx512`. It offers only whole-slice operations, so
+//! that each can be compiled for the backend's target features. All backends give bit-identical results.
 
 // `float_limbs` is compiled for vectors of two widths: instructions are chosen for functions, and functions that
 // are generic over vectors would all have those of one width.

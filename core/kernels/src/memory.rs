@@ -1,4 +1,4 @@
-//! Large arrays on large pages.
+//! Huge-page allocation and prefetching.
 
 /// `n` copies of `x`. Where the array is large and the system has transparent huge pages, it is
 /// asked to use them: random access to hundreds of megabytes otherwise misses the processor's

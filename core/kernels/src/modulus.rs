@@ -1,4 +1,4 @@
-//! The two prime fields of the curve, as arkworks keeps their elements.
+//! BN254's two prime fields, in the representation of arkworks.
 
 use ark_ff::{BigInt, Fp, MontConfig, PrimeField};
 use std::marker::PhantomData;

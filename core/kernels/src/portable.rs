@@ -1,4 +1,4 @@
-//! The portable path: one element to a pack, in the form of arkworks. Its arithmetic is that of
+//! The portable backend: one element per pack, in the representation of arkworks, with the arithmetic of
 //! [`crate::words`].
 
 use crate::modulus::{FrMod, Prime};

@@ -1,5 +1,5 @@
-//! What the paths of several lanes have in common: lengths are checked once, so that the loops of the
-//! kernels need not, and then a kernel of the processor does the work.
+//! Macros that the SIMD backends share. Each operation checks its lengths once and then calls a kernel compiled for
+//! the backend's target features.
 
 /// Equal lengths.
 pub(crate) fn assert_same_len(n: usize, m: usize) {

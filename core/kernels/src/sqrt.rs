@@ -1,4 +1,4 @@
-//! Square roots in the curve's field, many at once: as p = 3 mod 4, the root of a square x is x^((p+1)/4).
+//! Batched square roots in the base field. As p = 3 mod 4, the root of a square x is x^((p+1)/4).
 
 use crate::modulus::{FqMod, Prime};
 use crate::{detect, Backend, Fq};

@@ -1,4 +1,4 @@
-//! Sums of products, which take one reduction for all of them where a path can.
+//! Sums of products, which a backend can evaluate with a single reduction.
 
 use crate::{FieldBackend, Fr};
 

@@ -1,11 +1,10 @@
-//! Arithmetic of field elements in four words of 64 bits, reduced late.
+//! Field arithmetic in four 64-bit words, with lazy reduction.
 //!
-//! The modulus `p` of either field lies between 2^253 and 2^254, so that four words hold `5.28 p`.
-//! Values here are any representatives that fit; each function says what it takes and gives, and
-//! [`canonical`] makes the one below `p` that arkworks keeps. Elements are in the Montgomery form
-//! of arkworks, `R = 2^256`. With 2^251 < 0.1654 p:
+//! Both moduli lie between 2^253 and 2^254, so four words hold `5.28 p`. A value is any representative that fits.
+//! Each function states the bounds of its inputs and output, and [`canonical`] returns the representative below `p`
+//! that arkworks stores. Elements are in the Montgomery form of arkworks, `R = 2^256`.
 //!
-//! - [`near`] takes any value and gives one below `p + 2^251 < 1.17 p`, and so does [`Factor::times`].
+//! As 2^251 < 0.1654 p, [`near`] and [`Factor::times`] take any value and return one below `p + 2^251 < 1.17 p`.
 
 #[cfg(all(target_arch = "aarch64", not(miri)))]
 pub(crate) use crate::aarch64::{below_twice, sub};

@@ -1,5 +1,5 @@
-//! Sums and differences of words on any x86-64 processor. Compiled from Rust, a chain of carries is broken at each word
-//! of a constant, and the choice of one of two values becomes a branch and a copy through memory.
+//! 256-bit addition and subtraction in baseline x86-64 assembly. The compiler breaks a carry chain at each word of a
+//! constant, and turns a conditional move into a branch and a copy through memory.
 
 use crate::words::{Constants, Words};
 use std::arch::asm;

@@ -1,4 +1,4 @@
-//! Batches of points on every path, beside the group law of arkworks.
+//! Batched point arithmetic on every backend, compared with arkworks.
 
 use ark_bn254::{g1, g2};
 use ark_ec::short_weierstrass::Affine;

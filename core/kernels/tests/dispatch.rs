@@ -1,4 +1,4 @@
-//! The choice of a path. One test, as it changes the environment of its process.
+//! Backend selection. This file has one test, because it changes the process environment.
 
 use zkp_kernels::{detect, Backend};
 

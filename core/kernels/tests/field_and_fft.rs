@@ -1,4 +1,4 @@
-//! Field vectors and transforms of every path against arkworks and plain evaluation.
+//! Field vectors and FFTs on every backend, compared with arkworks and direct evaluation.
 
 use ark_ff::{AdditiveGroup, BigInt, Field, PrimeField, UniformRand};
 use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};

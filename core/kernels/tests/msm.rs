@@ -1,4 +1,4 @@
-//! Multi-scalar multiplication against the group law of arkworks, one term after the other.
+//! MSMs, compared with term-by-term multiplication in arkworks.
 
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field, PrimeField, UniformRand};

@@ -1,4 +1,4 @@
-//! Products of pairings on every path, beside those of arkworks.
+//! Multi-pairings on every backend, compared with arkworks.
 
 use ark_bn254::{Bn254, Fq12, G2Affine, G2Projective};
 use ark_ec::pairing::Pairing;

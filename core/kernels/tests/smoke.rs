@@ -1,5 +1,4 @@
-//! A little of everything on every path, small enough for Miri and for an address sanitiser: run
-//! by those in `.ci/run`.
+//! Smoke tests of every backend, small enough for the Miri and address sanitiser jobs in `.ci/jobs/`.
 
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};

@@ -1,4 +1,4 @@
-//! Square roots on every path, beside those of arkworks.
+//! Square roots on every backend, compared with arkworks.
 
 use ark_ff::{AdditiveGroup, Field};
 use zkp_kernels::{square_roots, square_roots_on, Backend, Fq};

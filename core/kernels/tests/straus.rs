@@ -1,4 +1,4 @@
-//! Sums of a few multiples on every path, beside those of arkworks.
+//! Small MSMs on every backend, compared with arkworks.
 
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};

@@ -1,4 +1,4 @@
-//! numpy arrays to cells.
+//! Converts NumPy arrays to cells.
 
 use crate::{pool, to_python, CoreError};
 use numpy::{PyReadonlyArray1, PyReadonlyArray2};

@@ -1,4 +1,4 @@
-//! Ceremonies: set-ups that several people make together.
+//! Python bindings for trusted setup ceremonies.
 
 use crate::progress::run_with_progress;
 use crate::{pool, to_python, Srs};

@@ -1,4 +1,4 @@
-//! The threads that work, made anew in a forked process, where those of the parent do not exist.
+//! Thread pools. They are rebuilt after a fork, because the parent's threads do not exist in the child.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use zkp_engine::{Error, Result};

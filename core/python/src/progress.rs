@@ -1,4 +1,4 @@
-//! Work without the GIL, watched from a thread that takes it now and then.
+//! Runs work without the GIL, while the calling thread reports progress and checks for Ctrl-C.
 
 use crate::pool::Pool;
 use crate::{to_python, Interrupted};

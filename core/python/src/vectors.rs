@@ -1,4 +1,4 @@
-//! numpy vectors to `zkp_cells` and back. Inputs are read where they lie, with the GIL released.
+//! NumPy bindings for `zkp_cells`. Inputs are read without copying, with the GIL released.
 
 use crate::{pool, to_python, CoreError};
 use numpy::{

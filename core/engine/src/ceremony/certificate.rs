@@ -1,5 +1,5 @@
-//! Verification keys of a ceremony: made from its powers, and tied to its secret by a short proof, so that a reader who
-//! has nothing but the key can tell whose secret it is.
+//! Derives the verification key from a ceremony's powers. A short proof ties the key to the ceremony's secret, so the
+//! key alone shows who contributed.
 
 use super::record::Record;
 use crate::domain::{divide_by_linear, fold_at, from_roots, powers, Domain};

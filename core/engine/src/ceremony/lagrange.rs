@@ -1,4 +1,4 @@
-//! Grid bases from powers of the secret: transforms of points along both axes.
+//! Computes the grid's Lagrange basis from the powers of tau, by an inverse FFT over G1 along each axis.
 
 use crate::domain::{powers, Domain};
 use crate::error::Result;

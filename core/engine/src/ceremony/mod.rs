@@ -1,9 +1,9 @@
-//! Set-ups that several people make together, so that nobody knows the secret (specification: ceremonies).
+//! Multi-party trusted setup (specification: ceremonies).
 //!
-//! A ceremony is one file that goes from hand to hand. Whoever has it multiplies the secret `tau` by a number of their
-//! own and forgets that number: all of them would have to work together to forge. At any time the file can be
-//! installed as a set-up. Its verification key then names who took part, with proofs that any reader can check
-//! without the file.
+//! A ceremony is one file that the participants pass on. Each multiplies the secret `tau` by a random factor and
+//! discards that factor, so forging a proof needs all of them to collude. The file can be installed as a setup after
+//! any contribution. Its verification key then lists the participants, with proofs that can be checked without the
+//! file.
 
 mod certificate;
 mod lagrange;

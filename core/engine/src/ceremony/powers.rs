@@ -1,4 +1,4 @@
-//! The powers of a secret that nobody knows: what goes from hand to hand in a ceremony.
+//! The powers of tau that the participants of a ceremony pass on.
 
 use super::certificate::{equal, key};
 use super::lagrange;

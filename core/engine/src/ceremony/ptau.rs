@@ -1,4 +1,4 @@
-//! Powers of tau as snarkjs writes them (`.ptau`).
+//! Reads the `.ptau` files of snarkjs.
 
 use super::powers::{are_in_group, shapes, Powers};
 use crate::error::{Error, Result};

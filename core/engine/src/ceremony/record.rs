@@ -1,7 +1,8 @@
-//! Who took part in a ceremony, and the proof of what each did.
+//! The list of contributions to a ceremony, each with a proof of knowledge.
 //!
-//! A contribution multiplies `[tau]1` by a number that its maker knows, which a Schnorr proof over the point before it
-//! shows. See Nikolaenko, Ragsdale, Bonneau, Boneh, "Powers-of-Tau to the People" (IACR ePrint 2022/1592), section 3.
+//! A contribution multiplies `[tau]1` by a factor. A Schnorr proof, with the previous point as its base, shows that
+//! the contributor knew the factor. See Nikolaenko, Ragsdale, Bonneau, Boneh, "Powers-of-Tau to the People" (IACR
+//! ePrint 2022/1592), section 3.
 
 use crate::encoding::{g1_from_bytes, g1_to_bytes, scalar_from_bytes, scalar_to_bytes};
 use crate::error::{argument, rejected, Result};

@@ -1,4 +1,4 @@
-//! From expressions to slice operations.
+//! Compiles an expression graph to a tape of slice operations, and allocates its registers.
 
 use super::graph::{Expr, Graph, Value};
 use super::{Op, Source, SumOf, Tape};

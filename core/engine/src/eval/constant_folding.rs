@@ -1,4 +1,4 @@
-//! What is known of the nodes of a program before it is run.
+//! Constant folding and degree analysis of a program's nodes.
 
 use crate::program::{Node, Program};
 use ark_ff::AdditiveGroup;

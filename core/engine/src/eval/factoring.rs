@@ -1,4 +1,4 @@
-//! Sums whose terms have factors in common.
+//! Pulls common factors out of sums.
 
 use super::graph::{Graph, Value};
 use ark_ff::AdditiveGroup;

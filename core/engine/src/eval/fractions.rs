@@ -1,5 +1,4 @@
-//! The constraint of a helper h, that it is a sum of fractions: `h D - N`, of which
-//! `N / D = sum n_i / d_i` is taken apart and put together again with fewer products.
+//! Rewrites a helper's constraint `h D - N`, where `N / D = sum n_i / d_i`, to use fewer multiplications.
 
 use super::factoring::{commonest, without};
 use super::graph::{Graph, Value};

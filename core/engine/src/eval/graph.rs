@@ -1,4 +1,4 @@
-//! Expressions as sums of products, each kept once.
+//! A graph of sums and products in which equal subexpressions are shared.
 
 use super::Source;
 use ark_ff::{AdditiveGroup, Field};

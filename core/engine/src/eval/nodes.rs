@@ -1,4 +1,4 @@
-//! From the nodes of a program to expressions.
+//! Lowers a program's nodes to the expression graph.
 
 use super::constant_folding::FoldedConstants;
 use super::fractions::{self, Helper};

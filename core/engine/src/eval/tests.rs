@@ -1,4 +1,4 @@
-//! Tapes of random programs against their values point by point.
+//! Compares the tapes of random programs with pointwise evaluation.
 
 use super::{at_point, Output, Registers, Root, Tape};
 use crate::program::{Node, Program};

@@ -1,4 +1,4 @@
-//! The JSON form of a program and the rules that it keeps.
+//! The JSON format of a program, and its validation.
 
 use super::fractions::Fractions;
 use super::{Extent, Node, Program, Sum};

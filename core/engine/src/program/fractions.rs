@@ -1,4 +1,4 @@
-//! Lists that a statement publishes, as one node: a sum of public fractions (specification: programs, "fractions").
+//! A node that sums the fractions of a public list (specification: programs, "fractions").
 
 use super::document::{decimal, MAX_LIST};
 use crate::error::{Error, Result};

@@ -1,8 +1,9 @@
-//! Lanes in which all data cells of a column are equal (steps 4 and 5).
+//! Skips the FFT for lanes in which all data cells of a column are equal (steps 4 and 5). Such a lane is called
+//! *flat*.
 //!
-//! Ranges are as wide as types, and values seldom are: so high limbs are mostly flat, and so are their helpers, marks of
-//! rare rows, and the difference of columns that are carried along. Such a lane is the polynomial
-//! `v + sum (b_i - v) l_i(Z)` over its three blinding cells `b_i`, which needs no transform.
+//! Range checks cover the whole type, but values are usually small, so high limbs and their helpers are mostly flat.
+//! So are flags of rare rows, and differences of columns that a step leaves unchanged. With value `v` and three
+//! blinding cells `b_i`, a flat lane is the polynomial `v + sum (b_i - v) l_i(Z)`.
 
 use super::evaluation::{load, Lane};
 use crate::domain::{Domain, BLINDING};

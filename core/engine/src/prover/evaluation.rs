@@ -1,4 +1,4 @@
-//! Expressions on the lanes of the grid, or of a coset of its depth axis.
+//! Evaluates expressions lane by lane, on the depth axis or on one of its cosets.
 
 use crate::domain::Domain;
 use crate::eval::{Output, Registers, Root, Tape};

@@ -1,7 +1,7 @@
-//! `f*`, and the sum of its cells where few values make up most of them (step 7).
+//! The combined column `f*`, and a faster MSM over it when a few values fill most cells (step 7).
 //!
-//! A value that comes more than once in the same place of the lanes, on average, has its points there added first. That
-//! is one addition for a cell, and one full scalar for the value in that place.
+//! A value is *frequent* if, on average, it occurs at the same position in more than one lane. Its bases at that
+//! position are summed first. That costs one addition per cell, and one full-size scalar per value and position.
 
 use super::evaluation::{zeros, Lane};
 use super::grid::{GridColumn, LaneReader};

@@ -1,5 +1,5 @@
-//! Columns on the whole grid by their cells, of which a lane is computed whenever it is read: a
-//! lane takes about as long to convert as to fetch, and the grid would take thirty-two bytes a cell.
+//! Columns on the grid, converted to field elements one lane at a time when they are read. Converting a lane takes
+//! about as long as fetching it from memory, and storing the whole grid would take 32 bytes per cell.
 
 use super::constant_lanes::{common, ConstantLane};
 use super::Prover;

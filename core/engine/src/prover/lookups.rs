@@ -1,8 +1,8 @@
-//! Helpers that only look numbers up in a public table (step 2).
+//! A faster commitment to helpers that only look values up in a public range table (step 2).
 //!
-//! `1 / (gamma + v)` has no more values than the table has numbers `v`. So points with the same `v` are added
-//! first: that is one addition for each fraction of a row, and full scalars for the table's numbers alone. Where a
-//! lookup has one `v` in a whole lane, the sum of that lane's points serves, and is the same for all such lookups.
+//! `1 / (gamma + v)` takes only as many values as the table has entries, so the bases with equal `v` are summed
+//! first. That costs one addition per fraction and row, and one full-size scalar per entry. If `v` is constant in a
+//! lane, the sum of that lane's bases is used, and all such lookups share it.
 
 use super::constant_lanes::common;
 use super::evaluation::{present, zeros, Evaluation, Lane as Packs, Publics, Workspace};

@@ -1,4 +1,4 @@
-//! What step 4 evaluates on one coset, or on the blinding cells.
+//! One pass of step 4: the evaluation on one coset, or on the blinding cells.
 
 use super::evaluation::{add_weighted, Evaluation, Lane, Workspace};
 use super::sums::MaskInterior;

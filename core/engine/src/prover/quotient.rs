@@ -1,4 +1,4 @@
-//! `Q` from cosets of the depth axis (step 4).
+//! Computes the quotient `Q` from evaluations on cosets of the depth axis (step 4).
 
 use super::constant_lanes::Basis;
 use super::evaluation::{present, store, zeros, Evaluation, Lane, Publics, Workspace};

@@ -1,4 +1,4 @@
-//! Sums on the grid (step 3), and what is wrong where a program does not hold.
+//! Sums over the grid (step 3), and diagnostics for a witness that does not satisfy its program.
 
 use super::evaluation::{
     add_weighted, present, store, zeros, Evaluation, Lane, Publics, Workspace,

@@ -1,4 +1,4 @@
-//! What points of a set-up are for, and how they lie in files.
+//! The kinds of points in a trusted setup, and their layout in files.
 
 use super::{monomials_needed, DEPTHS};
 use crate::domain::{powers, Domain, BLINDING, LANES};

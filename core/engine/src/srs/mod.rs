@@ -1,4 +1,4 @@
-//! The prover's part of a set-up (specification: argument, section 2).
+//! The prover's part of the trusted setup (SRS; specification: argument, section 2).
 
 mod kind;
 pub(crate) mod trapdoor;

@@ -1,4 +1,4 @@
-//! The secret of a development set-up: whoever has it can forge proofs.
+//! The trapdoor of a development setup. Anyone who has it can forge proofs.
 
 use super::unusable;
 use crate::domain::{fold_at, LANES, MAX_DEPTH};

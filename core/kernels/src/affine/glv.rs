@@ -1,10 +1,10 @@
-//! Scalars in digits for points with an endomorphism `phi`, a multiplication by a cube root of one, `w`, that costs next
-//! to nothing (Gallant, Lambert, Vanstone, "Faster point multiplication on elliptic curves with efficient endomorphisms",
+//! Recodes scalars for the GLV endomorphism `phi`, which multiplies a point by a cube root of unity `w` at almost no
+//! cost (Gallant, Lambert, Vanstone, "Faster point multiplication on elliptic curves with efficient endomorphisms",
 //! CRYPTO 2001).
 //!
-//! A scalar is `a + b w` with halves `a` and `b`. Such numbers, Eisenstein's integers, have six units: `1`, `w`, `w^2` and
-//! their opposites. So a digit is one of few factors times a unit, and one table serves both halves. Digits are for powers of
-//! 4, and none of them is 0: every multiplication takes the same steps, and what is added is never what it is added to.
+//! A scalar is split into `a + b w` with half-length `a` and `b`. These Eisenstein integers have six units: `1`, `w`,
+//! `w^2` and their negatives. Each digit is one of a few factors times a unit, so one table serves both halves.
+//! Digits are in base 4 and never 0: every multiplication takes the same steps, and no point is added to itself.
 
 use super::Group;
 use crate::Fr;

@@ -1,4 +1,4 @@
-//! Many points at a time, in affine coordinates: one inversion serves a batch.
+//! Batched point arithmetic in affine coordinates, with one inversion per batch.
 
 pub(crate) mod glv;
 

@@ -1,12 +1,12 @@
-//! Multiples of points, as many at once as there are lanes. This file is compiled for each kind of vectors: what it is part
-//! of gives their arithmetic (`points`) and the instructions (`kernels`, `Simd`).
+//! Batched scalar multiplication, one point per SIMD lane. Each SIMD backend compiles this file, and provides the
+//! field arithmetic (`points`) and the target features (`kernels`, `Simd`).
 //!
-//! Points are affine, and additions share inversions (Montgomery's trick). All take the same steps, as no digit is 0. A digit
-//! takes 14 products and 3 squares; with coordinates that need no inversion it would take 8 more.
+//! Points are affine, and additions share inversions (Montgomery's trick). No digit is 0, so all lanes take the same
+//! steps. A digit costs 14 multiplications and 3 squarings; projective coordinates would need 8 more.
 //!
-//! Bounds, by absolute value: in floating-point digits a first slope is at most 1.46 p, as its numerator is at most 2.1 p, and
-//! its square 1.44 p; so what is settled is never above 4 p, of five elements at most. With IFMA products are settled, and
-//! what is settled lies between -3.4 p and 1.2 p.
+//! Bounds, in absolute value: with floating-point limbs the numerator of a first slope is at most 2.1 p, so the slope
+//! is at most 1.46 p and its square 1.44 p. The input to `settle` is then a sum of at most five elements, and at most
+//! 4 p. With IFMA, products are settled, and the input to `settle` lies between -3.4 p and 1.2 p.
 
 use super::points::{Lanes, Mask, E, LANES};
 use super::{kernels, Simd};

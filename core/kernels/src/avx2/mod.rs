@@ -1,5 +1,4 @@
-//! The path for x86-64 with AVX2 and FMA: four field elements at once, in digits of 51 bits that are
-//! floating-point numbers.
+//! The backend for AVX2 with FMA: four field elements per vector, in 51-bit floating-point limbs.
 
 #[path = "../float_limbs/mod.rs"]
 mod float_limbs;

@@ -1,4 +1,4 @@
-//! Vectors of four lanes, with AVX2 and FMA.
+//! Safe wrappers around the AVX2 and FMA intrinsics, on four lanes.
 
 use super::Simd;
 use crate::assembly::assembly;

@@ -1,5 +1,4 @@
-//! The path for x86-64 with AVX-512 but without IFMA: eight field elements at once, in digits of 51 bits that are
-//! floating-point numbers.
+//! The backend for AVX-512 without IFMA: eight field elements per vector, in 51-bit floating-point limbs.
 
 #[path = "../float_limbs/mod.rs"]
 mod float_limbs;

@@ -1,4 +1,4 @@
-//! Vectors of eight lanes, with the instructions that all processors with AVX-512 have.
+//! Safe wrappers around the AVX-512F intrinsics, on eight lanes.
 
 use super::Simd;
 use crate::assembly::assembly;

@@ -1,4 +1,4 @@
-//! Field vectors.
+//! The [`FieldBackend`] implementation for floating-point limbs.
 
 use super::field::{E, TOGETHER};
 use super::vector::{Lanes, LANES};

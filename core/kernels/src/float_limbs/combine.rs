@@ -1,4 +1,4 @@
-//! Sums of products with one reduction for several, and small multiples without Montgomery's.
+//! Evaluates a [`Sum`]. Several products share one reduction, and small multiples need no Montgomery reduction.
 
 use super::field::{each, Columns, E, TOGETHER};
 use super::vector::Lanes;

@@ -1,7 +1,7 @@
-//! Sums of curve points, as many additions at once as there are lanes.
+//! Batched affine additions for the MSM, one per SIMD lane, with shared inversions (Montgomery's trick).
 //!
-//! Points are those of arkworks, and so is all but the additions themselves, of which there are by
-//! far the most. Inversions are shared (Montgomery's trick).
+//! Only these additions, which dominate the cost, are vectorised. The point format and all other operations are the
+//! portable ones.
 
 use super::field::E;
 use super::vector::{Lanes, Mask, LANES};

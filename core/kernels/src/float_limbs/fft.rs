@@ -1,24 +1,22 @@
-//! Transforms.
+//! Forward and inverse FFTs.
 //!
-//! Going forward, block `k` of a level is split modulo `X^h - c_k` and `X^h + c_k`: the lower half
-//! becomes `lo + c_k hi`, the upper `lo - c_k hi`. Two levels are done in one pass over memory.
+//! The forward FFT splits block `k` of a level modulo `X^h - c_k` and `X^h + c_k`: the lower half becomes
+//! `lo + c_k hi`, the upper `lo - c_k hi`. One pass over memory does two levels.
 //!
-//! **Between packs** a factor serves many elements and is prepared: see [`Simd::times`]. Values are at
-//! most 3.3 p between passes, with digits of three normal elements. In a pass, what was the lower half
-//! twice and once of each four is settled first, to 0.501 p; what is multiplied is carried. So after one
-//! level values are at most `0.501 + 1.07 + 0.11 * 3.3 < 1.94` p, and after two at most
-//! `1.94 + 1.07 + 0.11 * 1.94 < 3.3` p.
+//! **Between packs**, a twiddle factor serves many elements and is precomputed for [`Simd::times`]. Between passes,
+//! values are at most 3.3 p, and their limbs are sums of three normal elements. In a pass, the two quarters that form
+//! the lower half are first settled to 0.501 p, and operands of products are carried. So values are at most
+//! `0.501 + 1.07 + 0.11 * 3.3 < 1.94` p after one level, and at most `1.94 + 1.07 + 0.11 * 1.94 < 3.3` p after two.
 //!
-//! **Within packs**, and between two that are left, each factor serves one pack. Factors are at most 0.501 p,
-//! so the product of one with a value of at most v p is normal and at most `(0.19 v + 0.63) p`. Lower
-//! halves are settled; what is multiplied stands as it is, as digits of up to 3.5 * 2^50 times those of a
-//! factor (2^50 + 4) are below 2^102. The highest digit of a product's operand is at most
-//! 3.3 p / 2^204 < 2.6 * 2^50.
+//! **Within packs**, and between the last two, each twiddle factor serves one pack. It is at most 0.501 p, so its
+//! product with a value of at most v p is normal and at most `(0.19 v + 0.63) p`. Lower halves are settled. Operands
+//! of products are not carried, because limbs of up to 3.5 * 2^50 times those of a twiddle factor (2^50 + 4) stay
+//! below 2^102. The top limb of an operand is at most 3.3 p / 2^204 < 2.6 * 2^50.
 //!
-//! Going back, `lo + hi` and `c (lo - hi)` are taken; see [`inverse_two_levels`].
+//! The inverse FFT computes `lo + hi` and `c (lo - hi)`; see [`inverse_two_levels`].
 //!
-//! Blocks within a pack, the last two or three levels, are done on two packs at once, which are
-//! shuffled so that all lower halves lie in one register element and all upper halves in the other.
+//! The last two or three levels have blocks smaller than a pack. They work on two packs at once, shuffled so that one
+//! register element holds all lower halves and the other all upper halves.
 
 use super::backend::Factors;
 use super::field::{each, E};

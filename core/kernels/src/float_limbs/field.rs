@@ -1,25 +1,26 @@
-//! Arithmetic of as many field elements as a vector has lanes, in floating-point digits of 51 bits,
-//! Montgomery form with R = 2^255.
+//! Field arithmetic in 51-bit floating-point limbs (also called digits), one element per SIMD lane, in Montgomery
+//! form with R = 2^255.
 //!
-//! A register element [`E`] is five vectors of doubles, digit `i` of weight 2^(51 i); digits are
-//! whole numbers and have a sign, and so have values. R is 2.645 p for both fields. An element is
+//! A register element [`E`] is five vectors of doubles, where limb `i` has weight 2^(51 i). Limbs and values are
+//! signed integers. R is 2.645 p for both fields. An element is
 //!
-//! - *normal* if digits 0 to 3 are at most 2^50 + 64 by absolute value (the highest has no bound
-//!   of its own: it follows from the value);
-//! - *settled* if it is normal and at most 1.05 p by absolute value. What is stored in memory
-//!   always is; what [`Simd::mul`] returns is, if its operands are.
+//! - *normal* if limbs 0 to 3 are at most 2^50 + 64 in absolute value (the value bounds the top limb);
+//! - *settled* if it is normal and at most 1.05 p in absolute value. Elements in memory are always settled, and so is
+//!   the result of [`Simd::mul`] on settled operands.
 //!
-//! **Products.** A product of two digits of at most 2^102 by absolute value is split into
-//! `2^51 h + l` with `|l| <= 2^50` by two fused multiply-adds (Emmart, Zheng and Weems, "Faster
-//! modular exponentiation using double precision floating point arithmetic on the GPU", 2018; with
-//! 51 bits and rounding to nearest). Rounding to nearest is the processor's setting, which Rust
-//! does not let be changed. With `K = 3 * 2^102` the sum `a b + K` lies between 2^103 and 2^104,
-//! where doubles are multiples of 2^51: so its rounding is `K + 2^51 h`, and its bits as a whole
-//! number are those of `K`, plus `h` (also at 2^104, as then the exponent is counted up). The
-//! difference `(K + 3 * 2^51) - (K + 2^51 h) = 2^51 (3 - h)` is exact, as `|3 - h| < 2^53`, and
-//! so is `a b + 2^51 (3 - h) = 3 * 2^51 + l`, which lies between 2^52 and 2^53, where doubles are
-//! whole numbers: its bits are those of 3 * 2^51, plus `l`. So `h` and `l` are summed as
-//! integers, and what the bits of the constants come to is subtracted once for each column: see
+//! **Products.** Two fused multiply-adds split a limb product of at most 2^102 in absolute value into `2^51 h + l`
+//! with `|l| <= 2^50` (Emmart, Zheng and Weems, "Faster modular exponentiation using double precision floating point
+//! arithmetic on the GPU", 2018; here with 51 bits). This needs round-to-nearest, the default mode, which Rust code
+//! may not change.
+//!
+//! - With `K = 3 * 2^102`, the sum `a b + K` lies between 2^103 and 2^104, where doubles are multiples of 2^51. It
+//!   rounds to `K + 2^51 h`, whose bit pattern is that of `K` plus `h` (also at 2^104, where the carry increments the
+//!   exponent).
+//! - The difference `(K + 3 * 2^51) - (K + 2^51 h) = 2^51 (3 - h)` is exact, because `|3 - h| < 2^53`.
+//! - `a b + 2^51 (3 - h) = 3 * 2^51 + l` is exact too. It lies between 2^52 and 2^53, where doubles are integers, so
+//!   its bit pattern is that of 3 * 2^51 plus `l`.
+//!
+//! So `h` and `l` are summed as integers, and the bit patterns of the constants are subtracted once per column: see
 //! [`STARTS`].
 
 use super::modulus::{digits, half, Modulus, BASE};

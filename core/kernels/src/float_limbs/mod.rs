@@ -1,9 +1,9 @@
-//! Field vectors, transforms and sums of points in digits of 51 bits that are floating-point numbers, for
-//! processors that multiply doubles faster than integers. These files are compiled for each width of
-//! vectors: what they are part of gives the vectors (`vector`) and the instructions (`kernels`, `Simd`).
+//! Field vectors, FFTs and curve arithmetic in 51-bit floating-point limbs, for CPUs that multiply doubles faster
+//! than integers. `avx2` and `avx512` each compile these files, and provide the intrinsics (`vector`) and the target
+//! features (`kernels`, `Simd`).
 //!
-//! Generics cannot replace the double compilation: `#[target_feature]` applies to a function, not to
-//! its type parameters.
+//! Generics cannot replace the double compilation: `#[target_feature]` applies to a function, not to its type
+//! parameters.
 
 #[path = "../affine/simd.rs"]
 mod affine;

@@ -1,4 +1,4 @@
-//! Constants of the two prime fields of the curve, in signed digits of 51 bits.
+//! Constants of BN254's two prime fields, in signed 51-bit limbs.
 
 use super::vector::{Lanes, LANES};
 use crate::modulus::Prime;

@@ -1,6 +1,8 @@
-//! Sums of small multiples of elements: they are so little longer than p that what is to be taken away is one
-//! digit times p. A product is such a sum, where the multiples of one factor by powers of 2^51 are known: 30
-//! products of digits instead of 50, which do not wait for each other.
+//! Sums of small multiples of elements. Such a sum exceeds p by so little that subtracting one limb times p reduces
+//! it.
+//!
+//! A product is such a sum if the multiples of one operand by powers of 2^51 are precomputed. It then takes 30
+//! independent limb products instead of 50.
 
 use super::field::{BIAS, CARRIED, E, LOWER, UPPER};
 use super::modulus::{Modulus, BASE};

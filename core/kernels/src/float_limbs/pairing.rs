@@ -1,8 +1,8 @@
-//! Products of pairings: a pair of points in each lane until their values are multiplied, and then, for the last power,
-//! half of the value's coefficients.
+//! Multi-pairings. The Miller loop has one pair of points per lane. In the final exponentiation, the lanes hold half
+//! of the value's coefficients.
 //!
-//! All coefficients are settled anew, to at most 0.501 p by absolute value. There is room for those that come in, which are
-//! at most p.
+//! Every coefficient is settled again after each step, to at most 0.501 p in absolute value. The bounds also allow
+//! for the inputs, which are at most p.
 
 use super::affine::products_of;
 use super::field::{each, E};

@@ -1,11 +1,11 @@
-//! Sums of a few multiples of points, one in each lane of two vectors.
+//! Small MSMs by Straus's method, one in each lane of two vectors.
 //!
-//! First the terms of each digit are added by the chord rule, one inversion for those of all digits. Then the digits'
-//! sums are joined by doublings, with the formulas for a = 0 of Renes, Costello and Batina, "Complete addition formulas
-//! for prime order elliptic curves", algorithms 8 and 9 with b = 3: there is no distinction of cases.
+//! First the terms of each digit position are added in affine coordinates, with one inversion for all positions. Then
+//! doublings combine those sums, using the formulas for a = 0, b = 3 of Renes, Costello and Batina, "Complete
+//! addition formulas for prime order elliptic curves" (algorithms 8 and 9), which have no special cases.
 //!
-//! Bounds, by absolute value: what is settled here is at most 0.501 p, and a product of such elements 0.73 p. Of a product's
-//! factors one at most has digits of several elements.
+//! Bounds, in absolute value: `settle` returns at most 0.501 p, and a product of two such elements is at most 0.73 p.
+//! At most one operand of a product is an unreduced sum of several elements.
 
 use super::affine::{products_of, squares_of, tables_of, third, Bundle, Digits, Table};
 use super::field::E;

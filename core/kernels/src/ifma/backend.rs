@@ -1,4 +1,4 @@
-//! Field vectors of eight lanes.
+//! The [`FieldBackend`] implementation for IFMA.
 
 use super::field::{Lanes, E};
 use super::modulus::{FrMod, MASK};

@@ -1,4 +1,4 @@
-//! Sums of products with one reduction for all, and small multiples without Montgomery's.
+//! Evaluates a [`Sum`]. All products share one reduction, and small multiples need no Montgomery reduction.
 
 use super::field::{Lanes, E};
 use super::modulus::{multiple, FrMod, Modulus, MASK};

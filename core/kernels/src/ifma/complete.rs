@@ -1,6 +1,6 @@
-//! Additions and doublings of points, eight at once, that need no distinction of cases. The additions are
-//! the formulas for a = 0 of Renes, Costello and Batina, "Complete addition formulas for prime order
-//! elliptic curves", algorithms 7 and 8 with b = 3.
+//! Point additions and doublings without special cases, eight at a time. The additions use the formulas for a = 0, b
+//! = 3 of Renes, Costello and Batina, "Complete addition formulas for prime order elliptic curves" (algorithms 7 and
+//! 8).
 
 use super::curve::Packed;
 use super::field::{each, E};

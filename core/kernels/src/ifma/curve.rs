@@ -1,6 +1,4 @@
-//! Sums of curve points, eight additions at once.
-//!
-//! Points are affine; inversions are shared (Montgomery's trick).
+//! Batched affine additions for the MSM, eight at a time, with shared inversions (Montgomery's trick).
 
 use super::complete::{double, weigh};
 use super::field::{each, Lanes, E};

@@ -1,21 +1,18 @@
-//! Transforms of eight lanes, forward.
+//! The forward FFT.
 //!
-//! Block `k` of a level is split modulo `X^h - c_k` and `X^h + c_k`: the lower half becomes
-//! `lo + c_k hi`, the upper `lo - c_k hi`. Two levels are done in one pass over memory. Only `hi`
-//! is multiplied; products lie within [`SPAN`] p of zero whatever it was. So values, which begin
-//! [`CENTRE`] p above zero, move away from there by 9 p a level, 18 p a pass:
+//! Block `k` of a level is split modulo `X^h - c_k` and `X^h + c_k`: the lower half becomes `lo + c_k hi`, the upper
+//! `lo - c_k hi`. One pass over memory does two levels. Only `hi` is multiplied, and a product always lies within
+//! [`SPAN`] p of zero. Values start at [`CENTRE`] p and drift by at most 9 p per level, or 18 p per pass:
 //!
-//! - After a pass they lie from 24 to 61.1 p. That is so because those which a pass does not
-//!   multiply at all (one of each four) are settled first, and the others end as what these are,
-//!   plus or minus two products.
-//! - In between, what is multiplied lies from 15 to 70.1 p.
+//! - After a pass they lie between 24 p and 61.1 p. The one value in four that a pass never multiplies is settled
+//!   first, and all four results are that value plus or minus two products.
+//! - Within a pass, operands of products lie between 15 p and 70.1 p.
 //!
-//! Nothing is carried but what is multiplied or settled. Limbs grow by less than 13 * 2^52 a level
-//! (ten products and two of the quotient, and what products begin with), and by 3 * 2^52 as they
-//! are settled; even those that are never multiplied stay below 2^61 in the at most 24 levels.
+//! Carries are propagated only before multiplying or settling. Limbs grow by less than 13 * 2^52 per level (ten limb
+//! products, two for the quotient, and the initial constant), and by 3 * 2^52 when settled. Even limbs that are never
+//! multiplied stay below 2^61 over the maximum of 24 levels.
 //!
-//! The last six levels work on blocks of eight packs; for the last three of them the block is
-//! turned round.
+//! The last six levels work on blocks of eight packs, which are transposed for the last three.
 
 use super::field::Lanes;
 use super::shoup::{products, Factor, Folded, Narrow, SPAN};

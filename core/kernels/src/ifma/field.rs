@@ -1,12 +1,12 @@
-//! Arithmetic of eight field elements, limbs of 52 bits, Montgomery form with R = 2^260.
+//! Field arithmetic on eight elements in 52-bit limbs, in Montgomery form with R = 2^260.
 //!
-//! A register element [`E`] is five vectors, limb `i` of weight 2^(52 i), eight lanes each. With
-//! p < 2^253.6 there is room above the modulus: R > 84.6 p. Two states of an element matter:
+//! A register element [`E`] is five vectors of eight lanes, where limb `i` has weight 2^(52 i). As p < 2^253.6, there
+//! is headroom for lazy reduction: R > 84.6 p. An element is
 //!
-//! - *limbs normal*: each in `[0, 2^52)`. Operands of a product must be (the multiplier reads 52
-//!   bits only). Sums and differences are not, until [`Simd::carry`].
-//! - *settled*: normal and of value below 1.1 p. What is stored in memory always is; what
-//!   [`Simd::mul`] returns is, provided that the product of its operands is below 8 p^2.
+//! - *normal* if each limb is in `[0, 2^52)`. Operands of a product must be normal, because the multiplier reads only
+//!   52 bits. Sums and differences are not normal until [`Simd::carry`].
+//! - *settled* if it is normal and below 1.1 p. Elements in memory are always settled, and so is the result of
+//!   [`Simd::mul`] if the product of its operands is below 8 p^2.
 
 use super::modulus::{split, Modulus, MASK};
 use super::Simd;

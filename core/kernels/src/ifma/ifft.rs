@@ -1,10 +1,9 @@
-//! Transforms of eight lanes, back.
+//! The inverse FFT.
 //!
-//! Blocks of a level are put together as `lo + hi` and `c_k (lo - hi)`. Values lie within
-//! [`SPAN`] p of zero, as products do: sums are settled, at the second of two levels that are done
-//! in one pass over memory. Differences are raised above zero before they are multiplied; of sums
-//! of two, the most that is subtracted, they are below 74 p. Limbs are those of sums of at most four
-//! products.
+//! Each level merges blocks into `lo + hi` and `c_k (lo - hi)`. Products lie within [`SPAN`] p of zero, and sums are
+//! kept there by settling them at the second level of each two-level pass. A multiple of p makes each difference
+//! positive before it is multiplied. The largest subtrahend is a sum of two values, which keeps differences below
+//! 74 p. Limbs are sums of at most four products.
 
 use super::field::{Lanes, E};
 use super::shoup::{products, Factor, Folded, Narrow, Uniform, SPAN};

@@ -1,4 +1,4 @@
-//! The path for x86-64 with AVX-512 IFMA: eight field elements at once in limbs of 52 bits.
+//! The backend for AVX-512 IFMA: eight field elements per vector, in 52-bit limbs.
 
 #[path = "../affine/simd.rs"]
 mod affine;

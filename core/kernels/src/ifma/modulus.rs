@@ -1,4 +1,4 @@
-//! Constants of the two prime fields of the curve, in limbs of 52 bits.
+//! Constants of BN254's two prime fields, in 52-bit limbs.
 
 use crate::modulus::Prime;
 

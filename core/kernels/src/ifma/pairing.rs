@@ -1,4 +1,4 @@
-//! Products of pairings: the loop of Miller, and the last power.
+//! Multi-pairings: the Miller loop and the final exponentiation.
 
 use super::backend::Ifma;
 use super::field::Lanes;

@@ -1,4 +1,4 @@
-//! What [`super::affine`] takes of this arithmetic.
+//! The field operations that [`super::affine`] needs.
 
 use super::modulus::{FqMod, Modulus};
 use super::Simd;

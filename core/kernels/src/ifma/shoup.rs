@@ -1,8 +1,8 @@
-//! Products by factors that are known beforehand, for transforms (Shoup's way).
+//! Shoup multiplication by precomputed twiddle factors.
 //!
-//! A product comes without its last carries: limbs of less than 2^56 whose value is right modulo
-//! 2^260 only. That value, once carried, lies within [`SPAN`] p of zero. Whoever adds such
-//! products up keeps the sum between 0 and 2^260, so that the remainder is all there is.
+//! A product is returned without its final carries: its limbs are below 2^56, and its value is correct only modulo
+//! 2^260. After carrying, it lies within [`SPAN`] p of zero. Callers must keep sums of such products between 0 and
+//! 2^260, so that the residue equals the value.
 
 use super::field::{Lanes, E};
 use super::modulus::{complement, multiple, FrMod, Modulus, MASK};

@@ -1,15 +1,15 @@
-//! The inner loop of transforms in assembly.
+//! The FFT's inner multiplication, in assembly.
 //!
-//! It is written out because the order of instructions decides: in the order that compilers
-//! choose each product waits for itself, one multiply-add after the other into the same sum. Here
-//! two products go in step, and about ten multiply-adds lie between one into a sum and the next.
+//! Instruction order decides the speed. The compiler schedules consecutive multiply-adds into the same accumulator,
+//! so each waits for the last. Here two products are interleaved, and about ten multiply-adds separate two uses of an
+//! accumulator.
 //!
-//! A product takes 59 multiply-adds, where one in Montgomery's way takes 105. Of the factor w there are
-//! `w_i = w 2^(52 i) mod p` and `v_i = floor(w_i 2^52 / p)`. The sum `t` of the `a_i w_i` is `a w` modulo p
-//! and below `5 p 2^52`, so that its quotient by p is but one limb and three bits. The sum `q` of the
-//! `floor(a_i v_i / 2^52)` falls short of `t / p` by less than 10, by 1 for each floor here and 1 for each
-//! in the `v_i`; the last three bits of q, which is below `5 2^52`, are left off as well. So
-//! `t - 8 p floor(q / 8)` lies from 0 to 17 p, and as it is below 2^260, all is taken modulo that.
+//! A product takes 59 multiply-adds, against 105 for Montgomery multiplication. For a factor w,
+//! `w_i = w 2^(52 i) mod p` and `v_i = floor(w_i 2^52 / p)` are precomputed. The sum `t` of the `a_i w_i` is `a w`
+//! modulo p and below `5 p 2^52`, so its quotient by p fits in one limb and three bits. The sum `q` of the
+//! `floor(a_i v_i / 2^52)` underestimates `t / p` by less than 10: 1 for each of these floors, and 1 for each floor
+//! in the `v_i`. The low three bits of q, which is below `5 2^52`, are dropped too. So `t - 8 p floor(q / 8)` lies
+//! between 0 and 17 p. That is below 2^260, so everything is computed modulo 2^260.
 
 use super::field::E;
 use super::shoup::{Folded, Uniform, EIGHTFOLD, LOWERED};

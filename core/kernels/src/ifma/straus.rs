@@ -1,4 +1,4 @@
-//! Sums of a few multiples of points, eight sums at once.
+//! Small MSMs by Straus's method, eight at a time.
 
 use super::complete::{add, twice, Homogeneous};
 use super::field::Lanes;

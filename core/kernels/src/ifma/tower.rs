@@ -1,9 +1,8 @@
-//! The field of pairings' values, Fq12 = Fq2(w) with w^6 = 9 + i, one element in sixteen lanes.
+//! The pairing's target field Fq12 = Fq2(w) with w^6 = 9 + i, with one element spread over sixteen lanes.
 //!
-//! Lane `2 k` holds the real part of the coefficient of w^k and lane `2 k + 1` the imaginary one; the last four lanes
-//! hold nothing, but settled numbers. A product is the sum of twelve: of each part of each coefficient of one factor
-//! with the other factor times that power of w, and times i. Those lie in memory next to each other, and only their
-//! sum is reduced.
+//! Lane `2 k` holds the real part of the coefficient of w^k, and lane `2 k + 1` the imaginary part. The last four
+//! lanes are unused, but hold settled values. A product `a b` is a sum of twelve terms: each part of each coefficient
+//! of `a`, times `w^k b` or `i w^k b`. Those multiples of `b` overlap in memory, and only the sum is reduced.
 
 use super::field::{each, Lanes, E};
 use super::modulus::FqMod;

@@ -1,4 +1,4 @@
-//! Blocks of eight packs turned round, so that levels within packs become levels between packs.
+//! Transposes blocks of eight packs, so that FFT levels within a pack become levels between packs.
 
 use super::field::Lanes;
 use super::twiddles::BLOCK;

@@ -1,4 +1,4 @@
-//! The factors of a transform, in the order in which it reads them.
+//! Precomputed twiddle factors, in the order in which the FFT reads them.
 
 use super::modulus::FrMod;
 use super::shoup::{Folded, Narrow, Uniform};

@@ -1,9 +1,8 @@
-//! Sums of many lists of points at once.
+//! Sums many lists of points with batched affine additions.
 //!
-//! Points are affine and are added by the chord rule, which needs an inversion; the additions of
-//! one row of a few thousand lists share one. Where two points have equal x the rule fails: its
-//! denominator is zero, which makes the shared product zero. Such a row is done again with
-//! distinction of cases, so the fast way tests nothing but its product.
+//! The chord rule needs an inversion, which one row of a few thousand lists shares. If two points have equal x, their
+//! denominator is zero, and so is the shared product. That row is then redone with complete formulas, so the fast
+//! path checks only the product.
 
 use super::lists::{Digits, Lists};
 use super::Adder;

@@ -1,4 +1,4 @@
-//! Points sorted into lists by bucket, laid out so that a pack of lists is summed side by side.
+//! Sorts points into one list per bucket, interleaved so that a pack of lists can be summed in parallel.
 
 use super::NEGATIVE;
 use crate::memory;

@@ -1,4 +1,4 @@
-//! Additions in words of 64 bits.
+//! The portable backend's batched affine additions, in 64-bit words.
 
 use super::{Adder, Row, NEGATIVE};
 use crate::invert::invert;

@@ -1,5 +1,5 @@
-//! Sums of so few multiples that buckets would cost more than they save: by digits of all scalars from the highest
-//! down, with common doublings (Straus; Möller, "Algorithms for multi-exponentiation", 2001).
+//! MSMs too small for buckets to pay off: interleaved windows with shared doublings (Straus; Möller, "Algorithms for
+//! multi-exponentiation", 2001).
 
 #[cfg(target_arch = "x86_64")]
 use crate::{avx2, avx512, ifma, Fq};

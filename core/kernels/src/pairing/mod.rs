@@ -1,4 +1,4 @@
-//! Products of pairings.
+//! Multi-pairings.
 
 #[cfg(target_arch = "x86_64")]
 pub(crate) mod simd;

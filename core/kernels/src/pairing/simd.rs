@@ -1,4 +1,4 @@
-//! Products of pairings on the paths that have vectors.
+//! The parts of a multi-pairing that the SIMD backends share.
 
 use super::Prepared;
 use crate::invert::batch_invert_serial;
