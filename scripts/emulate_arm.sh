@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the package on an emulated ARM processor, for machines that have another one: tests of the kernels, then the whole
-# way with the wheel, in Python for ARM. What is proven there is verified here, and the other way round.
+# Tests the package on an emulated ARM CPU: first the kernels, then the wheel end to end in an ARM build of Python.
+# Receipts proven in the emulator are verified on the host, and the other way round.
 #
 # Needs rustup, a conda, a Python at $PYTHON in which the project is installed and, on Debian:
 #   apt-get install qemu-user libc6-arm64-cross libstdc++6-arm64-cross
@@ -31,7 +31,7 @@ for glibc in $(seq 17 28); do platforms+=(--platform "manylinux_2_${glibc}_aarch
     "$work"/dist/*.whl
 arm() { PYTHONPATH="$work/packages" qemu-aarch64 "$work/python/bin/python" "$@"; }
 
-# The set-up is made here, where that is quick.
+# The trusted setup is generated on the host, which is much faster.
 export ZKP_NB_CACHE=${ZKP_NB_CACHE:-$work/cache}
 mkdir "$work/here" "$work/there"
 "$python" scripts/exchange.py make "$work/here"

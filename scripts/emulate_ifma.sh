@@ -4,19 +4,19 @@
 #   scripts/emulate_ifma.sh                                     the quick tests of the kernels
 #   scripts/emulate_ifma.sh field_and_fft 'proofs two_proofs'   test programs, each with its arguments
 #
-# A test program is a file of core/*/tests, or zkp_kernels or zkp_engine for the unit tests. Each runs here first, on
-# the path that this processor takes, which also makes the files of the tests' set-up; then in Bochs, on one thread.
+# A test program is a file of core/*/tests, or zkp_kernels or zkp_engine for the unit tests. Each runs first on the
+# host's own backend, which also generates the tests' trusted setup, and then in Bochs on one thread.
 # Needs cargo and, on Debian 12:
 #   apt-get install bochs bochsbios bochs-term vgabios busybox-static cpio isolinux syslinux-common xorriso
 # Its Bochs has a debugger and is slow. BOCHS=FILE takes another, built from Bochs' source with
 #   ./configure --with-nogui --enable-x86-64 --enable-cpu-level=6 --enable-avx --enable-evex --enable-all-optimizations \
 #     --enable-pci --enable-cdrom --disable-plugins --disable-docbook --disable-readline --disable-voodoo
-# LIMIT is the most seconds that the emulator may take, 3600 if not set.
+# LIMIT is the emulator's time-out in seconds (default 3600).
 set -euo pipefail
 cd "$(dirname "$0")/../core"
 [ $# -gt 0 ] || set -- smoke dispatch sqrt zkp_kernels
 export RAYON_NUM_THREADS=1 RUST_TEST_THREADS=1
-# Bochs 2.7 gives other results for ADCX and ADOX than processors and QEMU do. Other flags, another folder.
+# Bochs 2.7 emulates ADCX and ADOX differently from real CPUs and QEMU. The flag gets its own target folder.
 export RUSTFLAGS="--cfg without_adx" CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$PWD/target}/emulated
 
 work=$(mktemp -d)
@@ -99,7 +99,7 @@ log: log
 info: action=ignore
 error: action=ignore
 END
-# Messages are ignored as Bochs can wait for itself forever when its clock writes one while another is written.
+# Log messages are ignored, because Bochs can deadlock when its timer logs during another message.
 echo c > continue # what the debugger of Debian's Bochs is to do
 : > output
 if [ -n "${BOCHS-}" ]; then emulator=("$BOCHS" -q -f settings)

@@ -3,7 +3,7 @@
 use crate::PIECE;
 use rayon::prelude::*;
 
-/// How often each number below `size` occurs in the vector. `None` where one is not below it.
+/// Counts the occurrences of each integer below `size`. `None` if one is out of range.
 pub fn tally<T: Copy + Into<u64> + Sync>(numbers: &[T], size: usize) -> Option<Vec<i64>> {
     let share = numbers
         .len()

@@ -14,7 +14,7 @@ fn element(cells: Cells<'_>, row: usize) -> Fr {
     }
 }
 
-/// Each cell times a factor: a number, little-endian, taken modulo r.
+/// Multiplies each cell by `factor`, a little-endian integer taken modulo r.
 pub fn scaled(cells: Cells<'_>, factor: &[u8]) -> Vec<u8> {
     let factor = Fr::from_le_bytes_mod_order(factor);
     let mut found = vec![0; cells.rows() * WIDE];

@@ -5,18 +5,18 @@
 
 use crate::partition::partition;
 
-/// Below that many keys they are one part.
+/// Fewer keys than this are sorted without partitioning.
 const ALONE: usize = 1 << 12;
 
-/// Bits by which keys are dealt out.
+/// Number of hash bits that select a partition.
 const PART_BITS: u32 = 8;
 
-/// The images of the keys in ascending order: lists of them compare as lists of keys would.
+/// The hashes of the keys, sorted. The hash is a bijection, so equal lists mean equal multisets of keys.
 pub(crate) fn sorted_hashes(keys: &[u64]) -> Vec<u64> {
     sort_by_hash(keys, |hash, _| hash, |hash| *hash)
 }
 
-/// The same, each with the number of its row; of equal keys the first row comes first.
+/// Like [`sorted_hashes`], with the row index of each hash. Equal keys keep their row order.
 ///
 /// # Panics
 /// For 2^32 keys and more; the largest grid holds fewer.
@@ -25,7 +25,7 @@ pub(crate) fn rows(keys: &[u64]) -> Vec<(u64, u32)> {
     sort_by_hash(keys, |hash, row| (hash, row as u32), |pair| pair.0)
 }
 
-/// A permutation of 64-bit words whose first bits depend on all of the key's.
+/// A bijection on `u64` whose top bits depend on every bit of the key.
 fn hash(key: u64) -> u64 {
     (key ^ (key >> 32)).wrapping_mul(0x9E37_79B9_7F4A_7C15)
 }
@@ -45,7 +45,7 @@ where
     partition(keys, item, 1 << PART_BITS, part, |part| sort(part, hash_of))
 }
 
-/// By the next 32 bits, which tell most images apart; then those that they do not.
+/// Radix-sorts by the next 32 bits, which separate most hashes, then sorts the ties.
 fn sort<T: Copy>(part: &mut [T], hash_of: fn(&T) -> u64) {
     const REST: u32 = 64 - PART_BITS - 32;
     let start = |item: &T| (hash_of(item) >> REST) as u32;

@@ -14,7 +14,7 @@ pub mod sort;
 pub mod string_hash;
 pub mod sums;
 
-/// Rows to a piece of work for one thread.
+/// Rows per parallel task.
 const PIECE: usize = 1 << 14;
 
 /// Bytes of a cell that may not fit 64 bits: a field element, little-endian.

@@ -3,9 +3,9 @@
 use crate::PIECE;
 use rayon::prelude::*;
 
-/// Limbs of so many bits, 1 to 63, of each number, the lowest first; as many as `width` takes.
+/// Splits each `width`-bit number into limbs of 1 to 63 bits, least significant first.
 ///
-/// Each vector holds `room` more, which are zero.
+/// Each vector is padded with `room` zeros.
 pub fn limbs<T: Copy + Default + Send>(
     numbers: &[u64],
     width: u32,

@@ -3,7 +3,7 @@
 use crate::hash_sort::{rows, sorted_hashes};
 use rustc_hash::FxHashMap;
 
-/// How many keys of each side the other one lacks, counted as often as they occur.
+/// The sizes of the two multiset differences.
 pub fn surplus(left: &[u64], right: &[u64]) -> (usize, usize) {
     let (left, right) = rayon::join(|| sorted_hashes(left), || sorted_hashes(right));
     let (mut a, mut b, mut common) = (0, 0, 0);
@@ -16,8 +16,8 @@ pub fn surplus(left: &[u64], right: &[u64]) -> (usize, usize) {
     (left.len() - common, right.len() - common)
 }
 
-/// Which rows of the parent make up the child as a multiset, of equal ones the first; `None` where the
-/// child has others.
+/// The rows of `parent` that form the multiset `child`, preferring the first of equal keys. `None` if `child` is not
+/// a sub-multiset.
 pub fn chosen(parent: &[u64], child: &[u64]) -> Option<Vec<bool>> {
     let (ordered, wanted) = rayon::join(|| rows(parent), || sorted_hashes(child));
     let mut keep = vec![false; parent.len()];
@@ -32,7 +32,7 @@ pub fn chosen(parent: &[u64], child: &[u64]) -> Option<Vec<bool>> {
     Some(keep)
 }
 
-/// How often each key is looked up; of equal keys the first is counted. What is not there is not.
+/// How often each key is looked up. Of equal keys the first gets the count; lookups of missing keys are ignored.
 pub fn occurrences(keys: &[u64], looked_up: &[u64]) -> Vec<i64> {
     let (ordered, wanted) = rayon::join(|| rows(keys), || sorted_hashes(looked_up));
     let mut counts = vec![0; keys.len()];
@@ -59,7 +59,7 @@ pub fn known(keys: &[u64], looked_up: &[u64]) -> Vec<bool> {
     found
 }
 
-/// Rows of equal keys.
+/// Rows grouped by key.
 pub struct Groups {
     /// The first row of each group, ascending: groups are numbered in the order in which they first occur.
     pub first: Vec<i64>,
@@ -69,10 +69,10 @@ pub struct Groups {
     pub sizes: Vec<i64>,
 }
 
-/// Groups that are found without sorting: their table fits the nearest caches.
+/// Up to this many groups are found without sorting, in a hash table that fits in cache.
 const FEW: usize = 1 << 10;
 
-/// For each row the first one with the same key, if there are few different keys.
+/// For each row, the first row with the same key. `None` if there are too many distinct keys.
 fn first_low_cardinality(keys: &[u64]) -> Option<Vec<i64>> {
     let mut first = FxHashMap::default();
     let of = keys.iter().enumerate().map(|(row, key)| {
@@ -82,7 +82,7 @@ fn first_low_cardinality(keys: &[u64]) -> Option<Vec<i64>> {
     of.collect()
 }
 
-/// The same, however many there are.
+/// For each row, the first row with the same key, at any cardinality.
 fn first_of_any(keys: &[u64]) -> Vec<i64> {
     let mut of = vec![0; keys.len()];
     for run in rows(keys).chunk_by(|a, b| a.0 == b.0) {
@@ -93,7 +93,7 @@ fn first_of_any(keys: &[u64]) -> Vec<i64> {
     of
 }
 
-/// The rows by their keys.
+/// Groups the rows by key.
 pub fn groups(keys: &[u64]) -> Groups {
     // A group is numbered when its first row is met.
     let mut of = first_low_cardinality(keys).unwrap_or_else(|| first_of_any(keys));
@@ -111,7 +111,7 @@ pub fn groups(keys: &[u64]) -> Groups {
     Groups { first, of, sizes }
 }
 
-/// For each row the one before it with the same key, and the one after it; the row itself where there is none.
+/// For each row, the previous and the next row with the same key, or the row itself if there is none.
 pub fn neighbours(keys: &[u64]) -> [Vec<i64>; 2] {
     let own = || (0..keys.len() as i64).collect::<Vec<_>>();
     let [mut before, mut after] = [own(), own()];

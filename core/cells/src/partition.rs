@@ -2,11 +2,11 @@
 
 use rayon::prelude::*;
 
-/// Shares of the items to a thread, so that threads of different speed end together.
+/// Chunks per thread, so that threads of different speeds finish together.
 const SHARES: usize = 4;
 
-/// `item(key, row)` of each key, dealt out to the part, below `parts`, that `part` says; in each they keep their order
-/// until it is changed by itself.
+/// Maps each key to `item(key, row)`, partitions the items stably by `part` (which must be below `parts`), then calls
+/// `change` on each partition.
 pub(crate) fn partition<T: Copy + Default + Send>(
     keys: &[u64],
     item: impl Fn(u64, usize) -> T + Sync,
@@ -50,7 +50,7 @@ pub(crate) fn partition<T: Copy + Default + Send>(
     items
 }
 
-/// Pieces of these sizes, one after the other.
+/// Splits a slice into consecutive pieces of the given sizes.
 fn cut<T>(mut rest: &mut [T], sizes: impl Iterator<Item = usize>) -> Vec<&mut [T]> {
     let next = |size| {
         let (piece, after) = std::mem::take(&mut rest).split_at_mut(size);

@@ -4,16 +4,16 @@ use crate::{Cells, PIECE};
 use rayon::prelude::*;
 use std::ops::Range;
 
-/// What is absorbed for one column.
+/// One column's input to the row hash.
 #[derive(Clone, Copy)]
 pub enum Column<'a> {
-    /// Words times a factor, modulo 2^64; wide cells as four words, as they are.
+    /// Cells multiplied by a factor modulo 2^64. A wide cell is hashed as four unscaled words.
     Cells(Cells<'a>, u64),
     /// The same word for every row.
     Same(u64),
 }
 
-/// The finalizer of splitmix64 over the state with a word in it (Steele, Lea, Flood 2014).
+/// Mixes a word into the state with the splitmix64 finaliser (Steele, Lea, Flood 2014).
 #[inline]
 fn absorb(state: u64, word: u64, key: u64) -> u64 {
     let mut s = (state ^ word).wrapping_add(key);
@@ -22,7 +22,7 @@ fn absorb(state: u64, word: u64, key: u64) -> u64 {
     s ^ (s >> 31)
 }
 
-/// Hashes of all rows. `None` where a column has another number of rows.
+/// Hashes every row. `None` if a column has a different length.
 pub fn hash_rows(key: u64, rows: usize, columns: &[Column<'_>]) -> Option<Vec<u64>> {
     let fits = |column: &Column<'_>| match column {
         Column::Cells(cells, _) => cells.rows() == rows,

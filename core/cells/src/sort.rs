@@ -4,13 +4,13 @@ use crate::hash_sort::sorted_hashes;
 use crate::partition::partition;
 use rayon::prelude::*;
 
-/// Below that many keys one thread is enough.
+/// Fewer keys than this are sorted on one thread.
 const ALONE: usize = 1 << 14;
 
-/// Bits by which keys are dealt out: each part is then sorted in a near cache.
+/// Number of key bits that select a partition. Each partition is then sorted in cache.
 const PART_BITS: u32 = 9;
 
-/// Numbers of the rows in ascending order of their keys; of equal keys the first comes first.
+/// The row indices that sort the keys in ascending order. The sort is stable.
 ///
 /// # Panics
 /// For 2^32 keys and more; the largest grid holds fewer.
@@ -19,7 +19,7 @@ pub fn argsort(keys: &[u64]) -> Vec<i64> {
     pairs.map(|(_, row)| i64::from(row)).collect()
 }
 
-/// How many keys are equal to one before them.
+/// The number of keys that repeat an earlier key.
 pub fn repeated(keys: &[u64]) -> usize {
     if let Some(marks) = Bitmap::of(keys, 0) {
         return keys.len() - marks.different();
@@ -31,8 +31,8 @@ pub fn repeated(keys: &[u64]) -> usize {
         .count()
 }
 
-/// For each key how far it is to the next in ascending order, and for the last one to `end`, modulo 2^64. The order
-/// begins at `low`, so that keys may be signed.
+/// The gap from each key to the next in sorted order, and from the last key to `end`, modulo 2^64. The order starts
+/// at `low`, so keys may be signed.
 ///
 /// # Panics
 /// As [`argsort`].
@@ -52,18 +52,18 @@ pub fn distances(keys: &[u64], low: u64, end: u64) -> Vec<u64> {
     out
 }
 
-/// Keys that lie close together, as most numbers of rows and customers do: a bit for each number from the least
-/// to the greatest. In these the next key is found without sorting.
+/// A bitmap of dense keys, such as row numbers or customer ids, with one bit for each integer from the minimum to the
+/// maximum. It finds the next key without sorting.
 struct Bitmap {
     least: u64,
     bits: Vec<u64>,
 }
 
-/// Numbers to a key up to which a bit for each takes less time than sorting.
+/// The largest ratio of range to key count at which the bitmap is faster than sorting.
 const SPARSE: u64 = 16;
 
 impl Bitmap {
-    /// `None` where they lie too far apart in the order from `low` on.
+    /// `None` if the keys are too sparse in the order that starts at `low`.
     fn of(keys: &[u64], low: u64) -> Option<Self> {
         let (least, most) = span(keys, low)?;
         if most - least >= SPARSE * keys.len() as u64 {
@@ -101,14 +101,14 @@ impl Bitmap {
     }
 }
 
-/// How far the least key and the greatest are above `low`.
+/// The offsets of the smallest and the largest key from `low`.
 fn span(keys: &[u64], low: u64) -> Option<(u64, u64)> {
     let above = keys.par_iter().map(|key| key.wrapping_sub(low));
     let ends = above.with_min_len(ALONE).map(|key| (key, key));
     ends.reduce_with(|a, b| (a.0.min(b.0), a.1.max(b.1)))
 }
 
-/// How far a key is above `low`, and its row.
+/// A key's offset from `low`, and its row.
 type Pair = (u64, u32);
 
 fn sorted(keys: &[u64], low: u64) -> Vec<Pair> {

@@ -1,4 +1,4 @@
-//! Encodes strings and bytes as cells: two slices of their SHA-256 digest (see docs/tables.md).
+//! Encodes strings and bytes as cells: two slices of their SHA-256 digest (docs/tables.md, "Text and bytes").
 
 use crate::{PIECE, WIDE};
 use rayon::prelude::*;
@@ -30,7 +30,7 @@ impl Offsets<'_> {
         }
     }
 
-    /// `None` where the offsets do not lie in order within the buffer.
+    /// `None` if the offsets are out of order or out of bounds.
     fn value<'a>(&self, data: &'a [u8], at: usize) -> Option<&'a [u8]> {
         let (from, to) = match self {
             Offsets::Small(o) => (i64::from(o[at]), i64::from(o[at + 1])),
@@ -40,8 +40,8 @@ impl Offsets<'_> {
     }
 }
 
-/// Hashes of `SHA-256(tag, value)` for each value, 0 where it is null. `None` where the offsets do not lie in
-/// order within the buffer, or there are not as many flags as values.
+/// Splits `SHA-256(tag, value)` of each value into two cells, which are 0 for a null. `None` if the offsets are out
+/// of order or out of bounds, or the null mask has the wrong length.
 pub fn hash_values(
     tag: &[u8],
     data: &[u8],

@@ -17,9 +17,8 @@ fn narrow(cells: Cells<'_>) -> bool {
     !matches!(cells, Cells::Wide(_))
 }
 
-/// The sum of products of two columns as `(low, high)`, which stand for `low + high 2^32`. `None` where one is
-/// longer or has cells of more than 64 bits. Exact below 2^31 rows: products with halves of 32 bits have at
-/// most 96 bits.
+/// The dot product of two columns as `(low, high)`, meaning `low + high 2^32`. `None` if the lengths differ or cells
+/// exceed 64 bits. Exact below 2^31 rows, because a product with a 32-bit half has at most 96 bits.
 pub fn dot(a: Cells<'_>, b: Cells<'_>) -> Option<(i128, i128)> {
     match a {
         Cells::Signed(a) => dot_with(a, b),
@@ -57,7 +56,7 @@ where
     pieces.reduce(|| (0, 0), |x, y| (x.0 + y.0, x.1 + y.1))
 }
 
-/// The sum of the cells of each group, exact below 2^63 rows. `None` where there is not one group number for
+/// The sum of the cells of each group, exact below 2^63 rows. `None` if there is not one group number for
 /// each row, one is too large, or cells have more than 64 bits.
 pub fn group_sums(of: &[i64], groups: usize, cells: Cells<'_>) -> Option<Vec<i128>> {
     if of.len() != cells.rows() || !narrow(cells) {

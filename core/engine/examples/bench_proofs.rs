@@ -39,7 +39,7 @@ fn mask(depth: usize, rows: usize) -> Value {
     json!({"kind": "mask", "depth": depth, "rows": rows})
 }
 
-/// The data cells of all lanes of a program that lists so many rows, and a range table.
+/// The data cells of all lanes of a program that lists this many rows, and a range table.
 fn all_cells(depth: usize, rows: usize) -> Value {
     let lanes = rows.max(1 << 16).div_ceil(depth - 3);
     mask(depth, (depth - 3) * lanes.next_power_of_two())

@@ -72,8 +72,7 @@ impl Cells {
         }
     }
 
-    /// The same cells with zeros between, so that lanes of `from` rows become lanes of `to`; the
-    /// last lane is filled up.
+    /// Pads each lane of `from` rows, and the last partial lane, with zeros to `to` rows.
     pub fn spread(&self, from: usize, to: usize) -> Cells {
         fn spread<T: Copy>(v: &[T], zero: T, from: usize, to: usize) -> Vec<T> {
             if from == to {
@@ -107,8 +106,8 @@ impl Cells {
         }
     }
 
-    /// The cells at some positions of lanes of `data` rows, position by position and lane after
-    /// lane; the last lane is filled up with zeros.
+    /// The cells at some positions of lanes of `data` rows, transposed to position-major order. The last lane is
+    /// padded with zeros.
     pub fn by_position(&self, data: usize, positions: Range<usize>) -> Cells {
         fn transpose<T>(v: &[T], zero: T, data: usize, positions: Range<usize>) -> Vec<T>
         where
@@ -141,13 +140,13 @@ impl Cells {
     }
 }
 
-/// A column of a table. What proofs about it use again is kept with it.
+/// A column of a table, with cached values that its proofs reuse.
 pub struct Column {
     pub cells: Cells,
     depth_sums: Mutex<Vec<(GridId, Arc<DepthSums>)>>,
 }
 
-/// Set-up and depth.
+/// Setup and depth.
 type GridId = ([u8; 32], usize);
 
 /// `P_i = sum_j f_ij G_ij` over the data cells of a column, one point to a position. They carry no
@@ -156,7 +155,7 @@ pub type DepthSums = Vec<G1Affine>;
 
 impl Column {
     /// # Errors
-    /// [`crate::Error::Argument`] where a boolean cell is neither 0 nor 1.
+    /// [`crate::Error::Argument`] if a boolean cell is neither 0 nor 1.
     pub fn new(cells: Cells) -> Result<Self> {
         if matches!(&cells, Cells::Bool(v) if v.iter().any(|x| *x > 1)) {
             return argument("a boolean cell is neither 0 nor 1");

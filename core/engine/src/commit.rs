@@ -15,11 +15,10 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
 use zkp_kernels::{msm_bases, msm_rows, msm_with_progress, Fr, G1Projective, Rows, Scalars};
 
-/// Terms of the longest multi-scalar multiplication: more would need fewer additions, but take longer as they lie
-/// further apart.
+/// Maximum number of terms per MSM. Longer ones need fewer additions, but are slower because of worse locality.
 pub(crate) const PIECE: usize = 1 << 20;
 
-/// Units of work to a term, about in proportion to its time.
+/// Progress units per term, roughly proportional to its time.
 pub(crate) fn units(scalars: &Scalars<'_>) -> u64 {
     match scalars {
         Scalars::Field(_) => 16,
@@ -39,9 +38,9 @@ pub(crate) fn msm_rows_of(task: &Task, grid: &Grid, scalars: Scalars<'_>) -> Res
     Ok(sum)
 }
 
-/// `sum scalars[i] G_i` over some cells of a grid, in the order of rows. Counts [`units`] for each term.
+/// `sum scalars[i] G_i` over some cells of a grid, in row order. Reports [`units`] per term.
 ///
-/// Many full scalars may be the same, as those of columns with few different cells: then their points are added first.
+/// If many full-size scalars are equal, as in a low-cardinality column, their bases are summed first.
 pub(crate) fn msm_of_cells(
     task: &Task,
     grid: &Grid,
@@ -71,7 +70,7 @@ pub(crate) fn msm_of_cells(
     sum.ok_or(Error::Interrupted)
 }
 
-/// The cells of a table of depth `depth` on a grid, without blinding.
+/// Commits to the cells of a table of depth `depth` on a grid, without blinding.
 pub(crate) fn commit_cells(
     task: &Task,
     grid: &Grid,
@@ -85,7 +84,7 @@ pub(crate) fn commit_cells(
     msm_rows_of(task, grid, spread.scalars())
 }
 
-/// Cells whose depth sums are computed between two looks at the task.
+/// Cells whose depth sums are computed between two checks for cancellation.
 const TOGETHER: usize = 1 << 19;
 
 /// The depth sums of a column on the grid of its own depth, computed once, some positions at a
@@ -131,7 +130,7 @@ fn range_of(scalars: Scalars<'_>, range: Range<usize>) -> Scalars<'_> {
     }
 }
 
-/// The sums of columns of which a [`Dictionary`] tells all cells.
+/// The unblinded commitments of columns whose cells one [`Dictionary`] determines.
 fn commit_repeated(
     task: &Task,
     grid: &Grid,
@@ -166,7 +165,7 @@ fn commit_repeated(
 /// and its label. Returns encoded points.
 ///
 /// # Errors
-/// [`crate::Error::Argument`] where a column has too many rows or labels are missing or repeated;
+/// [`crate::Error::Argument`] if a column has too many rows or labels are missing or repeated;
 /// [`crate::Error::Setup`]; [`crate::Error::Interrupted`].
 pub fn commit(
     srs: &Srs,

@@ -8,21 +8,21 @@ use ark_ff::AdditiveGroup;
 use rustc_hash::FxHashMap;
 use zkp_kernels::Fr;
 
-/// Rows that are looked at before all are.
+/// Number of rows that are sampled before the full scan.
 const SAMPLE: usize = 1 << 14;
-/// How often cells occur on average at least.
+/// Minimum average number of occurrences of a value.
 const REPEATED: usize = 4;
 
-/// The rows of a column by their cell.
+/// A dictionary-encoded column.
 pub(crate) struct Dictionary {
-    /// For each row one more than the number of its cell; zero where that is zero.
+    /// For each row, the index of its value plus one, or 0 if the value is zero.
     pub codes: Vec<u32>,
-    /// The first row of each different cell but zero.
+    /// The first row of each distinct non-zero value.
     first: Vec<u32>,
 }
 
 impl Dictionary {
-    /// Of cells that mostly occur several times; `None` for others.
+    /// `None` unless most values are repeated.
     pub fn of(cells: &[Fr]) -> Option<Self> {
         if cells.len() > REPEATED * SAMPLE {
             // Of n / k cells that occur equally often, k s^2 / 2n among s are repeated ones.
@@ -32,7 +32,7 @@ impl Dictionary {
         Self::within(cells, cells.len() / REPEATED)
     }
 
-    /// `None` where there are more than `most` different cells.
+    /// `None` if there are more than `most` distinct values.
     fn within(cells: &[Fr], most: usize) -> Option<Self> {
         let mut numbers: FxHashMap<[u64; 4], u32> = FxHashMap::default();
         let mut codes = Vec::with_capacity(cells.len());
@@ -54,17 +54,17 @@ impl Dictionary {
         Some(Dictionary { codes, first })
     }
 
-    /// How many different cells there are, zero aside.
+    /// The number of distinct non-zero values.
     pub fn len(&self) -> usize {
         self.first.len()
     }
 
-    /// The different cells.
+    /// The distinct values.
     pub fn different(&self, cells: &[Fr]) -> Vec<Fr> {
         self.first.iter().map(|row| cells[*row as usize]).collect()
     }
 
-    /// The different cells of another column; `None` where rows of one number differ in it.
+    /// The value of another column for each code. `None` if rows with the same code differ in that column.
     pub fn values(&self, cells: &Cells) -> Option<Cells> {
         fn values<T: Copy + Default + PartialEq>(of: &Dictionary, cells: &[T]) -> Option<Vec<T>> {
             let first = of.first.iter().map(|row| cells.get(*row as usize).copied());

@@ -8,7 +8,7 @@ use zkp_kernels::{
     Twiddles,
 };
 
-/// Most lanes of a grid, `B`; a program uses the first of them.
+/// The maximum number of lanes of a grid, `B`. A program uses a prefix of them.
 pub const LANES: usize = 16384;
 /// Fewest lanes of a program.
 pub const MIN_LANES: usize = 4;
@@ -42,7 +42,7 @@ pub struct Domain {
 }
 
 impl Domain {
-    /// The domain of an order, made once.
+    /// The cached domain of this order.
     ///
     /// # Panics
     /// Unless `size` is a power of two from 4 to 16384.
@@ -82,7 +82,8 @@ impl Domain {
         Some(self.vanishing(x) * self.blinding_vanishing(x).inverse()?)
     }
 
-    /// `I(x)` for `x` on no domain: the polynomial that is 1 on this domain and 0 on the rest of one of order `all`.
+    /// `I(x)`, the polynomial that is 1 on this domain and 0 on the rest of the domain of order `all`. `x` must lie
+    /// in neither.
     pub fn within(&self, all: usize, x: Fr) -> Fr {
         let all = Domain::of(all);
         let share = all.twiddles.len_inv * Fr::from(self.size as u64);
@@ -150,7 +151,7 @@ impl Domain {
     }
 }
 
-/// `I_B'(x) Z_data,A(x^B)`, which a set-up of `all` lanes has in G2 for each depth and number of lanes `(A, B')`; `x` and
+/// `I_B'(x) Z_data,A(x^B)`, which a setup of `all` lanes has in G2 for each depth and number of lanes `(A, B')`; `x` and
 /// `x^B` are on no domain.
 pub fn fold_at((depth, lanes): (usize, usize), all: usize, x: Fr) -> Fr {
     let along = x.pow([all as u64]);

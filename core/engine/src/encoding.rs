@@ -35,12 +35,12 @@ pub fn scalar_to_bytes(x: &Fr) -> [u8; 32] {
     big_endian(x)
 }
 
-/// `None` where not canonical.
+/// `None` if not canonical.
 pub fn scalar_from_bytes(bytes: &[u8; 32]) -> Option<Fr> {
     from_big_endian(bytes)
 }
 
-/// `None` where not canonical. Little-endian, the form of cells in memory.
+/// `None` if not canonical. Little-endian, the form of cells in memory.
 pub fn scalar_from_le_bytes(bytes: &[u8; 32]) -> Option<Fr> {
     let mut words = [0; 4];
     for (word, chunk) in words.iter_mut().zip(bytes.chunks_exact(8)) {
@@ -67,15 +67,15 @@ pub fn g1_to_bytes(p: &G1Affine) -> [u8; 32] {
     out
 }
 
-/// What the bytes of a point say.
+/// A parsed compressed point.
 enum Compressed {
     Identity,
-    /// The first coordinate, and whether the second one is the larger of two.
+    /// The x coordinate, and whether y is the larger of its two possible values.
     Point(Fq, bool),
 }
 
 impl Compressed {
-    /// `None` where no point has such bytes.
+    /// `None` if the encoding is invalid.
     fn read(bytes: &[u8; 32]) -> Option<Self> {
         let mut x = *bytes;
         let flags = x[0] & LARGER;
@@ -89,7 +89,7 @@ impl Compressed {
         Some(Compressed::Point(from_big_endian(&x)?, flags == LARGER))
     }
 
-    /// The square of the second coordinate.
+    /// `y^2`
     fn square(&self) -> Fq {
         match self {
             Compressed::Identity => Fq::ZERO,
@@ -97,7 +97,7 @@ impl Compressed {
         }
     }
 
-    /// The point, from a square root of [`Compressed::square`]; `None` where there is none.
+    /// The point, from a square root of [`Compressed::square`]; `None` if there is none.
     fn point(&self, root: Option<Fq>) -> Option<G1Affine> {
         let Compressed::Point(x, larger) = self else {
             return Some(G1Affine::identity());

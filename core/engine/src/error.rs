@@ -1,12 +1,12 @@
 //! The one error type of the engine.
 
-/// What can go wrong, as sentences for people. No variant carries a cell, a seed or a blinding.
+/// An engine error with a message for users. No variant carries a cell, a seed or a blinding value.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// An argument that cannot be used: wrong number of columns, malformed program, ...
     #[error("{0}")]
     Argument(String),
-    /// A file of the set-up that is damaged or cannot be read or written.
+    /// A file of the setup that is damaged or cannot be read or written.
     #[error("{0}")]
     Setup(String),
     /// The cells do not satisfy the program: a proof would not verify.

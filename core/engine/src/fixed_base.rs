@@ -11,7 +11,7 @@ use zkp_kernels::Fr;
 
 const BITS: usize = 255;
 
-/// `scalars[i] * G`, by signed windows over a table of multiples. Counts one unit to a scalar.
+/// `scalars[i] * G`, by signed windows over a table of multiples. Counts one unit per scalar.
 pub fn multiples(scalars: &[Fr], task: &Task) -> Result<Vec<G1Affine>> {
     let cost = |c: &usize| BITS.div_ceil(*c) * (scalars.len() + (1 << (c - 1)));
     let c = (2..=16).min_by_key(cost).unwrap_or(8);

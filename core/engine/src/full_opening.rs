@@ -30,22 +30,22 @@ pub const BYTES: usize = 96;
 /// Cells that are hashed together.
 const HASHED: usize = 1 << 12;
 
-/// A table with all that its commitments hold.
+/// A table with everything needed to open its commitments.
 pub struct OpenedTable<'a> {
     pub depth: usize,
     pub columns: &'a [&'a Column],
-    /// For which the blinding of each column is derived.
+    /// The labels from which the columns' blinding values are derived.
     pub labels: &'a [&'a [u8]],
     pub seed: &'a [u8; 32],
     pub commitments: &'a [[u8; 32]],
-    /// What the opening is bound to beside them.
+    /// Additional data that the opening is bound to.
     pub context: &'a [u8],
 }
 
 /// A table on its grid.
 struct GridTable<'a> {
     table: &'a OpenedTable<'a>,
-    /// Those that hold rows, one at least, as the first holds the blinding.
+    /// The number of lanes that hold rows. At least one, because the first holds the blinding.
     lanes: usize,
     depths: Arc<Domain>,
     /// `H_B'`
@@ -53,7 +53,7 @@ struct GridTable<'a> {
     blinding: Zeroizing<Vec<Fr>>,
 }
 
-/// What is drawn when the table is fixed.
+/// The challenges that are drawn once the table is fixed.
 struct Challenges {
     transcript: Transcript,
     /// Weights of the columns.
@@ -90,8 +90,8 @@ impl<'a> GridTable<'a> {
         })
     }
 
-    /// Fixes set-up, commitments, every cell and every blinding value before anything is drawn: a holder must not be
-    /// given other cells that happen to have the same fold.
+    /// Absorbs the setup, the commitments, every cell and every blinding value before drawing challenges. Otherwise
+    /// the prover could present other cells with the same fold.
     fn draw(&self, srs_id: &[u8; 32]) -> Result<Challenges> {
         let table = self.table;
         let mut transcript = Transcript::default();
@@ -124,7 +124,7 @@ impl<'a> GridTable<'a> {
         })
     }
 
-    /// Adds the cells of lane `j` of `f*`, but for its blinding, to those in `lane`, which are 0.
+    /// Adds lane `j` of `f*`, without blinding, to `lane`, which must be zero.
     fn combine(&self, drawn: &Challenges, j: usize, lane: &mut [Fr]) {
         let rows = self.table.columns[0].rows();
         let start = (j * self.depths.data()).min(rows);
@@ -175,9 +175,10 @@ fn digest_of(cells: &Cells) -> [u8; 32] {
     state.finalize().into()
 }
 
-/// How the cells of the quotient are committed to.
+/// The strategy for committing to the quotient.
 struct QuotientPlan {
-    /// From depth sums, which narrow columns have since their commitment; else all columns together in one sum.
+    /// Whether to use the depth sums that narrow columns cached at commit time, rather than one MSM over the combined
+    /// columns.
     by_position: bool,
     units: u64,
 }
@@ -239,10 +240,10 @@ fn from_cells(
     Ok(total)
 }
 
-/// Opens all commitments of a table to whoever has its cells and its seed.
+/// Opens all commitments of a table to a verifier who has its cells and its seed.
 ///
 /// # Errors
-/// [`Error::Argument`] where columns, labels and commitments do not fit each other; [`Error::Setup`];
+/// [`Error::Argument`] if columns, labels and commitments do not fit each other; [`Error::Setup`];
 /// [`Error::Interrupted`].
 pub fn open_table(srs: &Srs, table: &OpenedTable, task: &Task) -> Result<[u8; BYTES]> {
     let on = GridTable::new(table, srs.id())?;
@@ -290,7 +291,7 @@ pub fn open_table(srs: &Srs, table: &OpenedTable, task: &Task) -> Result<[u8; BY
 /// Checks that the cells and blinding values of a table are those of its commitments.
 ///
 /// # Errors
-/// [`Error::Rejected`] where they are not; [`Error::Argument`] as [`open_table`].
+/// [`Error::Rejected`] if they are not; [`Error::Argument`] as [`open_table`].
 pub fn check_table(key: &VerificationKey, table: &OpenedTable, opening: &[u8]) -> Result<()> {
     let on = GridTable::new(table, key.srs_id())?;
     let shape = (table.depth, on.along.size);

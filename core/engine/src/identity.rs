@@ -31,8 +31,8 @@ pub struct Combination {
 }
 
 impl Identity<'_> {
-    /// The weights of the columns in `f*`, from the values of those that are opened: powers of `rho`, and the one after
-    /// these times what a linear column is multiplied by in the identity.
+    /// The weights of the columns in `f*`, given the opened values. Opened columns get powers of `rho`. A linear
+    /// column gets the next power times its coefficient in the identity.
     pub fn combination(&self, opened: &[Fr], rho: Fr) -> Combination {
         let program = self.program;
         let rhos = powers(rho, opened.len() + 1);

@@ -12,17 +12,17 @@ use zkp_kernels::Prepared;
 const KEY_MAGIC: &[u8; 14] = b"zkp-grid-vk/3\0";
 /// Bytes before the points.
 const HEADER: usize = 14 + 4 + 4;
-/// Most bytes about a ceremony.
+/// Maximum size of the ceremony record in bytes.
 const MAX_CEREMONY: usize = 1 << 16;
 /// Verification keys kept between calls.
 const CACHED_KEYS: usize = 8;
 
-/// The grids that a set-up has: some depths, and as many lanes of each as a program can use.
+/// The grid shapes of a setup: some depths, each with every lane count that a program can use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shapes {
     /// `B`
     pub lanes: usize,
-    /// The sum of the depths. They are different powers of two, so that it tells them.
+    /// The depths as a bit set. They are distinct powers of two, so this is also their sum.
     depths: usize,
 }
 
@@ -52,7 +52,7 @@ impl Shapes {
         1 << self.depths.ilog2()
     }
 
-    /// The sum of the depths, by which an encoding tells them.
+    /// The sum of the depths, which is how they are encoded.
     pub(crate) fn sum_of_depths(self) -> usize {
         self.depths
     }
@@ -81,7 +81,7 @@ pub struct VerificationKey {
     pub(crate) one: Prepared,
     pub(crate) tau: Prepared,
     pub(crate) tau_b: Prepared,
-    /// `V_{A,B'}` for each of the shapes, checked when first needed; `None` where its
+    /// `V_{A,B'}` for each of the shapes, checked when first needed; `None` if its
     /// bytes are not a point.
     folds: Vec<OnceLock<Option<Prepared>>>,
 }
@@ -99,7 +99,7 @@ impl VerificationKey {
         out
     }
 
-    /// Parses an encoding. Of its points those that every proof needs are checked now, the others when they are used.
+    /// Parses an encoding. The points that every proof needs are checked now, the others on first use.
     ///
     /// # Errors
     /// [`Error::Argument`] with the first rule that is broken.
@@ -166,8 +166,8 @@ impl VerificationKey {
         &self.bytes
     }
 
-    /// The encoding as far as the points go, and what it says behind them of the ceremony that made the set-up: nothing
-    /// for a development set-up.
+    /// Splits the encoding into the part that ends with the points, and the ceremony record, which is empty for a
+    /// development setup.
     pub(crate) fn parts(&self) -> (&[u8], &[u8]) {
         self.bytes
             .split_at(HEADER + (2 + self.folds.len()) * G2_BYTES)
@@ -181,7 +181,7 @@ impl VerificationKey {
     /// `V_{A,B'}`, of a depth and a number of lanes.
     ///
     /// # Errors
-    /// [`Error::Rejected`] where the set-up has no such grid, or something else in its place.
+    /// [`Error::Rejected`] if the setup has no such grid, or something else in its place.
     pub(crate) fn fold(&self, shape: (usize, usize)) -> Result<&Prepared> {
         let Some(i) = self.shapes.all().position(|known| known == shape) else {
             return rejected("the set-up has no grid of the program's depth and lanes");

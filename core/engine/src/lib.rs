@@ -1,4 +1,4 @@
-//! The grid argument: set-up, commitments, programs, prover and verifier
+//! The grid argument: setup, commitments, programs, prover and verifier
 //! (docs/specification/argument.md).
 
 pub mod ceremony;

@@ -29,17 +29,17 @@ impl Domains {
         self.depth.size.max(self.lanes.size)
     }
 
-    /// `u(x, sigma)`; `None` where `x = sigma`.
+    /// `u(x, sigma)`; `None` if `x = sigma`.
     pub fn lane_weight(&self, x: Fr, sigma: Fr) -> Option<Fr> {
         Some((self.lanes.vanishing(x) - self.lanes.vanishing(sigma)) * (x - sigma).inverse()?)
     }
 }
 
-/// The four points at which polynomials in one variable are opened.
+/// The four points at which univariate polynomials are opened.
 pub struct OpeningPoints([Fr; OPENINGS]);
 
 impl OpeningPoints {
-    /// `None` where `zeta` is zero or two points are equal.
+    /// `None` if `zeta` is zero or two points are equal.
     pub fn new(beta: Fr, beta_lanes: Fr, zeta: Fr) -> Option<Self> {
         let points = [beta, beta_lanes, zeta, zeta.inverse()?];
         let distinct = (0..OPENINGS).all(|i| !points[..i].contains(&points[i]));

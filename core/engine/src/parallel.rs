@@ -5,9 +5,9 @@ use rayon::prelude::*;
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-/// Runs `step` on some lanes with one state to a thread, and returns the states.
+/// Runs `step` on some lanes with one state per thread, and returns the states.
 ///
-/// Lanes are handed out one by one, so threads of different speed end together.
+/// Lanes are assigned one at a time, so threads of different speeds finish together.
 pub fn for_lanes<S: Send>(
     lanes: Range<usize>,
     new: impl Fn() -> S + Sync,

@@ -26,12 +26,12 @@ impl Public {
         self.extent.rows / self.extent.data()
     }
 
-    /// Whether it is the mask of all data cells of so many lanes of a grid.
+    /// Whether it is the mask of all data cells of this many lanes of a grid.
     pub fn masks_all(&self, depth: usize, lanes: usize) -> bool {
         self.kind == Kind::Mask && self.extent.depth == depth && self.full_lanes() == lanes
     }
 
-    /// The first lane from which on the column is zero.
+    /// The first lane from which the column is zero.
     pub fn first_zero_lane(&self) -> usize {
         self.extent.lanes()
     }
@@ -60,8 +60,8 @@ impl Public {
         }
     }
 
-    /// The three polynomials in `Z` of which all lanes are made, in a form given by `of` from
-    /// their cells on the program's `H_A`.
+    /// The three polynomials in `Z` from which all lanes are built. `of` converts each from its values on the
+    /// program's `H_A`.
     pub fn along_depth<T>(&self, depth: usize, of: impl FnMut(Vec<Fr>) -> T) -> AlongDepth<T> {
         let [constant, slope, partial] = self.cells(depth).map(of);
         AlongDepth {
@@ -89,9 +89,9 @@ impl Public {
     }
 }
 
-/// Sums of the first values of a vector, all of them at hand.
+/// Prefix sums of a vector.
 pub struct Axis {
-    /// Sums of the first 0, 1, .. values, and of the first 0, 1, .. of these sums.
+    /// The prefix sums, and the prefix sums of those.
     sums: Vec<Fr>,
     sums_of_sums: Vec<Fr>,
 }
@@ -117,14 +117,14 @@ impl Axis {
         self.sums[n]
     }
 
-    /// The sum of the first `n` values, each times its number: `n` times their sum, less the sums of the
-    /// first 1 to `n` of them.
+    /// The sum of the first `n` values, each times its index: `n` times their sum, minus the prefix sums of lengths 1
+    /// to `n`.
     fn weighted(&self, n: usize) -> Fr {
         Fr::from(n as u64) * self.sums[n] - self.sums_of_sums[n + 1]
     }
 }
 
-/// The sums of the first 0, 1, .. values.
+/// The prefix sums, starting with 0.
 fn running(values: impl Iterator<Item = Fr>) -> Vec<Fr> {
     let mut sum = Fr::ZERO;
     let sums = values.map(|value| {
@@ -172,8 +172,7 @@ impl AlongDepth<Fr> {
 }
 
 impl<T: Clone> AlongDepth<Vec<T>> {
-    /// The lane's vector, of which a range is asked for; `buffer` is used where it has to be computed, `zero` is a
-    /// zero vector.
+    /// A range of the lane's values. `buffer` is used if they must be computed, and `zero` is a vector of zeros.
     pub fn lane<'a, P: FieldBackend<Pack = T>>(
         &'a self,
         backend: P,

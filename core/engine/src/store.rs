@@ -12,7 +12,7 @@ const HEAD: usize = 16 + 32 + 4 + 8 + 8;
 const HEADER: usize = HEAD + 32;
 const POINT: usize = 64;
 
-/// Which points of a set-up a file holds.
+/// Which points of a setup a file holds.
 #[derive(Clone, Copy, Debug)]
 pub struct Part {
     pub srs_id: [u8; 32],
@@ -33,7 +33,7 @@ impl Part {
     }
 }
 
-/// Writes a file under another name and then renames it, so that nobody sees half of it.
+/// Writes to a temporary name and then renames it, so that readers never see a partial file.
 pub fn write_atomically(path: &Path, parts: &[&[u8]], secret: bool) -> io::Result<()> {
     let mut name = path.file_name().unwrap_or_default().to_os_string();
     name.push(format!(".{}.tmp", std::process::id()));
@@ -75,7 +75,7 @@ pub fn write_points(path: &Path, part: &Part, points: &[G1Affine]) -> io::Result
     write_atomically(path, &[&part.head(), &checksum, &body], false)
 }
 
-/// Reads what [`write_points`] wrote; `None` where there is no such file, or it holds other points or is damaged.
+/// Reads what [`write_points`] wrote; `None` if there is no such file, or it holds other points or is damaged.
 pub fn read_points(path: &Path, part: &Part) -> Option<Vec<G1Affine>> {
     let mut file = std::fs::File::open(path).ok()?;
     let mut header = [0; HEADER];

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Shared between the thread that works and the one that watches.
+/// Progress and cancellation state, shared between the worker and the observer.
 #[derive(Debug, Default)]
 pub struct Task {
     cancelled: AtomicBool,
@@ -20,13 +20,13 @@ impl Task {
         self.cancelled.store(true, Relaxed);
     }
 
-    /// Work done and total work, in units that mean nothing by themselves.
+    /// Work done and total work, in arbitrary units.
     pub fn progress(&self) -> (u64, u64) {
         let total = self.total.load(Relaxed);
         (self.done.load(Relaxed).min(total), total)
     }
 
-    /// The phases of the work and how long each took; the last one until now.
+    /// Each phase and its duration. The last phase is measured until now.
     pub fn phases(&self) -> Vec<(&'static str, Duration)> {
         let phases = self.phases.lock().unwrap_or_else(PoisonError::into_inner);
         let ends = phases[1.min(phases.len())..]

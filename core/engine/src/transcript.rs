@@ -54,7 +54,7 @@ impl Transcript {
     }
 }
 
-/// What a proof is bound to beside its program and set-up (step 0 of the protocol).
+/// What a proof is bound to beside its program and setup (step 0 of the protocol).
 #[derive(Clone, Copy, Debug)]
 pub struct Instance<'a> {
     /// The ledger id in UTF-8.
@@ -81,10 +81,10 @@ impl Instance<'_> {
     }
 }
 
-/// The integer of 64 bytes, most significant first, modulo `r`.
+/// Reduces a 64-byte big-endian integer modulo `r`.
 ///
-/// Cut into parts of at most 192 bits, which are below `r` and so internal forms of elements: that
-/// of `x` is the element `x/2^256`.
+/// It is split into parts of at most 192 bits. Each is below `r`, and so is a valid Montgomery form: part `x`
+/// represents the element `x/2^256`.
 fn reduce(bytes: &[u8; 64]) -> Fr {
     static WEIGHTS: LazyLock<[Fr; 3]> =
         LazyLock::new(|| [0, 192, 384].map(|k| Fr::from(2u64).pow([256 + k])));

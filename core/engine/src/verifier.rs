@@ -22,7 +22,7 @@ struct Reader<'a> {
     points: Vec<(&'static str, &'a [u8; 32])>,
 }
 
-/// A point that was read, by its number.
+/// The index of a point that was read.
 type PointIndex = usize;
 
 impl<'a> Reader<'a> {
@@ -73,7 +73,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A proof, and what it is said to prove; `commitments` are those of the program, in its order.
+/// A proof and its public inputs. `commitments` are in the program's order.
 #[derive(Clone, Copy)]
 pub struct Claim<'a> {
     pub program: &'a Program,
@@ -85,7 +85,7 @@ pub struct Claim<'a> {
 /// Verifies a proof; the arguments are those of a [`Claim`].
 ///
 /// # Errors
-/// [`Error::Rejected`] naming the check that refused it; [`Error::Argument`] where the number of
+/// [`Error::Rejected`] naming the check that refused it; [`Error::Argument`] if the number of
 /// commitments is not that of the program.
 pub fn verify(
     key: &VerificationKey,
@@ -103,12 +103,11 @@ pub fn verify(
     claim.verify(key)
 }
 
-/// Verifies several proofs in one product of pairings: each but the first to the power of a number
-/// of 128 bits that nobody could foresee. One wrong proof makes the product wrong but with
-/// probability 2^-128; then they are checked one by one, to say what is wrong.
+/// Verifies several proofs with one multi-pairing, weighting all but the first by a random 128-bit scalar. An invalid
+/// proof passes with probability 2^-128. If the batch fails, the proofs are checked one by one to find the error.
 ///
 /// # Errors
-/// As [`verify`], of the first that is refused; [`Error::Setup`] where the system gives no random
+/// As [`verify`], of the first that is refused; [`Error::Setup`] if the system gives no random
 /// numbers.
 pub fn verify_all(key: &VerificationKey, claims: &[Claim]) -> Result<()> {
     if let [claim] = claims {
@@ -137,7 +136,7 @@ fn random_weight() -> Result<Fr> {
     Ok(Fr::from(u128::from_be_bytes(bytes)))
 }
 
-/// The sums of points of G1 that are paired with `[1]2, V_{A,B'}, [tau^B]2, [tau]2`.
+/// The terms of the G1 MSMs that are paired with `[1]2, V_{A,B'}, [tau^B]2, [tau]2`.
 pub(crate) struct PairingTerms {
     /// `A` and `B'`
     pub shape: (usize, usize),
@@ -149,7 +148,7 @@ impl Claim<'_> {
         holds(key, &[(Fr::ONE, self.sides(key)?)])
     }
 
-    /// Everything but the product of pairings.
+    /// Runs every check except the multi-pairing.
     fn sides(&self, key: &VerificationKey) -> Result<PairingTerms> {
         let (program, proof) = (self.program, self.proof);
         if self.commitments.len() != program.commitments.len() {
@@ -183,7 +182,7 @@ impl Claim<'_> {
     }
 }
 
-/// The product of the pairings of all claims, each to the power of its weight, is one.
+/// Checks that the weighted product of all claims' pairings is one.
 pub(crate) fn holds(key: &VerificationKey, claims: &[(Fr, PairingTerms)]) -> Result<()> {
     let mut with: Vec<&Prepared> = Vec::new();
     let mut terms: Vec<Vec<(Fr, G1Affine)>> = Vec::new();
@@ -215,7 +214,7 @@ pub(crate) fn holds(key: &VerificationKey, claims: &[(Fr, PairingTerms)]) -> Res
     rejected("the pairing check fails")
 }
 
-/// Steps 1 to 10: the sums of points that are paired with `[1]2, V_{A,B'}, [tau^B]2, [tau]2`.
+/// Steps 1 to 10: the terms of the MSMs that are paired with `[1]2, V_{A,B'}, [tau^B]2, [tau]2`.
 fn combine(
     all_lanes: usize,
     program: &Program,

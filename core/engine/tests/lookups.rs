@@ -83,7 +83,7 @@ fn rare_numbers_are_found_beside_frequent_ones() {
     }
 }
 
-/// Lanes that hold one number have their points added once, and take no transform; one cell makes them like all others.
+/// Lanes that hold one number have their points added once, and take no FFT; one cell makes them like all others.
 #[test]
 fn numbers_are_found_in_flat_lanes() {
     let data = DEPTH - 3;

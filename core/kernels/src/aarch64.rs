@@ -34,7 +34,7 @@ pub(crate) fn sub(a: Words, b: &Words) -> Words {
     [a0, a1, a2, a3]
 }
 
-/// The value below `p` from one below `2 p`.
+/// Reduces a value below `2 p` to one below `p`.
 #[inline(always)]
 pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
     let [mut x0, mut x1, mut x2, mut x3] = x;

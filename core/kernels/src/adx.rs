@@ -5,7 +5,7 @@ use crate::words::{shift_down_by, Arithmetic, Constants, Factor, Products, Words
 use std::arch::asm;
 use std::mem::offset_of;
 
-/// What products need of a modulus, in one place.
+/// The constants of a modulus, at fixed offsets for the assembly.
 #[repr(C)]
 struct Table {
     modulus: Words,

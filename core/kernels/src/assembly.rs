@@ -3,21 +3,21 @@
 //! The empty `asm!` blocks are optimisation barriers. Without them the compiler reassociates the column sums and
 //! spills the pending products, which makes an MSM about 45 % slower on `avx512`.
 
-/// The operations below for one class of registers, whose vectors have so many bytes, where a module has `Simd`,
-/// `Doubles`, `Words` and `Lanes`.
+/// Defines the operations below for a register class and its size in bytes. `Simd`, `Doubles`, `Words` and `Lanes`
+/// must be in scope.
 macro_rules! assembly {
     ($class:ident, $bytes:literal, $features:literal) => {
         #[allow(clippy::inline_always)] // as for the other operations
         impl Simd {
-            /// The same vector, of which the compiler does not know where it comes from. It would else regroup the
-            /// sums of columns: all products first, which then wait in memory.
+            /// An optimisation barrier that returns its input. Without it the compiler reassociates the column sums,
+            /// computes all products first and spills them.
             #[inline(always)]
             pub(crate) fn in_order(self, x: Words) -> Words {
                 // SAFETY: `self` proves that the CPU has the function's target features.
                 unsafe { opaque(x) }
             }
 
-            /// All as they are, of which the compiler does not know that the first was there before the others.
+            /// An optimisation barrier that returns its inputs, and makes `x` appear to depend on `t`.
             #[inline(always)]
             pub(crate) fn after(self, x: Doubles, t: [Words; 6]) -> (Doubles, [Words; 6]) {
                 // SAFETY: `self` proves that the CPU has the function's target features.
@@ -65,11 +65,11 @@ macro_rules! assembly {
             (x, [t0, t1, t2, t3, t4, t5])
         }
 
-        /// `t + a b` by columns of halves of products, for five digits `a` and one digit `b`: the upper half of product
-        /// `j` is added to column `j + 1`, the lower one to column `j` (`float_limbs/field.rs` says how).
+        /// `t + a b` by columns, for five limbs `a` and one limb `b`. The high half of product `j` is added to column
+        /// `j + 1`, the low half to column `j` (see `float_limbs/field.rs`).
         ///
-        /// The steps of all five products are taken in turn. The compiler finishes one product after the other; then
-        /// the processor waits for results much of the time, and the sum takes twice as long.
+        /// The five products are interleaved. The compiler would finish one after the other, which stalls the CPU and
+        /// takes twice as long.
         #[inline]
         #[target_feature(enable = $features)]
         fn add_row(t: [Words; 6], a: &Lanes, b: Doubles, upper: Doubles, both: Doubles) -> [Words; 6] {

@@ -2,10 +2,10 @@
 
 use crate::Portable;
 
-/// A path that this processor can take.
+/// A backend that this CPU supports.
 #[derive(Clone, Copy, Debug)]
 pub enum Backend {
-    /// The arithmetic of arkworks, for every processor.
+    /// The arithmetic of arkworks, for every CPU.
     Portable(Portable),
     /// Four lanes with AVX2 and FMA.
     #[cfg(target_arch = "x86_64")]
@@ -18,7 +18,7 @@ pub enum Backend {
     Ifma(crate::Ifma),
 }
 
-/// The same expression for the path, whichever it is: `on_backend!(backend, p => expression)`.
+/// Evaluates an expression with the concrete type of a backend: `on_backend!(backend, b => expression)`.
 #[macro_export]
 macro_rules! on_backend {
     ($backend:expr, $p:ident => $e:expr) => {
@@ -35,7 +35,7 @@ macro_rules! on_backend {
 }
 
 impl Backend {
-    /// The path of this name, `portable`, `avx2`, `avx512` or `ifma`, if there is one and this processor can take it.
+    /// The backend named `portable`, `avx2`, `avx512` or `ifma`, if this CPU supports it.
     pub fn named(name: &str) -> Option<Self> {
         match name {
             "portable" => Some(Backend::Portable(Portable)),
@@ -62,7 +62,7 @@ impl Backend {
         }
     }
 
-    /// All that this processor can take, the fastest first.
+    /// All backends that this CPU supports, fastest first.
     pub fn available() -> Vec<Self> {
         ["ifma", "avx512", "avx2", "portable"]
             .into_iter()
@@ -71,9 +71,8 @@ impl Backend {
     }
 }
 
-/// The path named by the environment variable `ZKP_NB_KERNELS`, else the fastest one. A name that
-/// is unknown, or means a path that this processor cannot take, is passed over, which is said once
-/// on the standard error stream.
+/// The backend named by the environment variable `ZKP_NB_KERNELS`, or else the fastest. An unknown or unsupported
+/// name is ignored, with one warning on standard error.
 pub fn detect() -> Backend {
     let fastest = || Backend::available().first().copied();
     match std::env::var("ZKP_NB_KERNELS") {

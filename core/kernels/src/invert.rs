@@ -7,7 +7,7 @@ use crate::words::{
 use ark_ff::{Field, Fp, MontBackend, MontConfig, Zero};
 use rayon::prelude::*;
 
-/// Elements to a batch: their running products stay in cache and the inversion costs little.
+/// Elements per batch: their running products stay in cache and the inversion costs little.
 const BATCH: usize = 2048;
 
 /// Replaces every element by its inverse, in parallel; zero stays zero.
@@ -24,7 +24,7 @@ pub(crate) fn batch_invert_serial<M: Prime>(x: &mut [M::Field]) {
     })
 }
 
-/// By one inversion; `products` is room to work in.
+/// Montgomery's trick with one inversion. `products` is scratch space.
 fn invert_together<M: Prime, A: Arithmetic>(s: A, x: &mut [M::Field], products: &mut Vec<Words>) {
     // Products of values below 1.4 p are below that, too.
     let element = |x: Words| M::from_raw(below_twice::<M>(x));
@@ -49,13 +49,12 @@ const STEPS: u32 = 31;
 /// Rounds that are enough: there are at most `2 * 254 - 1` steps.
 const ROUNDS: usize = (2 * 254usize - 1).div_ceil(STEPS as usize);
 
-/// The inverse, unless the element is zero.
+/// The inverse, or `None` for zero.
 ///
-/// Pornin, "Optimized Binary GCD for Modular Inversion" (IACR ePrint 2020/972), algorithm 2. Of
-/// `a = x u` and `b = x v` modulo p, which start as the element and p, each round halves 31 times
-/// the even one, or their difference; what to do is found from their lowest 31 and highest 33
-/// bits. At last a is 0 and b is 1, so that v is the inverse. As the words of an element are the
-/// element times R, u starts as R^2.
+/// Pornin, "Optimized Binary GCD for Modular Inversion" (IACR ePrint 2020/972), algorithm 2. The invariants are
+/// `a = x u` and `b = x v` modulo p, starting from `a = x` and `b = p`. Each round does 31 binary GCD steps, chosen
+/// from the low 31 and the high 33 bits of a and b. In the end a is 0 and b is 1, so v is the inverse. u starts as
+/// R^2, because the input is in Montgomery form.
 pub(crate) fn invert<M: Prime>(x: &M::Field) -> Option<M::Field> {
     if x.is_zero() {
         return None;
@@ -78,8 +77,8 @@ pub(crate) fn invert<M: Prime>(x: &M::Field) -> Option<M::Field> {
     Some(M::from_raw(v))
 }
 
-/// The factors of `a` and `b` in 2^31 times their next values. Those of either have absolute values
-/// that add up to at most 2^31.
+/// The coefficients of `a` and `b` in 2^31 times their next values. The absolute values in each pair sum to at most
+/// 2^31.
 fn factors(a: &Words, b: &Words) -> ([i64; 2], [i64; 2]) {
     // Of the longer one the highest 33 bits, from the bit `high - 33` on.
     let tops = std::array::from_fn(|i| a[i] | b[i]);
@@ -122,7 +121,7 @@ fn combine(a: &Words, b: &Words, [f, g]: [i64; 2]) -> [u64; 5] {
     let mut out = [0; 5];
     let mut carry = 0i128;
     for i in 0..4 {
-        // Below 2^64 2^31 2 by absolute value.
+        // Below 2^64 2^31 2 in absolute value.
         carry += i128::from(a[i]) * i128::from(f) + i128::from(b[i]) * i128::from(g);
         out[i] = carry as u64;
         carry >>= 64;
@@ -131,12 +130,12 @@ fn combine(a: &Words, b: &Words, [f, g]: [i64; 2]) -> [u64; 5] {
     out
 }
 
-/// A 2^31th part, which must be whole or is rounded down, of a number below 2^287.
+/// Divides a number below 2^287 by 2^31, rounding down.
 fn shift(x: [u64; 5]) -> Words {
     std::array::from_fn(|i| x[i] >> STEPS | x[i + 1] << (64 - STEPS))
 }
 
-/// A 2^31th part of the absolute value, and the factors with the sign that this takes.
+/// The absolute value divided by 2^31, and the factors with the matching sign.
 fn magnitude(factors: [i64; 2], x: [u64; 5]) -> ([i64; 2], Words) {
     let negative = x[4] >> 63;
     let mask = negative.wrapping_neg();

@@ -60,14 +60,14 @@ use ark_ff::{AdditiveGroup, BigInt, Field};
 
 pub use ark_bn254::{Fq, Fr, G1Affine, G1Projective};
 
-/// Field arithmetic on cache-sized vectors in a form chosen by the path.
+/// Field arithmetic on cache-sized vectors in a form chosen by the backend.
 ///
 /// Lengths are in packs; a pack holds [`FieldBackend::WIDTH`] elements. Operands of one call have
 /// equal lengths; a mismatch panics.
 pub trait FieldBackend: Copy + Send + Sync + 'static {
-    /// `WIDTH` field elements in the path's own form. `Default` is zero.
+    /// `WIDTH` field elements in the backend's own form. `Default` is zero.
     type Pack: Copy + Default + Send + Sync + 'static;
-    /// Field elements to a pack.
+    /// Field elements per pack.
     const WIDTH: usize;
 
     /// Converts `src` (`dst.len() * WIDTH` elements) into packs.
@@ -129,7 +129,7 @@ pub trait FieldBackend: Copy + Send + Sync + 'static {
 
     /// Coefficients in natural order to values in bit-reversed order (value `i` is at
     /// `root^bitrev(i)`), in place. `x` holds `twiddles.len` elements, so that lengths below
-    /// [`FieldBackend::WIDTH`] need a path of narrower packs.
+    /// [`FieldBackend::WIDTH`] need a backend of narrower packs.
     fn fft(self, x: &mut [Self::Pack], twiddles: &Twiddles);
     /// As [`FieldBackend::fft`] with values on a coset: value `i` is at `shift root^bitrev(i)`.
     fn coset_fft(self, x: &mut [Self::Pack], coset: &Coset);
@@ -137,7 +137,7 @@ pub trait FieldBackend: Copy + Send + Sync + 'static {
     fn ifft(self, x: &mut [Self::Pack], twiddles: &Twiddles);
 }
 
-/// `n` packs of zeros; large arrays ask the system for large pages, which long transforms need.
+/// `n` zeroed packs. Large arrays request huge pages, which long FFTs need.
 pub fn zero_packs<P: FieldBackend>(n: usize) -> Vec<P::Pack> {
     memory::vec(n, P::Pack::default())
 }

@@ -1,8 +1,7 @@
 //! Huge-page allocation and prefetching.
 
-/// `n` copies of `x`. Where the array is large and the system has transparent huge pages, it is
-/// asked to use them: random access to hundreds of megabytes otherwise misses the processor's
-/// table of pages every time.
+/// `n` copies of `x`. A large array requests transparent huge pages if the system has them, because random access to
+/// hundreds of megabytes would otherwise miss the TLB every time.
 pub(crate) fn vec<T: Clone>(n: usize, x: T) -> Vec<T> {
     let mut out = Vec::with_capacity(n);
     advise(out.spare_capacity_mut());
@@ -12,7 +11,7 @@ pub(crate) fn vec<T: Clone>(n: usize, x: T) -> Vec<T> {
 
 #[cfg(target_os = "linux")]
 fn advise<T>(memory: &mut [T]) {
-    /// Length in bytes from which large pages are asked for.
+    /// The size in bytes from which huge pages are requested.
     const LARGE: usize = 1 << 22;
     const PAGE: usize = 4096;
     let bytes = std::mem::size_of_val(memory);
@@ -30,7 +29,7 @@ fn advise<T>(memory: &mut [T]) {
 #[cfg(not(target_os = "linux"))]
 fn advise<T>(_: &mut [T]) {}
 
-/// Asks for the memory of a value to be brought near, where the processor is known to be able to.
+/// Prefetches a value into the cache, on architectures that support it.
 #[inline(always)]
 pub(crate) fn prefetch<T>(x: &T) {
     #[cfg(all(target_arch = "x86_64", not(miri)))]

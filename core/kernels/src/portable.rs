@@ -8,7 +8,7 @@ use crate::words::{add, below_twice, canonical, near, sub, with_arithmetic, Arit
 use crate::words::{Constants, Factor, IntegerFactor, Products, Words};
 use crate::{invert::batch_invert_serial, Coset, FieldBackend, Fr, Twiddles};
 
-/// Field vectors of arkworks elements. Runs everywhere and is the reference for the other paths.
+/// Field vectors of arkworks elements. Runs everywhere and is the reference for the other backends.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Portable;
 
@@ -30,7 +30,7 @@ fn factor(c: Fr) -> Factor {
     Factor::new::<FrMod>(FrMod::raw(&c))
 }
 
-/// The element of any value.
+/// Reduces any 256-bit value to an element.
 fn element(x: Words) -> Fr {
     FrMod::from_raw(canonical::<FrMod>(x))
 }

@@ -1,12 +1,12 @@
 //! Macros that the SIMD backends share. Each operation checks its lengths once and then calls a kernel compiled for
 //! the backend's target features.
 
-/// Equal lengths.
+/// Panics unless the lengths are equal.
 pub(crate) fn assert_same_len(n: usize, m: usize) {
     assert_eq!(n, m, "operands of different lengths");
 }
 
-/// The quarters of a block, which two levels of a transform combine.
+/// The quarters of a block, which two levels of an FFT combine.
 #[inline(always)]
 pub(crate) fn quarters<T>(x: &mut [T]) -> [&mut [T]; 4] {
     let (low, high) = x.split_at_mut(x.len() / 2);
@@ -15,7 +15,7 @@ pub(crate) fn quarters<T>(x: &mut [T]) -> [&mut [T]; 4] {
     [x0, x1, x2, x3]
 }
 
-/// Compiles functions for some instructions of the processor.
+/// Adds `#[target_feature]` to each function.
 macro_rules! compiled_for {
     ($features:tt: $($(#[$meta:meta])* $vis:vis fn $name:ident $(<const $g:ident : $b:ty>)? ($($arg:tt)*) $(-> $ret:ty)? $body:block)*) => {
         $($(#[$meta])*
@@ -25,7 +25,7 @@ macro_rules! compiled_for {
 }
 pub(crate) use compiled_for;
 
-/// Forwards to a kernel of this processor.
+/// Calls a kernel with the backend's `Simd` token.
 macro_rules! enter {
     ($f:ident ( $self:ident $(, $arg:expr)* )) => {
         // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
@@ -34,8 +34,8 @@ macro_rules! enter {
 }
 pub(crate) use enter;
 
-/// The operations of [`crate::FieldBackend`] on vectors, for a path that holds a `Simd`, in a module that
-/// has a kernel for each of them, `Lanes`, `FrMod`, `INVERT_BATCH`, and [`assert_same_len`] and [`enter`].
+/// Implements the operations of [`crate::FieldBackend`] for a backend that holds a `Simd`. A kernel for each
+/// operation, `Lanes`, `FrMod`, `INVERT_BATCH`, [`assert_same_len`] and [`enter`] must be in scope.
 macro_rules! vectors {
     ($width:expr) => {
         type Pack = Lanes;
@@ -126,8 +126,8 @@ macro_rules! vectors {
 }
 pub(crate) use vectors;
 
-/// The kernels for [`vectors`] that are the same for all paths: digits differ in their type, and
-/// `kernels` in the instructions that it compiles for. What is stored is settled.
+/// Defines the kernels for [`vectors`] that all SIMD backends share. Only the limb type and the target features
+/// differ. Stored results are settled.
 macro_rules! vector_kernels {
     ($digit:ty) => {
         kernels! {

@@ -26,12 +26,12 @@ pub(crate) const EXPONENT: [u8; 64] = {
     digits
 };
 
-/// A square root of each element; `None` where it has none.
+/// A square root of each element; `None` if it has none.
 pub fn square_roots(x: &[Fq]) -> Vec<Option<Fq>> {
     square_roots_on(detect(), x)
 }
 
-/// As [`square_roots`], on a given path.
+/// As [`square_roots`], on a given backend.
 pub fn square_roots_on(backend: Backend, x: &[Fq]) -> Vec<Option<Fq>> {
     #[cfg(target_arch = "x86_64")]
     let roots = match backend {

@@ -38,7 +38,7 @@ impl<T> Sum<'_, T> {
         assert!(small <= MAX_SMALL);
     }
 
-    /// By the other operations of a path.
+    /// Evaluates the sum with a backend's basic operations.
     pub(crate) fn plain<P: FieldBackend<Pack = T>>(&self, backend: P, dst: &mut [T])
     where
         T: Copy + Default,

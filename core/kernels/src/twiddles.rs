@@ -6,9 +6,9 @@ use ark_bn254::Fr;
 use ark_ff::{BigInteger, FftField, Field, PrimeField};
 use std::sync::OnceLock;
 
-/// Smallest transform length: one that fills a pack on no path is still allowed.
+/// The smallest FFT length is `2^MIN_LOG`, even if that does not fill a pack.
 pub const MIN_LOG: u32 = 2;
-/// Largest transform length is `2^MAX_LOG`.
+/// Largest FFT length is `2^MAX_LOG`.
 pub const MAX_LOG: u32 = 24;
 
 /// The primitive `n`-th root `5^((r-1)/n)`.
@@ -23,17 +23,16 @@ pub fn root_of_unity(n: usize) -> Fr {
     Fr::from(5u64).pow(exponent)
 }
 
-/// The factors of each level of a transform. Level 0 has one block, each level twice as many as
-/// the one before.
+/// The twiddle factors of each FFT level. Level 0 has one block, and each level doubles the number.
 pub(crate) struct Levels {
     pub factors: Vec<Fr>,
     /// Where the factors of each level begin.
     pub starts: Vec<usize>,
-    /// The first factors as the portable path multiplies by them, made when it first needs them.
+    /// The first twiddle factors, precomputed for the portable backend on first use.
     prepared: OnceLock<Vec<Factor>>,
 }
 
-/// Factors that are kept prepared at most, which take four times the memory: all of a lane's transform.
+/// The maximum number of precomputed factors, which take four times the memory. It covers the FFT of a lane.
 const PREPARED: usize = 1 << 11;
 
 impl Levels {
@@ -65,12 +64,12 @@ impl Levels {
     }
 }
 
-/// Twiddle factors of transforms over the subgroup of order `len`.
+/// Twiddle factors of FFTs over the subgroup of order `len`.
 ///
 /// Block `k` of a level splits modulo `X^h - c_k` and `X^h + c_k`; `c_k = root^bitrev(k)` does not
 /// depend on the level, so one table in bit-reversed order, read from its start on, serves all.
 pub struct Twiddles {
-    /// Transform length in field elements, a power of two.
+    /// FFT length in field elements, a power of two.
     pub len: usize,
     /// `root_of_unity(len)`.
     pub root: Fr,
@@ -80,7 +79,7 @@ pub struct Twiddles {
     pub(crate) forward: Levels,
     /// `1/c_k` for `k < len/2`.
     pub(crate) inverse: Levels,
-    /// The tables in the form of each vector path, made when it first needs them.
+    /// The tables in the form of each vector backend, made when it first needs them.
     #[cfg(target_arch = "x86_64")]
     pub(crate) packed: OnceLock<(crate::ifma::Table, crate::ifma::Inverse)>,
     #[cfg(target_arch = "x86_64")]
@@ -123,7 +122,7 @@ impl Twiddles {
         let (mut factors, mut starts) = (Vec::with_capacity(self.len), Vec::new());
         for level in 0..levels {
             // Block k of the level splits modulo X^h - e and X^h + e with e = c_k shift^h, as the
-            // whole transform is one modulo X^n - shift^n.
+            // whole FFT is one modulo X^n - shift^n.
             let scale = shift.pow([(self.len >> (level + 1)) as u64]);
             starts.push(factors.len());
             let shared = &self.forward.factors[..1 << level];
@@ -143,15 +142,15 @@ impl Twiddles {
     }
 }
 
-/// Factors of transforms to a coset of a subgroup, made by [`Twiddles::coset`]. A transform with
+/// Factors of FFTs to a coset of a subgroup, made by [`Twiddles::coset`]. An FFT with
 /// these costs no more than one to the subgroup itself.
 pub struct Coset {
-    /// Transform length in field elements, a power of two.
+    /// FFT length in field elements, a power of two.
     pub len: usize,
     /// The coset's shift.
     pub shift: Fr,
     pub(crate) levels: Levels,
-    /// The table in the form of each vector path, made when it first needs it.
+    /// The table in the form of each vector backend, made when it first needs it.
     #[cfg(target_arch = "x86_64")]
     pub(crate) packed: OnceLock<crate::ifma::Table>,
     #[cfg(target_arch = "x86_64")]

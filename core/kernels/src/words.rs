@@ -96,8 +96,7 @@ pub(crate) trait Constants: Prime {
     const TWO: Words = const_add(Self::WORDS, Self::WORDS);
     /// `3 p`
     const THREE: Words = const_add(Self::WORDS, const_add(Self::WORDS, Self::WORDS));
-    /// For the five highest bits of a value the largest multiple of `p` that is no larger than what
-    /// these bits alone come to.
+    /// For each value of the top five bits, the largest multiple of `p` that does not exceed those bits alone.
     const MULTIPLES: [Words; 32] = {
         // 2^251 < 0.1654 p, and 4 p < 2^256.
         assert!((Self::WORDS[3] as u128) * 1654 >= (1u128 << 59) * 10000);
@@ -120,20 +119,20 @@ pub(crate) trait Constants: Prime {
 
 impl<M: Prime> Constants for M {}
 
-/// A value below `p + 2^251` from any.
+/// Partially reduces any value to one below `p + 2^251`.
 #[inline(always)]
 pub(crate) fn near<M: Constants>(x: Words) -> Words {
     let multiples: &'static [Words; 32] = &M::MULTIPLES;
     sub(x, &multiples[(x[3] >> 59) as usize])
 }
 
-/// The value below `p` from any.
+/// Fully reduces any value to one below `p`.
 #[inline(always)]
 pub(crate) fn canonical<M: Constants>(x: Words) -> Words {
     below_twice::<M>(near::<M>(x))
 }
 
-/// The value below `p` from one below `2 p`.
+/// Reduces a value below `2 p` to one below `p`.
 #[cfg(any(miri, not(any(target_arch = "aarch64", target_arch = "x86_64"))))]
 #[inline(always)]
 pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
@@ -159,7 +158,7 @@ fn shift_down<M: Constants>(t: [u64; 5]) -> Words {
     shift_down_by(t, &M::WORDS, M::NEG_INV)
 }
 
-/// The same by the modulus and `-1/p` modulo 2^64, also when compiled.
+/// A `const` version of [`shift_down`], given the modulus and `-1/p` modulo 2^64.
 #[inline(always)]
 pub(crate) const fn shift_down_by(t: [u64; 5], modulus: &Words, neg_inv: u64) -> Words {
     let m = t[0].wrapping_mul(neg_inv);
@@ -167,7 +166,7 @@ pub(crate) const fn shift_down_by(t: [u64; 5], modulus: &Words, neg_inv: u64) ->
     [w0, w1, w2, w3]
 }
 
-/// Products, as one kind of processor does them.
+/// Multiplication for one CPU architecture.
 pub(crate) trait Arithmetic: Copy + Send + Sync {
     /// `a b / R`, below `a b / 2^256 + 1.01 p`, for `a < 3.5 p`.
     fn mul<M: Constants>(self, a: &Words, b: &Words) -> Words;
@@ -197,7 +196,7 @@ pub(crate) trait Arithmetic: Copy + Send + Sync {
     }
 }
 
-/// Products that are written for this kind of processor.
+/// The assembly implementation for this architecture.
 #[cfg(all(target_arch = "aarch64", not(miri)))]
 pub(crate) use crate::aarch64::Aarch64 as Assembly;
 #[cfg(all(target_arch = "x86_64", not(miri)))]
@@ -205,7 +204,7 @@ pub(crate) use crate::adx::Adx as Assembly;
 #[cfg(any(miri, not(any(target_arch = "aarch64", target_arch = "x86_64"))))]
 pub(crate) use Plain as Assembly;
 
-/// An expression for the arithmetic of this processor.
+/// Evaluates an expression with this CPU's [`Arithmetic`].
 macro_rules! with_arithmetic {
     ($a:ident => $e:expr) => {{
         match $crate::words::Assembly::detect() {
@@ -219,7 +218,7 @@ macro_rules! with_arithmetic {
 }
 pub(crate) use with_arithmetic;
 
-/// As the compiler does them, for every processor.
+/// The plain Rust implementation, for every CPU.
 #[derive(Clone, Copy)]
 pub(crate) struct Plain;
 
@@ -268,10 +267,9 @@ pub(crate) fn mul<M: Constants>(a: &Words, b: &Words) -> Words {
     t
 }
 
-/// A factor of many products: word `i` of the other factor counts `2^(64 i)`, and so
-/// `sum_i x_i (c 2^(64 (i - 3)))` is `x c / 2^192`, five words that one more step brings to four.
-/// That makes 21 products of words instead of the 36 of a Montgomery product; to get ready
-/// takes 15.
+/// A precomputed factor. Word `i` of the other operand has weight `2^(64 i)`, so `sum_i x_i (c 2^(64 (i - 3)))` is
+/// `x c / 2^192`: five words, which one more reduction step brings to four. That takes 21 word products instead of
+/// Montgomery's 36. The precomputation takes 15.
 #[derive(Clone, Copy)]
 #[repr(C)]
 pub(crate) struct Factor(pub [Words; 4]);
@@ -316,7 +314,7 @@ impl IntegerFactor {
     }
 }
 
-/// Products added up, to be reduced together.
+/// An unreduced sum of products.
 #[derive(Default)]
 pub(crate) struct Products(pub [u64; 8]);
 
@@ -380,7 +378,7 @@ mod tests {
         sub_borrowing(*x, &bound).1
     }
 
-    /// The products of every kind of processor that this one can do.
+    /// Checks every implementation that this CPU supports.
     fn agree<M: Constants>() {
         agree_with::<M, _>(Plain);
         if let Some(assembly) = Assembly::detect() {

@@ -4,7 +4,7 @@
 use crate::words::{Constants, Words};
 use std::arch::asm;
 
-/// One instruction on the lowest words of two values, and another one, which takes its carry, on the others.
+/// A carry chain over four words: `$first` on the lowest, and `$then` on the others.
 macro_rules! chain {
     ($first:literal, $then:literal, $a:expr, $b:expr) => {{
         let [mut a0, mut a1, mut a2, mut a3] = $a;
@@ -36,7 +36,7 @@ pub(crate) fn sub(a: Words, b: &Words) -> Words {
     chain!("sub", "sbb", a, b)
 }
 
-/// The value below `p` from one below `2 p`.
+/// Reduces a value below `2 p` to one below `p`.
 #[inline(always)]
 pub(crate) fn below_twice<M: Constants>(x: Words) -> Words {
     let p: &'static Words = &M::WORDS;

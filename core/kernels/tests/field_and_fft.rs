@@ -7,7 +7,7 @@ use zkp_kernels::{
     MAX_PRODUCTS, MAX_SMALL,
 };
 
-/// Runs a test on each path that this processor has.
+/// Runs a test on each backend that this CPU has.
 macro_rules! on_every_backend {
     ($($name:ident => $test:ident;)*) => {
         $(#[test]

@@ -77,7 +77,7 @@ fn sparse(rng: &mut StdRng, n: usize) -> Vec<Fr> {
     (0..n).map(scalar).collect()
 }
 
-/// The sum by every path that this processor has, which must all agree.
+/// The sum by every backend that this CPU has, which must all agree.
 fn by_every_backend(bases: &[G1Affine], scalars: Scalars<'_>) -> G1Projective {
     let expected = msm(bases, scalars);
     for backend in Backend::available() {

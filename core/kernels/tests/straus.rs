@@ -51,7 +51,7 @@ fn a_few_terms_are_added_up_as_many_are() {
 
 #[test]
 fn different_points_are_added_up() {
-    // No lane meets a point twice, so that no path has to begin anew.
+    // No lane meets a point twice, so that no backend has to begin anew.
     let g = G1Affine::generator();
     let next = |x: &Fr| Some(x.square() + Fr::from(7u64));
     let some: Vec<Fr> = std::iter::successors(next(&Fr::ONE), next)

@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use zkp_engine::ceremony::{members, read_ptau, Powers, Start};
 use zkp_engine::{self as engine, Error, VerificationKey};
 
-/// The powers of a ceremony's secret; none after a contribution that was stopped.
+/// A ceremony's powers of tau, or `None` after an interrupted contribution.
 #[pyclass(frozen, module = "zkp_nb._core")]
 struct Ceremony(Mutex<Option<Powers>>);
 
@@ -24,7 +24,7 @@ impl Ceremony {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Does something with the powers, with the GIL released.
+    /// Runs a function on the powers with the GIL released.
     fn with<T: Send>(
         &self,
         py: Python<'_>,
@@ -116,7 +116,7 @@ fn to_bytes(py: Python<'_>, named: Vec<(String, [u8; 32])>) -> Named<'_> {
     named.into_iter().map(pair).collect()
 }
 
-/// What the first contribution to a set-up built on, and who contributed.
+/// The starting point of a setup's ceremony, and its contributors.
 #[pyfunction]
 fn ceremony_members<'py>(
     py: Python<'py>,

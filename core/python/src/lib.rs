@@ -52,7 +52,7 @@ fn seed_of(bytes: &[u8]) -> PyResult<[u8; 32]> {
     seed.map_err(|_| CoreError::new_err("a seed has 32 bytes"))
 }
 
-/// The prover's part of a set-up.
+/// The prover's part of a setup.
 #[pyclass(frozen, module = "zkp_nb._core")]
 struct Srs {
     srs: Arc<engine::Srs>,
@@ -232,7 +232,7 @@ fn verify(
     verdict.flatten().map_err(to_python)
 }
 
-/// Depth, columns, their labels, the seed, their commitments, and what the opening is bound to.
+/// Depth, columns, labels, seed, commitments, and the context that the opening is bound to.
 type PyTable = (
     usize,
     Vec<Py<Column>>,

@@ -3,25 +3,25 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use zkp_engine::{Error, Result};
 
-/// Threads that work together.
+/// A thread pool.
 pub struct Pool {
-    /// How many; 0 for one on each core.
+    /// Number of threads, or 0 for one per core.
     threads: usize,
     held: Mutex<Option<(u32, Arc<rayon::ThreadPool>)>>,
 }
 
-/// For whatever takes a while.
+/// The pool for long-running work.
 pub static ALL: Pool = Pool::new(0);
 
 thread_local! {
-    /// The thread itself as the only one of a pool, unless it belongs to another.
+    /// A pool that consists of the calling thread, unless that thread already belongs to a pool.
     static HERE: Option<rayon::ThreadPool> = {
         let alone = rayon::ThreadPoolBuilder::new().num_threads(1);
         alone.use_current_thread().build().ok()
     };
 }
 
-/// Runs what is done in no time on the thread that asks: another one would have to wait for a core while proofs are made.
+/// Runs very short work on the calling thread, because a pool thread might wait for a core while proofs are running.
 pub fn here<T: Send>(work: impl FnOnce() -> T + Send) -> Result<T> {
     guarded(|| {
         Ok(HERE.with(|pool| match pool {

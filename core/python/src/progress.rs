@@ -7,7 +7,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 use zkp_engine::{Error, Result, Task};
 
-/// Time between two looks at signals and progress.
+/// Time between two checks for signals and progress.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs `work` on the threads of a pool with the GIL released. Calls `progress(done, total)` at most

@@ -16,7 +16,7 @@ type Keys<'py> = PyReadonlyArray1<'py, u64>;
 type Numbers<'py> = Bound<'py, PyArray1<i64>>;
 type Wide<'py> = Bound<'py, PyArray2<u8>>;
 
-/// Cells of any kind, held while they are read.
+/// A read-only borrow of a NumPy array of any cell type.
 enum BorrowedCells<'py> {
     Signed(PyReadonlyArray1<'py, i64>),
     Unsigned(Keys<'py>),
@@ -53,7 +53,7 @@ impl<'py> BorrowedCells<'py> {
     }
 }
 
-/// Vectors up to this length are gone through in less time than it takes to share the work.
+/// Vectors up to this length are processed faster on one thread.
 const SHORT: usize = 1 << 14;
 
 fn run<T: Send>(py: Python<'_>, rows: usize, work: impl FnOnce() -> T + Send) -> PyResult<T> {
@@ -139,7 +139,7 @@ fn distances<'py>(
     Ok(found.into_pyarray(py))
 }
 
-/// Limbs of at most 16 bits are words of 16 bits, others of 64.
+/// Limbs of up to 16 bits are returned as `u16`, wider ones as `u64`.
 #[pyfunction]
 fn limbs<'py>(
     py: Python<'py>,
@@ -167,7 +167,7 @@ fn repeated(py: Python<'_>, keys: Keys<'_>) -> PyResult<usize> {
     run(py, keys.len(), || sort::repeated(keys))
 }
 
-/// Numbers are of 16 bits or of 64.
+/// Accepts 16-bit or 64-bit integers.
 #[pyfunction]
 fn tally<'py>(py: Python<'py>, numbers: &Bound<'py, PyAny>, size: usize) -> PyResult<Numbers<'py>> {
     let found = if let Ok(short) = numbers.extract::<PyReadonlyArray1<'_, u16>>() {

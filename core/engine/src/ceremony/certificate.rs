@@ -28,18 +28,18 @@ const PERPETUAL: G2Affine = G2Affine::new_unchecked(
     ),
 );
 
-/// What the first contribution to a set-up built on.
+/// The starting point of a ceremony.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// A secret that everybody knew.
+    /// A publicly known secret.
     Nothing,
     /// The Perpetual Powers of Tau.
     Perpetual,
-    /// A ceremony of which nothing is known here.
+    /// An unrecognised external ceremony.
     Elsewhere,
 }
 
-/// Who made a set-up.
+/// The participants of a ceremony.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Participants {
     pub start: Start,
@@ -74,11 +74,11 @@ pub fn key(
     VerificationKey::parse(&bytes)
 }
 
-/// Who made the set-up of a key, once it is checked that each of them had a part in its secret; nobody for a
-/// development set-up.
+/// Verifies that each listed participant contributed to the key's secret, and returns them. `None` for a development
+/// setup.
 ///
 /// # Errors
-/// [`Error::Rejected`] where that does not hold.
+/// [`Error::Rejected`] if that does not hold.
 pub fn members(key: &VerificationKey) -> Result<Option<Participants>> {
     let (points, ceremony) = key.parts();
     if ceremony.is_empty() {
@@ -142,7 +142,7 @@ pub fn equal(a: G1Projective, p: &Prepared, b: G1Projective, q: &Prepared) -> bo
     pairing_product(&[(a, p), (-b, q)]) == Fq12::ONE
 }
 
-/// What the points `V_{A,B'}` of a key count for in a sum of all, beside `[tau^B]2`.
+/// The weights of a key's points `V_{A,B'}` in the linear combination that also includes `[tau^B]2`.
 fn weights(points: &[u8], record: &[u8], shapes: Shapes) -> (Transcript, Vec<Fr>) {
     let mut state = Transcript::default();
     state.absorb("purpose", b"zkp-grid/1/ceremony-key");
@@ -187,7 +187,8 @@ fn folds(depth: usize, all: usize, g2: &[G2Affine]) -> Vec<G2Projective> {
     sizes.iter().enumerate().map(fold).collect()
 }
 
-/// The polynomial whose value at the secret the weighted sum of a key's points has, `[tau^B]2` included.
+/// The polynomial whose value at `tau` is the discrete logarithm of the weighted sum of a key's points, including
+/// `[tau^B]2`.
 fn combined(shapes: Shapes, weights: &[Fr]) -> Vec<Fr> {
     let all = shapes.lanes;
     let mut out = vec![Fr::ZERO; shapes.deepest() * all];

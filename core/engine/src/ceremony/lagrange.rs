@@ -11,7 +11,7 @@ use zkp_kernels::{root_of_unity, Fr, G1Affine};
 
 /// `G_ij = [l_i(tau^B) L_j(tau)]1` at `j A + i`, from `[tau^k]1` for `k < A B`.
 ///
-/// `l_i(Z) = 1/A sum_k (Z / a_i)^k`, so that the bases are an inverse Fourier transform of the powers along each axis.
+/// `l_i(Z) = 1/A sum_k (Z / a_i)^k`, so that the bases are an inverse FFT of the powers along each axis.
 /// Counts [`work`].
 pub fn grid(
     monomials: &[G1Affine],
@@ -19,7 +19,7 @@ pub fn grid(
     lanes: usize,
     task: &Task,
 ) -> Result<Vec<G1Affine>> {
-    // Rows of lanes, then rows of depths: what a transform multiplies by one number lies together.
+    // The lane axis first, then the depth axis, so that points with the same twiddle factor are contiguous.
     let mut by_depth = monomials[..depth * lanes].to_vec();
     transform(&mut by_depth, depth, task)?;
     let mut by_lane = transposed(&by_depth, lanes);
@@ -28,7 +28,7 @@ pub fn grid(
     Ok(by_lane)
 }
 
-/// Butterflies, which [`grid`] counts.
+/// The number of butterflies, which [`grid`] reports as progress.
 pub fn work(depth: usize, lanes: usize) -> u64 {
     let levels = (depth * lanes).ilog2() as usize;
     (depth * lanes * levels / 2) as u64
@@ -81,13 +81,13 @@ fn butterfly(a: &mut [G1Affine], b: &mut [G1Affine]) {
     b.copy_from_slice(&difference);
 }
 
-/// Columns of a table with rows of this width, one after the other.
+/// Transposes a row-major matrix of the given width.
 fn transposed(rows: &[G1Affine], width: usize) -> Vec<G1Affine> {
     let column = |j: usize| rows[j..].iter().step_by(width).copied();
     (0..width).flat_map(column).collect()
 }
 
-/// The bases over the generator, from the secret.
+/// The discrete logarithms of the bases, computed from the secret.
 #[cfg(test)]
 pub fn expected(tau: zkp_kernels::Fr, depth: usize, lanes: usize) -> Vec<zkp_kernels::Fr> {
     let along = Domain::of(depth).lagrange(tau.pow([lanes as u64])).unwrap();

@@ -28,7 +28,7 @@ use zkp_kernels::{msm, Fr, G1Affine, Prepared, Scalars};
 const MAGIC: &[u8; 16] = b"zkp-grid-pow/1\0\0";
 const G1_BYTES: usize = 64;
 
-/// The powers of a secret `tau`, as many as the grids of a set-up need, and who took part in it.
+/// The powers of `tau` that a setup's grids need, and the record of contributions.
 pub struct Powers {
     shapes: Shapes,
     record: Record,
@@ -40,10 +40,10 @@ pub struct Powers {
 }
 
 impl Powers {
-    /// The powers of one, to which everybody adds their own factor.
+    /// Starts a ceremony at `tau = 1`.
     ///
     /// # Errors
-    /// [`Error::Argument`] for grids that are too small for a set-up of their own.
+    /// [`Error::Argument`] for grids that are too small for a setup of their own.
     pub fn begin(lanes: usize, depths: &[usize]) -> Result<Self> {
         let shapes = shapes(lanes, depths)?;
         let count = shapes.deepest() * lanes;
@@ -56,7 +56,7 @@ impl Powers {
         })
     }
 
-    /// The powers of a ceremony elsewhere.
+    /// Starts from the powers of an external ceremony.
     pub(super) fn from_elsewhere(
         shapes: Shapes,
         g1: Vec<G1Affine>,
@@ -77,16 +77,16 @@ impl Powers {
         self.record.named()
     }
 
-    /// The lanes and the depths of a set-up of these powers.
+    /// The lanes and the depths of a setup of these powers.
     pub fn grids(&self) -> (usize, Vec<usize>) {
         self.shapes.grids()
     }
 
-    /// Multiplies the secret by a fresh random number that is forgotten at once, and says the contribution's id.
+    /// Multiplies the secret by a fresh random factor, discards the factor, and returns the contribution's id.
     ///
     /// # Errors
-    /// [`Error::Argument`] for a name that cannot be kept, [`Error::Setup`] where there is no randomness,
-    /// [`Error::Interrupted`]: then the powers are of no use any more.
+    /// [`Error::Argument`] for an invalid name, [`Error::Setup`] if the system gives no randomness, and
+    /// [`Error::Interrupted`], after which the powers are unusable.
     pub fn contribute(&mut self, name: &str, task: &Task) -> Result<[u8; 32]> {
         let mut random = random_stream(b"zkp-grid/1/contribution")?;
         let mut draw = || loop {
@@ -106,13 +106,13 @@ impl Powers {
         Ok(id)
     }
 
-    /// Checks that these are the powers of one secret, and that each contributor knew their factor of it.
+    /// Checks that these are the powers of one secret, and that each contributor knew their factor.
     ///
-    /// A random sum of all powers, each times the secret, is the same sum of the next ones (2022/1592, section 3); it
-    /// would be so by chance once in `2^64` times.
+    /// A random linear combination of the powers, times the secret, must equal the same combination of the next
+    /// powers (ePrint 2022/1592, section 3). Wrong powers pass with probability `2^-64`.
     ///
     /// # Errors
-    /// [`Error::Rejected`] where they are not, [`Error::Setup`] where there is no randomness.
+    /// [`Error::Rejected`] if they are not, [`Error::Setup`] if there is no randomness.
     pub fn check(&self) -> Result<()> {
         self.record.check()?;
         let generator = G1Affine::generator();
@@ -150,8 +150,8 @@ impl Powers {
         Ok(())
     }
 
-    /// Whether `tau^(A B) = 1`. Then `tau^B` is a point of the depth axis, where one cell of a lane has a base and no other
-    /// does: commitments show it, as nothing blinds it.
+    /// Whether `tau^(A B) = 1`. Then `tau^B` lies on the depth axis, so only one cell of a lane has a non-zero base.
+    /// Nothing blinds that cell, and commitments would reveal it.
     fn is_root_of_unity(&self) -> bool {
         let last = self.g1[self.g1.len() - 1].into_group();
         let one = G2Affine::generator().into();
@@ -163,16 +163,16 @@ impl Powers {
         )
     }
 
-    /// The verification key of a set-up of these powers.
+    /// The verification key of a setup of these powers.
     fn key(&self) -> Result<VerificationKey> {
         key(self.shapes, &self.record, self.tau, &self.g1, &self.g2)
     }
 
-    /// Makes a set-up of the powers, in a folder named after its id in this one, unless it is there already and whole.
+    /// Installs the powers as a setup, in a subfolder named after its id, unless a complete copy is there.
     ///
     /// # Errors
-    /// Those of [`Powers::check`], [`Error::Argument`] where the secret is 1, as before the first contribution, or
-    /// another root of unity, [`Error::Setup`] where the folder cannot be written, [`Error::Interrupted`].
+    /// Those of [`Powers::check`], [`Error::Argument`] if the secret is 1, as before the first contribution, or
+    /// another root of unity, [`Error::Setup`] if the folder cannot be written, [`Error::Interrupted`].
     pub fn install(&self, folder: &Path, task: &Task) -> Result<Srs> {
         if self.is_root_of_unity() {
             return argument(
@@ -206,10 +206,10 @@ impl Powers {
         })
     }
 
-    /// Writes the powers to a file, whole or not at all.
+    /// Writes the powers to a file atomically.
     ///
     /// # Errors
-    /// [`Error::Setup`] where that fails.
+    /// [`Error::Setup`] if that fails.
     pub fn write(&self, path: &Path) -> Result<()> {
         let record = self.record.to_bytes();
         let mut head = MAGIC.to_vec();
@@ -235,11 +235,11 @@ impl Powers {
         write_atomically(path, &parts, false).map_err(|e| unusable(path, e))
     }
 
-    /// Reads what [`Powers::write`] wrote. All points are on their curves and in their groups; the rest is for
-    /// [`Powers::check`].
+    /// Reads what [`Powers::write`] wrote, and checks curve and subgroup membership. [`Powers::check`] does the other
+    /// checks.
     ///
     /// # Errors
-    /// [`Error::Setup`] where the file cannot be read, is damaged or is no such file.
+    /// [`Error::Setup`] if the file cannot be read, is damaged or is no such file.
     pub fn read(path: &Path) -> Result<Self> {
         let bytes = std::fs::read(path).map_err(|e| unusable(path, e))?;
         Self::parse(&bytes)
@@ -282,10 +282,10 @@ impl Powers {
     }
 }
 
-/// Whether points of G2's curve are all in the group of order `r`, by random sums of them.
+/// Batched subgroup check for points on the G2 curve, by random linear combinations.
 ///
-/// The other factors of the curve's order are 10,069 and greater ones: a sum with random weights of 16 bits misses a
-/// point outside of the group once in `2^13` times, and all of them once in `2^66`.
+/// The smallest prime factor of the cofactor is 10,069. So one combination with 16-bit weights misses a point outside
+/// the subgroup with probability `2^-13`, and all of them with probability `2^-66`.
 pub(super) fn are_in_group(points: &[G2Affine]) -> bool {
     (0..5).all(|_| {
         let mut random = vec![0; 2 * points.len()];
@@ -299,7 +299,7 @@ pub(super) fn are_in_group(points: &[G2Affine]) -> bool {
     })
 }
 
-/// `points[k] *= x^k`; says how many are done.
+/// `points[k] *= x^k`, reporting progress.
 fn multiply_by_powers<C: Group>(
     points: &mut [Affine<C>],
     x: &Fr,
@@ -323,13 +323,13 @@ fn consecutive(x: &Fr, start: usize, count: usize) -> Zeroizing<Vec<Fr>> {
     all
 }
 
-/// The grids of a set-up that comes from a ceremony.
+/// The grids of a setup that comes from a ceremony.
 pub fn shapes(lanes: usize, depths: &[usize]) -> Result<Shapes> {
     let shapes = Shapes::new(lanes, depths).filter(|s| is_enough(*s));
     shapes.ok_or_else(|| Error::Argument("no set-up has such grids".into()))
 }
 
-/// Whether the powers of the largest grid are as many as proofs need.
+/// Whether the largest grid has as many powers as proofs need.
 fn is_enough(shapes: Shapes) -> bool {
     monomials_needed(shapes.deepest(), shapes.lanes) <= shapes.deepest() * shapes.lanes
 }
@@ -400,7 +400,7 @@ mod tests {
         G2Projective::normalize_batch(&products)
     }
 
-    /// The powers of a number that everybody knows.
+    /// The powers of a publicly known number.
     fn known(tau: Fr) -> Powers {
         let mut powers = Powers::begin(LANES, &DEPTHS).unwrap();
         powers
@@ -484,7 +484,7 @@ mod tests {
         assert!(change(&|p| p.record = known(Fr::from(12)).record).is_err());
     }
 
-    /// Under a root of unity one base or none is left for the cells of a lane, and commitments show a cell.
+    /// If the secret is a root of unity, at most one cell of a lane has a non-zero base, and commitments reveal it.
     #[test]
     fn secrets_that_hide_nothing_are_not_installed() {
         let folder = folder("roots");

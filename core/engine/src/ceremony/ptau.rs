@@ -17,11 +17,11 @@ const HEADER: u32 = 1;
 const TAU_G1: u32 = 2;
 const TAU_G2: u32 = 3;
 
-/// The powers that a set-up with these grids needs, from a `.ptau` file of BN254. All points are on their curves and in
-/// their groups; the rest is for [`Powers::check`].
+/// Reads the powers for these grids from a BN254 `.ptau` file, and checks curve and subgroup membership.
+/// [`Powers::check`] does the other checks.
 ///
 /// # Errors
-/// [`Error::Setup`] where the file cannot be read, is of another curve, or has too few powers.
+/// [`Error::Setup`] if the file cannot be read, is of another curve, or has too few powers.
 pub fn read(path: &Path, lanes: usize, depths: &[usize]) -> Result<Powers> {
     let shapes = shapes(lanes, depths)?;
     let failed = |e: io::Error| unusable(path, e);
@@ -94,7 +94,7 @@ fn read_words(file: &mut impl Read) -> io::Result<[u64; 4]> {
     Ok(std::array::from_fn(word))
 }
 
-/// An element in Montgomery's form, which is also ours.
+/// Reads an element in Montgomery form, which matches that of arkworks.
 fn read_element(file: &mut impl Read) -> io::Result<Fq> {
     let words = BigInt(read_words(file)?);
     if words >= Fq::MODULUS {

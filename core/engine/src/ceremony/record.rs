@@ -12,15 +12,15 @@ use zeroize::Zeroizing;
 use zkp_kernels::{Fr, G1Affine};
 
 const MAGIC: &[u8; 16] = b"zkp-grid-tau/1\0\0";
-/// Most bytes of a name.
+/// Maximum length of a name in bytes.
 const MAX_NAME: usize = 100;
-/// Most contributions that a verification key has room for.
+/// Maximum number of contributions in a verification key.
 const MAX_CONTRIBUTIONS: usize = 250;
 
-/// What one person did.
+/// One participant's contribution.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contribution {
-    /// As its maker called himself; nothing proves it.
+    /// Self-declared, and not authenticated.
     pub name: String,
     /// `[tau]1` afterwards.
     pub point: G1Affine,
@@ -31,7 +31,7 @@ pub struct Contribution {
 /// All contributions to a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// `[tau]1` before the first contribution: the generator, or that of a ceremony elsewhere.
+    /// `[tau]1` before the first contribution: the generator, or the result of an external ceremony.
     pub start: G1Affine,
     pub contributions: Vec<Contribution>,
 }
@@ -49,7 +49,7 @@ impl Record {
         self.contributions.last().map_or(self.start, |c| c.point)
     }
 
-    /// Adds the contribution of who multiplied the secret by `factor`, and says its id. `nonce` is random.
+    /// Records that the secret was multiplied by `factor`, and returns the contribution's id. `nonce` must be random.
     ///
     /// # Errors
     /// [`Error::Argument`](crate::Error::Argument) for a name that is empty, too long or has control characters, or
@@ -77,7 +77,7 @@ impl Record {
         Ok(id)
     }
 
-    /// What the first contribution builds on.
+    /// The id that the first contribution is chained to.
     fn first(&self) -> [u8; 32] {
         let mut state = Transcript::default();
         state.absorb("purpose", MAGIC);
@@ -138,7 +138,7 @@ impl Record {
         out
     }
 
-    /// Reads a record, and says what is behind it.
+    /// Parses a record, and returns it with the remaining bytes.
     ///
     /// # Errors
     /// [`Error::Rejected`](crate::Error::Rejected) where the bytes are not those of a record.
@@ -179,7 +179,7 @@ impl Record {
 }
 
 impl Contribution {
-    /// The challenge of its proof, and its id, from the id of the one before.
+    /// The Schnorr challenge and the id of this contribution, given the previous id.
     fn absorbed(&self, before: &[u8; 32]) -> (Fr, [u8; 32]) {
         let mut state = Transcript::default();
         state.absorb("purpose", b"zkp-grid/1/contribution");

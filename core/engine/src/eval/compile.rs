@@ -7,7 +7,7 @@ use zkp_kernels::{Fr, MAX_PRODUCTS, MAX_SMALL};
 
 pub(super) struct Compiler<'a> {
     graph: &'a Graph,
-    /// Uses of each expression that are still to come.
+    /// The remaining uses of each expression.
     uses: Vec<usize>,
     places: Vec<Option<Source>>,
     free: Vec<usize>,
@@ -47,8 +47,7 @@ impl<'a> Compiler<'a> {
         compiler.tape
     }
 
-    /// Expressions that are computed with the one sum that uses them: sums, and products where
-    /// they are added or subtracted.
+    /// Marks the expressions that are inlined into the only sum that uses them, where they have coefficient 1 or -1.
     fn absorbed(&self, roots: &[usize]) -> Vec<bool> {
         let mut out = vec![false; self.uses.len()];
         for (expr, _) in self.uses.iter().enumerate().filter(|(_, uses)| **uses > 0) {
@@ -178,7 +177,7 @@ impl<'a> Compiler<'a> {
     }
 }
 
-/// As many as are `left`.
+/// Takes at most `left` items, and decreases `left`.
 fn take<T>(from: &mut Vec<T>, left: &mut usize) -> Vec<T> {
     let count = from.len().min(*left);
     *left -= count;

@@ -4,11 +4,11 @@ use crate::program::{Node, Program};
 use ark_ff::AdditiveGroup;
 use zkp_kernels::Fr;
 
-/// What is known of the nodes of a program before it is run.
+/// The constants, duplicates and degrees among a program's nodes.
 pub struct FoldedConstants {
-    /// Values of the nodes that are the same everywhere.
+    /// The value of each constant node.
     pub known: Vec<Option<Fr>>,
-    /// For each node one before it that has the same values, or itself.
+    /// For each node, an earlier node with the same values, or itself.
     pub same: Vec<usize>,
     degrees: Vec<usize>,
 }
@@ -61,7 +61,7 @@ impl FoldedConstants {
         }
     }
 
-    /// The degree of a node, none where it is zero everywhere.
+    /// The degree of a node, or `None` if it is identically zero.
     pub fn degree(&self, n: usize) -> Option<usize> {
         (self.known[n] != Some(Fr::ZERO)).then(|| self.degrees[n])
     }

@@ -5,8 +5,8 @@ use ark_ff::AdditiveGroup;
 use ark_ff::Field;
 use zkp_kernels::Fr;
 
-/// The sum, as `f (a + b) + c` rather than `f a + f b + c`; where it can be chosen the first term has
-/// the coefficient one, and the sum a factor.
+/// Builds the sum as `f (a + b) + c` rather than `f a + f b + c`. Where possible, it is scaled so that the first term
+/// has coefficient one.
 pub fn sum(graph: &mut Graph, terms: Vec<Value>) -> Value {
     let mut rest = terms;
     let mut parts = Vec::new();
@@ -33,7 +33,7 @@ pub fn sum(graph: &mut Graph, terms: Vec<Value>) -> Value {
     total.times(scale)
 }
 
-/// The factor that most of some values have, two at least.
+/// The most common factor of the values, if at least two share it.
 pub fn commonest(graph: &Graph, values: impl Iterator<Item = Value>) -> Option<usize> {
     let factors: Vec<Vec<usize>> = values.map(|value| graph.factors(value)).collect();
     let count = |factor: usize| factors.iter().filter(|of| of.contains(&factor)).count();

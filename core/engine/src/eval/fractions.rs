@@ -15,8 +15,8 @@ pub struct Helper {
     pub fractions: Vec<(usize, usize)>,
 }
 
-/// The helper of a constraint where a node is of the form `h D - N`, with `N / D` put
-/// together from left to right as `(n, d) + (n', d') = (n d' + n' d, d d')`.
+/// Matches a node against the helper constraint `h D - N`, where `N / D` is built from left to right as
+/// `(n, d) + (n', d') = (n d' + n' d, d d')`.
 pub fn of_helper(program: &Program, node: usize) -> Option<Helper> {
     let nodes = &program.nodes;
     let Node::Sub(product, mut numerator) = nodes[node] else {
@@ -38,7 +38,7 @@ pub fn of_helper(program: &Program, node: usize) -> Option<Helper> {
     Some(Helper { column, fractions })
 }
 
-/// The last fraction, and numerator and denominator of what is before it.
+/// Splits off the last fraction, and returns it with the numerator and denominator of the rest.
 fn last(
     nodes: &[Node],
     numerator: usize,
@@ -71,8 +71,7 @@ pub fn constraint(graph: &mut Graph, helper: Value, fractions: Vec<Fraction>) ->
     zero.into_iter().fold(out, |out, (_, d)| graph.mul(out, d))
 }
 
-/// Fractions with the same sum, those whose numerators have a factor in common as one; the one
-/// of the highest number of denominators first.
+/// Merges fractions whose numerators share a factor. The one with the most denominators comes first.
 fn grouped(graph: &mut Graph, fractions: Vec<Fraction>) -> Vec<Fraction> {
     let mut out = Vec::new();
     let mut rest = fractions;
@@ -92,7 +91,7 @@ fn grouped(graph: &mut Graph, fractions: Vec<Fraction>) -> Vec<Fraction> {
     out
 }
 
-/// One fraction equal to the sum, in pairs and pairs of pairs.
+/// Adds the fractions pairwise, as a balanced tree.
 fn sum(graph: &mut Graph, fractions: Vec<Fraction>) -> Fraction {
     let mut queue = std::collections::VecDeque::from(grouped(graph, fractions));
     while queue.len() > 1 {

@@ -6,17 +6,17 @@ use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 use zkp_kernels::Fr;
 
-/// Sums of more terms are terms of other sums themselves.
+/// Sums with more terms than this are not flattened into other sums.
 const MAX_FLAT: usize = 16;
 
-/// An expression; numbers are those of expressions before it.
+/// An expression. Indices refer to earlier expressions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Expr {
     Leaf(Source),
     /// The lower number first.
     Product(usize, usize),
-    /// Terms `(expression, coefficient)`, rising. One with a constant and several terms is the sum of
-    /// those terms, which others may share, and the constant.
+    /// Terms `(expression, coefficient)` in ascending order, and a constant. Several terms plus a constant are stored
+    /// as two nested sums, so that the inner one can be shared.
     Sum(Vec<(usize, Fr)>, Fr),
 }
 
@@ -55,7 +55,7 @@ impl Value {
     }
 }
 
-/// Expressions, none of them twice.
+/// Deduplicated expressions.
 #[derive(Default)]
 pub struct Graph {
     pub exprs: Vec<Expr>,
@@ -63,7 +63,7 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// The number of an expression.
+    /// Interns an expression, and returns its index.
     pub fn number(&mut self, expr: Expr) -> usize {
         if let Some(number) = self.numbers.get(&expr) {
             return *number;
@@ -137,7 +137,7 @@ impl Graph {
         }
     }
 
-    /// The expressions whose product one is.
+    /// The factors of a value.
     pub fn factors(&self, value: Value) -> Vec<usize> {
         let mut out = Vec::new();
         let mut left: Vec<usize> = value.expr.into_iter().collect();
@@ -150,7 +150,7 @@ impl Graph {
         out
     }
 
-    /// The expressions that one is computed from.
+    /// The operands of an expression.
     pub fn inputs(&self, expr: usize) -> Vec<usize> {
         match &self.exprs[expr] {
             Expr::Leaf(_) => Vec::new(),

@@ -16,7 +16,7 @@ use constant_folding::FoldedConstants;
 use graph::{Graph, Value};
 use zkp_kernels::{FieldBackend, Fr, Sum};
 
-/// Where a value lies.
+/// The location of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Source {
     Register(usize),
@@ -31,11 +31,11 @@ enum Op {
     Mul(usize, Source, Source),
     Sum(usize, SumOf<Source>),
     Fill(usize, Fr),
-    /// Hands a root, by its place among those computed, to the caller.
+    /// Passes a root to the caller, identified by its index among the computed roots.
     Emit(usize, Source),
 }
 
-/// [`zkp_kernels::Sum`] of anything that stands for vectors.
+/// A [`zkp_kernels::Sum`] over any operand type.
 #[derive(Clone, Debug)]
 struct SumOf<T> {
     products: Vec<(T, T)>,
@@ -57,7 +57,7 @@ impl<T: Copy> SumOf<T> {
         }
     }
 
-    /// The same sum of what `f` gives for each operand.
+    /// Applies `f` to each operand.
     fn map<U>(&self, f: impl Fn(T) -> U) -> SumOf<U> {
         let pairs = |of: &[(T, T)]| of.iter().map(|(a, b)| (f(*a), f(*b))).collect();
         SumOf {
@@ -71,7 +71,7 @@ impl<T: Copy> SumOf<T> {
 }
 
 impl SumOf<Source> {
-    /// The operation into a register.
+    /// The simplest operation that writes this sum to register `d`.
     fn simplest(self, d: usize) -> Op {
         let products = self.products.len() + self.minus.len() + self.scaled.len();
         match (products, self.constant == Fr::ZERO, &self.small[..]) {
@@ -83,11 +83,11 @@ impl SumOf<Source> {
     }
 }
 
-/// What a [`Tape`] shall hand out.
+/// An output of a [`Tape`].
 pub enum Output {
     /// A root, by its number.
     Root(usize),
-    /// A sum of roots with factors, one at least; up to a factor, [`Root::scale`].
+    /// A non-empty linear combination of roots, computed up to the factor [`Root::scale`].
     Sum(Vec<(usize, Fr)>),
 }
 
@@ -100,30 +100,30 @@ impl From<usize> for Output {
 /// What a [`Tape`] computes.
 #[derive(Clone, Copy, Debug)]
 pub struct Root {
-    /// Its number among the roots; of a sum that of the first.
+    /// The index of the root, or of a sum's first root.
     pub number: usize,
     /// Its degree in the columns that are not zero.
     pub degree: usize,
-    /// What its values are still to be multiplied by: one unless it is a sum.
+    /// The factor that the caller must still apply. It is one unless the output is a sum.
     pub scale: Fr,
 }
 
-/// A list of slice operations that computes some nodes (roots) of a program. Roots are handed out
-/// as soon as they are known, registers used again as soon as they are free.
+/// A list of slice operations that computes some nodes (roots) of a program. Each root is emitted as soon as it is
+/// known, and registers are reused as soon as they are free.
 pub struct Tape {
     ops: Vec<Op>,
     registers: usize,
     /// What is computed.
     pub roots: Vec<Root>,
-    /// Columns and public columns that are read, rising.
+    /// Columns and public columns that are read, in ascending order.
     pub columns: Vec<usize>,
     pub publics: Vec<usize>,
 }
 
 impl Tape {
-    /// Compiles those `roots` that are `wanted`, for places where the columns and public columns that
-    /// `zero` names are zero; `scalars` are those of [`Program::scalars`]. `wanted` is told the degree of each
-    /// root, none where it is zero, and returns the numbers of some, or sums of some.
+    /// Compiles `roots`, assuming that the columns and public columns selected by `zero` are zero. `scalars` comes
+    /// from [`Program::scalars`]. `wanted` receives the degree of each root (`None` if it is zero) and returns the
+    /// outputs to compute.
     pub fn new<O: Into<Output>>(
         program: &Program,
         scalars: &[Option<Fr>],
@@ -178,7 +178,7 @@ impl Tape {
         tape
     }
 
-    /// Products of vectors.
+    /// The number of vector multiplications.
     #[cfg(test)]
     fn products(&self) -> usize {
         let of = |op: &Op| match op {

@@ -11,11 +11,11 @@ use serde::Deserialize;
 use serde_json::Value;
 use zkp_kernels::Fr;
 
-/// Most elements of any list of a program.
+/// Maximum length of any list in a program.
 pub(super) const MAX_LIST: usize = 1 << 16;
-/// Most digits of a constant.
+/// Maximum number of digits of a constant.
 const MAX_DIGITS: usize = 100;
-/// Digits of which a word of 64 bits holds every number, and their power of ten.
+/// The number of decimal digits that always fit in a `u64`, and the matching power of ten.
 const WORD_DIGITS: usize = 19;
 
 #[derive(Deserialize)]

@@ -22,7 +22,7 @@ struct Entry {
 }
 
 impl Fractions {
-    /// Reads `[[[n_l0, ...], [v_l0, ...]], ...]`; `None` where the list is not one.
+    /// Reads `[[[n_l0, ...], [v_l0, ...]], ...]`; `None` if the list is not one.
     pub(super) fn read(gamma: usize, alpha: usize, delta: usize, list: &Value) -> Option<Self> {
         let entries = elements(list)?
             .iter()
@@ -45,7 +45,7 @@ impl Fractions {
     /// The sum, given the value of each scalar node; all denominators are inverted together.
     ///
     /// # Errors
-    /// [`Error::Rejected`] where a denominator is zero.
+    /// [`Error::Rejected`] if a denominator is zero.
     pub(super) fn sum(&self, scalar: impl Fn(usize) -> Fr) -> Result<Fr> {
         let (gamma, alpha, delta) = (scalar(self.gamma), scalar(self.alpha), scalar(self.delta));
         let mut inverses: Vec<Fr> = (self.entries.iter())

@@ -15,13 +15,13 @@ use zkp_kernels::Fr;
 pub const MAX_CONSTRAINT_DEGREE: u32 = 15;
 /// Largest total degree of a sum, its mask included.
 pub const MAX_SUM_DEGREE: u32 = 16;
-/// Most bytes of a proof.
+/// Maximum size of a proof in bytes.
 pub const MAX_PROOF: usize = 1024;
 /// Elements of a proof besides those of columns.
 const SHARED_ELEMENTS: usize = 12;
-/// Most columns (operands, aux, helpers), each of which takes an element at least.
+/// Maximum number of columns (operands, aux and helpers). Each takes at least one element of the proof.
 const MAX_COLUMNS: usize = MAX_PROOF / 32 - SHARED_ELEMENTS;
-/// Most bytes of a program's JSON.
+/// Maximum size of a program's JSON in bytes.
 const MAX_JSON: usize = 1 << 24;
 
 /// An expression; indices point to nodes before it. Columns are numbered operands, aux, helpers.
@@ -35,7 +35,7 @@ pub enum Node {
     Sub(usize, usize),
     Mul(usize, usize),
     Inv(usize),
-    /// A number of `Program::fractions`.
+    /// An index into `Program::fractions`.
     Fractions(usize),
 }
 
@@ -52,12 +52,12 @@ impl Extent {
         self.depth - BLINDING
     }
 
-    /// The lanes that hold rows, from the first on.
+    /// The number of lanes that hold rows.
     pub fn lanes(&self) -> usize {
         self.rows.div_ceil(self.data())
     }
 
-    /// The lanes in which a column of it is blinded: those that hold rows, and one at least.
+    /// The number of lanes that are blinded: those that hold rows, and at least one.
     pub fn lanes_blinded(&self) -> usize {
         self.lanes().max(1)
     }
@@ -101,8 +101,8 @@ pub struct Program {
     pub sums: Vec<Sum>,
     /// Total degree of each node; 0 for a scalar.
     pub degrees: Vec<u32>,
-    /// Whether a column is linear: neither it nor another linear one ever multiplies it, so that its value is
-    /// not sent.
+    /// Whether each column is linear, that is, never multiplied by itself or by another linear column. The values of
+    /// linear columns are not sent.
     pub linear: Vec<bool>,
 }
 
@@ -135,8 +135,8 @@ impl Program {
         32 * (self.columns() + self.opened().count() + SHARED_ELEMENTS)
     }
 
-    /// Which columns are linear, from the last to the first: those that no product has on both sides, nor on one
-    /// side where a linear one is on the other.
+    /// Chooses the linear columns greedily, from last to first. A column qualifies if no product has it on both
+    /// sides, or opposite another linear column.
     fn linear_columns(&self) -> Vec<bool> {
         let columns = self.columns();
         // Sets of columns, a bit for each.
@@ -168,7 +168,7 @@ impl Program {
     /// Values of all scalar nodes; `None` for the others.
     ///
     /// # Errors
-    /// [`Error::Rejected`] where the inverse of zero is taken, or a published fraction has a zero denominator.
+    /// [`Error::Rejected`] if the inverse of zero is taken, or a published fraction has a zero denominator.
     pub fn scalars(&self, challenges: &[Fr]) -> Result<Vec<Option<Fr>>> {
         let mut out: Vec<Option<Fr>> = Vec::with_capacity(self.nodes.len());
         for node in &self.nodes {
@@ -222,8 +222,8 @@ impl Program {
         Ok(self.nodes.len() - 1)
     }
 
-    /// `B'`, the lanes that constraints and sums speak of: the smallest power of two, from 4 on, that
-    /// has all lanes of whatever the program lists.
+    /// `B'`, the number of lanes that constraints and sums range over: the smallest power of two, at least 4, that
+    /// covers everything the program lists.
     pub fn lanes(&self) -> usize {
         let publics = self.publics.iter().map(|p| &p.extent);
         let extents = self.commitments.iter().chain(&self.aux).chain(publics);
@@ -231,8 +231,8 @@ impl Program {
         most.next_power_of_two().max(MIN_LANES)
     }
 
-    /// The lanes, from the first on, beyond which all data cells of all columns are zero, all public
-    /// columns but the mask of all data cells, and with them all constraints and sums.
+    /// The number of lanes in use. Beyond them, all data cells and all public columns except the mask of all data
+    /// cells are zero, and so are all constraints and sums.
     pub fn lanes_in_use(&self) -> usize {
         let own = self.lanes();
         let whole = |p: &Public| p.masks_all(self.depth, own);
@@ -265,7 +265,7 @@ impl Program {
         }
     }
 
-    /// The lanes, from the first on, beyond which column `k` is zero, blinding cells included.
+    /// The number of lanes beyond which column `k` is zero, including its blinding cells.
     pub fn lanes_of(&self, k: usize) -> usize {
         let lanes = |of: &[(usize, usize)]| {
             let extents = of.iter().map(|(_, c)| self.commitments[*c]);
@@ -278,7 +278,7 @@ impl Program {
         }
     }
 
-    /// For each node whether a column that is `wanted` is below it.
+    /// For each node, whether it depends on a `wanted` column.
     fn reads(&self, wanted: impl Fn(usize) -> bool) -> Vec<bool> {
         let mut out = Vec::with_capacity(self.nodes.len());
         for node in &self.nodes {
@@ -333,7 +333,7 @@ mod tests {
 
     #[test]
     fn lanes_in_use_are_those_of_rows() {
-        // 100 rows of 5 to a lane.
+        // 100 rows of 5 per lane.
         let mut p = program();
         assert_eq!(parse(&p).unwrap().lanes_in_use(), 20);
         p["aux"][0]["rows"] = json!(101);

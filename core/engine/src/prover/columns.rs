@@ -16,11 +16,12 @@ use std::collections::BTreeSet;
 use zeroize::Zeroizing;
 use zkp_kernels::{msm_bases, Bases, FieldBackend, Fr, G1Projective, Portable, Scalars};
 
-/// Terms from which on an operand is added up once and kept, where helpers make a proof read it four times.
+/// An operand with at least this many terms is summed once and cached if the program has helpers, because the proof
+/// then reads it four times.
 const MANY_TERMS: usize = 4;
 
-/// The terms, by coefficient and commitment, without pairs that have equal cells and opposite coefficients: those of a
-/// column that is carried from one table to another.
+/// The `(coefficient, commitment)` terms without pairs that cancel. Such pairs, with equal cells and opposite
+/// coefficients, come from columns that a step leaves unchanged.
 fn uncancelled(witness: &Witness, terms: &[(Fr, usize)]) -> Vec<(Fr, usize)> {
     let cells = |t: usize| &witness.columns[terms[t].1].cells;
     let mut left: Vec<_> = terms.iter().copied().map(Some).collect();
@@ -34,8 +35,8 @@ fn uncancelled(witness: &Witness, terms: &[(Fr, usize)]) -> Vec<(Fr, usize)> {
     left.into_iter().flatten().collect()
 }
 
-/// The commitment to `e(Z, X)`, of degree below 3 in `Z`, from its coefficients in the first lanes: it is zero in the
-/// others of the program's.
+/// Commits to `e(Z, X)`, of degree below 3 in `Z`, given its coefficients in the first lanes. It is zero in the
+/// program's other lanes.
 fn commit_blind(bases: &Bases, lanes: &Domain, e: &[Fr]) -> G1Projective {
     let mut coefficients = Zeroizing::new(vec![Fr::ZERO; BLINDING * lanes.size]);
     for i in 0..BLINDING {
@@ -117,9 +118,8 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         Ok(made?.into_iter().unzip())
     }
 
-    /// A linear combination of commitments. Columns of a smaller depth are polynomials of a
-    /// smaller degree, which their own positions determine on all of the program's; these values
-    /// are computed here.
+    /// A linear combination of committed columns. A column of smaller depth is a polynomial of lower degree, and is
+    /// extended here to the program's depth.
     fn combine<'w>(
         &self,
         witness: &Witness<'w>,
@@ -210,7 +210,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         lane
     }
 
-    /// The terms of a column as one.
+    /// Sums the terms of a column into one.
     fn added_up<'w>(&self, column: &GridColumn) -> Result<Term<'w>> {
         let data = self.grid.data();
         let alone = Combined {
@@ -230,7 +230,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         Ok(self.computed(values))
     }
 
-    /// Values of all data cells of the first lanes.
+    /// A term made of computed values, one for each data cell of the first lanes.
     pub fn computed<'w>(&self, values: Zeroizing<Vec<Fr>>) -> Term<'w> {
         Term {
             coefficient: Fr::ONE,

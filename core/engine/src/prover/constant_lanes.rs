@@ -26,7 +26,7 @@ impl ConstantLane {
         ConstantLane { value, offsets }
     }
 
-    /// Its value at a point, from those of all Lagrange polynomials there.
+    /// Evaluates the lane at a point, given all Lagrange polynomials there.
     pub fn at(&self, lagrange: &[Fr]) -> Fr {
         self.value + Portable.dot(&self.offsets, &lagrange[lagrange.len() - BLINDING..])
     }
@@ -61,7 +61,7 @@ impl<P: FieldBackend> Basis<P> {
     }
 }
 
-/// What all of some cells are, if there are any and they are equal.
+/// The common value of the cells, if there are any and all are equal.
 pub fn common<T: Copy + PartialEq>(cells: &[T]) -> Option<T> {
     let (first, others) = cells.split_first()?;
     // Slices of integers are compared many at a time.

@@ -9,11 +9,10 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use zkp_kernels::{Coset, FieldBackend, Fr};
 
-/// Elements that an expression is evaluated on at a time, so that intermediate values stay in the
-/// nearest cache.
+/// Elements evaluated at a time, so that intermediate values stay in the L1 cache.
 pub const BLOCK: usize = 128;
 
-/// A lane in the form of a path.
+/// A lane in the form of a backend.
 pub type Lane<P> = Vec<<P as FieldBackend>::Pack>;
 
 /// `values` in packs.
@@ -67,7 +66,7 @@ impl<P: FieldBackend> Publics<P> {
         }
     }
 
-    /// The same, without regard to the positions beyond which a column is zero.
+    /// The same columns, without tracking the positions beyond which they are zero.
     pub fn by_lanes(mut self) -> Self {
         self.on_axis = false;
         self
@@ -105,16 +104,15 @@ pub struct Evaluation<P: FieldBackend> {
     zero: Lane<P>,
 }
 
-/// Lanes from one on, on which the same public columns are zero and which lie inside the masks of
-/// the same sums.
+/// Consecutive lanes on which the same public columns are zero, and which lie inside the masks of the same sums.
 struct LaneRun {
     first: usize,
     segments: Vec<Segment>,
-    /// The columns that are read, rising.
+    /// The columns that are read, in ascending order.
     columns: Vec<usize>,
 }
 
-/// Positions of the lanes of a stretch on which the same public columns are zero, and their tape.
+/// A range of positions within a [`LaneRun`] on which the same public columns are zero, and its tape.
 pub struct Segment {
     pub packs: Range<usize>,
     tape: Tape,
@@ -134,8 +132,8 @@ pub struct Workspace<P: FieldBackend> {
 }
 
 impl<P: FieldBackend> Evaluation<P> {
-    /// Compiles those of the nodes `roots` that are `wanted` on each stretch, given by its first
-    /// lane, and segment; see [`Tape::new`]. No stretch lies partly inside the mask of a sum.
+    /// Compiles the `wanted` nodes among `roots` for each segment of each [`LaneRun`], which is identified by its
+    /// first lane; see [`Tape::new`]. No run crosses the boundary of a sum's mask.
     pub fn new<O: Into<Output>>(
         backend: P,
         program: &Program,
@@ -210,7 +208,7 @@ impl<P: FieldBackend> Evaluation<P> {
         &self.stretch(lane).segments
     }
 
-    /// The columns that are read on a lane, rising.
+    /// The columns that are read on a lane, in ascending order.
     pub fn columns(&self, lane: usize) -> &[usize] {
         &self.stretch(lane).columns
     }
@@ -284,7 +282,7 @@ pub fn present(degrees: &[Option<usize>]) -> Vec<usize> {
     roots.filter(|(_, d)| d.is_some()).map(|(r, _)| r).collect()
 }
 
-/// Zero and those of `places` that lie before `end`, rising.
+/// Zero and the `places` below `end`, in ascending order.
 fn starts(places: impl Iterator<Item = usize>, end: usize) -> Vec<usize> {
     let places: BTreeSet<usize> = places.chain([0]).filter(|place| *place < end).collect();
     places.into_iter().collect()

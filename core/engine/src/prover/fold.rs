@@ -18,7 +18,7 @@ use zkp_kernels::{
     batch_invert, msm, on_backend, FieldBackend, Fr, G1Projective, Portable, Scalars,
 };
 
-/// What batches sums and constraints in `E(X)`.
+/// The weights that batch sums and constraints in `E(X)`.
 pub struct Weights<'a> {
     pub chis: &'a [Fr],
     pub thetas: &'a [Fr],
@@ -287,7 +287,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok(msm(&points, Scalars::Field(&terms)))
     }
 
-    /// Whether constraints say that all columns are zero, as those of tables that agree do.
+    /// Whether the constraints force all columns to zero, as when two tables are proven equal.
     fn all_vanish(&self) -> bool {
         let nodes = &self.program.nodes;
         let masked = |constraint: &usize| match nodes[*constraint] {
@@ -300,8 +300,8 @@ impl<P: FieldBackend> Prover<'_, P> {
         (0..self.program.columns()).all(|k| zero.contains(&Node::Column(k)))
     }
 
-    /// Whether step 7 is faster with depth sums: they have to exist for every column, and those
-    /// that are not known yet have to cost less than the multi-scalar multiplication they spare.
+    /// Whether step 7 is faster with depth sums. Every column must allow them, and computing the missing ones must
+    /// cost less than the MSM they replace.
     pub fn uses_depth_sums(&self, witness: &Witness) -> bool {
         let program = self.program;
         let own_depth = program.commitments.iter().all(|c| c.depth == program.depth);

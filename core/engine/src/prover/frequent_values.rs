@@ -14,7 +14,7 @@ use rustc_hash::FxHashMap;
 use zeroize::Zeroizing;
 use zkp_kernels::{msm_bases, FieldBackend, Fr, G1Projective, Scalars};
 
-/// Cells that are looked at before all are.
+/// Number of cells that are sampled before the full scan.
 const SAMPLE: usize = 1 << 14;
 
 /// `f*`, a sum of columns with weights.
@@ -46,21 +46,21 @@ impl<P: FieldBackend> Combiner<P> {
     }
 }
 
-/// The frequent values by their internal form, numbered.
+/// The index of each frequent value, keyed by its Montgomery form.
 type Numbers = FxHashMap<[u64; 4], u32>;
 
-/// The cells of `f*`.
+/// The cells of `f*`, split into frequent and other values.
 struct ClassifiedCells {
-    /// For each cell one more than the number of its value; zero where it has none.
+    /// For each cell, the index of its value plus one, or 0 if the value is not frequent.
     codes: Vec<u32>,
-    /// Where the cells lie whose values have no number, zeros aside.
+    /// The indices of the other non-zero cells.
     places: Vec<u32>,
-    /// What these are, divided by `a_i - beta`.
+    /// The values of those cells, divided by `a_i - beta`.
     others: Zeroizing<Vec<Fr>>,
 }
 
 impl<P: FieldBackend> Prover<'_, P> {
-    /// For one thread.
+    /// Allocates working memory for one thread.
     pub fn combiner(&self) -> Combiner<P> {
         Combiner {
             backend: self.backend,
@@ -70,7 +70,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         }
     }
 
-    /// `sum f*_ij / (a_i - beta) G_ij` over the data cells that hold rows; `None` where this way is not worth while.
+    /// `sum f*_ij / (a_i - beta) G_ij` over the data cells that hold rows. `None` if too few values are frequent.
     pub fn data_from_frequent(
         &self,
         combined: &Combined,
@@ -106,7 +106,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok(Some(frequent + others))
     }
 
-    /// Tells cells of frequent values from others.
+    /// Separates the cells with frequent values from the others.
     fn classify(
         &self,
         combined: &Combined,
@@ -142,8 +142,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         })
     }
 
-    /// The part of the sum that comes from some places of the lanes, the first of them given, and from values with a
-    /// number.
+    /// The contribution of the frequent values at a range of positions that starts at `first`.
     fn frequent_in(
         &self,
         first: usize,
@@ -181,8 +180,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         msm_bases(&joined, 0..scalars.len(), Scalars::Field(&scalars))
     }
 
-    /// Those values, judged by some lanes, that come more than once in the same place on average. `None` where they
-    /// leave more than half of the terms.
+    /// Finds the frequent values from a sample of lanes. `None` if they would not halve the number of MSM terms.
     fn frequent(&self, combined: &Combined) -> Option<Numbers> {
         let data = self.grid.data();
         let some = SAMPLE.div_ceil(data).min(self.lanes);

@@ -11,7 +11,7 @@ use std::ops::Range;
 use zeroize::Zeroizing;
 use zkp_kernels::{FieldBackend, Fr};
 
-/// A column of a proof: a linear combination of cells, and random values beside them.
+/// A column of a proof: a linear combination of cells, plus random blinding cells.
 pub struct GridColumn<'a> {
     pub terms: Vec<Term<'a>>,
     /// The cells at the blinding positions of the lanes that can hold rows, lane by lane. In the
@@ -20,7 +20,7 @@ pub struct GridColumn<'a> {
 }
 
 impl GridColumn<'_> {
-    /// The lanes, from the first on, in which it is not zero.
+    /// The number of lanes beyond which the column is zero.
     pub fn lanes(&self) -> usize {
         self.blinding.len() / BLINDING
     }
@@ -31,14 +31,14 @@ impl GridColumn<'_> {
         lanes.get(j).copied().unwrap_or_default()
     }
 
-    /// Lane `j`, of so many data cells, where each term is the same in all of them.
+    /// Lane `j`, of `data` cells, if every term is constant in it.
     pub fn flat(&self, j: usize, data: usize) -> Option<ConstantLane> {
         let value: Option<Fr> = self.terms.iter().map(|term| term.flat(j, data)).sum();
         Some(ConstantLane::new(value?, self.blinding_of(j)))
     }
 }
 
-/// Cells and what multiplies them.
+/// Cells and their coefficient.
 pub struct Term<'a> {
     pub coefficient: Fr,
     pub cells: Source<'a>,
@@ -47,7 +47,7 @@ pub struct Term<'a> {
 }
 
 impl Term<'_> {
-    /// What it comes to in each of the `data` cells of lane `j`, if that is the same in all.
+    /// The term's value in lane `j`, if it is the same in all `data` cells.
     fn flat(&self, j: usize, data: usize) -> Option<Fr> {
         let rows = self.extent.rows_of_lane(j);
         let whole = rows.len() == data;
@@ -70,7 +70,7 @@ pub enum Source<'a> {
     Computed(Zeroizing<Vec<Fr>>),
 }
 
-/// Elements that are read at a time: what lies between cells and lane then stays in the nearest cache.
+/// Elements converted at a time, so that the buffers stay in the L1 cache.
 const BLOCK: usize = 512;
 
 /// Working memory of one thread to read lanes with.
@@ -81,7 +81,7 @@ pub struct LaneReader<P: FieldBackend> {
 }
 
 impl<P: FieldBackend> Prover<'_, P> {
-    /// For one thread.
+    /// Allocates working memory for one thread.
     pub fn lane_reader(&self) -> LaneReader<P> {
         let block = self.program.depth.min(BLOCK);
         LaneReader {
@@ -105,7 +105,7 @@ impl<P: FieldBackend> LaneReader<P> {
         self.backend.load(tail, &elements);
     }
 
-    /// The data cells of lane `j` of a sum of columns with weights; what its blinding cells hold means nothing.
+    /// Lane `j` of a weighted sum of columns. Only the data cells of the result are meaningful.
     pub fn add_up<'c>(
         &mut self,
         columns: impl IntoIterator<Item = (&'c GridColumn<'c>, Fr)>,

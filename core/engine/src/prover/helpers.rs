@@ -13,8 +13,8 @@ use std::ops::Range;
 use zeroize::Zeroizing;
 use zkp_kernels::{FieldBackend, Fr, Scalars};
 
-/// Cells of a group of lanes, or of a part of a lane, whose denominators share inversions: few
-/// enough that those of all fractions fit the second-level cache.
+/// Cells whose denominators are inverted together, from a group of lanes or part of one. All their fractions fit in
+/// the L2 cache.
 const TOGETHER: usize = 1024;
 
 /// Numerators and denominators, by their nodes.
@@ -24,7 +24,7 @@ type Fractions = Vec<(usize, usize)>;
 struct HelperFractions<P: FieldBackend> {
     /// All numerators, then all denominators.
     terms: Evaluation<P>,
-    /// How many each helper has.
+    /// The number of fractions of each helper.
     counts: Vec<usize>,
 }
 
@@ -84,14 +84,14 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok(())
     }
 
-    /// A zero for each data cell of so many lanes. Their pages are first written to by all threads.
+    /// Zeroed data cells for `lanes` lanes. All threads share the first write to the pages.
     pub fn empty_cells(&self, lanes: usize) -> Zeroizing<Vec<Fr>> {
         let zeros = rayon::iter::repeat_n(Fr::ZERO, lanes * self.grid.data());
         Zeroizing::new(zeros.with_min_len(1 << 14).collect())
     }
 
-    /// The sums of fractions on all cells of the lanes that hold rows. Where a numerator is zero its
-    /// fraction is, whatever the denominator.
+    /// Evaluates the sums of fractions on all lanes that hold rows. A fraction with numerator zero is zero, whatever
+    /// its denominator.
     fn helper_values(
         &self,
         helpers: &[&Fractions],
@@ -156,8 +156,8 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok(values)
     }
 
-    /// The sums of fractions on those packs of a group of lanes that are in `range`. Lanes are read
-    /// where the range begins with their first pack.
+    /// Evaluates the sums of fractions on the packs `range` of a group of lanes. The lanes are read when the range
+    /// starts at their first pack.
     fn fractions_of(
         &self,
         grid: &[GridColumn],
@@ -205,8 +205,8 @@ impl<P: FieldBackend> Prover<'_, P> {
         }
     }
 
-    /// Evaluates numerators and denominators on some packs of a lane, given by the first of its group
-    /// and its number there, from `end` on; returns where they end.
+    /// Evaluates numerators and denominators on some packs of a lane, which is given as its group's first lane and an
+    /// offset. Writes them from index `end` on, and returns the new end.
     fn fractions(
         &self,
         all: &HelperFractions<P>,

@@ -19,24 +19,23 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use zeroize::Zeroizing;
 use zkp_kernels::{batch_invert, msm_bases, Bases, FieldBackend, Fr, G1Projective, Scalars};
 
-/// Cells of a lane that are looked up together: few enough that their numbers leave the table's inverses in the
-/// second-level cache.
+/// Cells of a lane that are looked up together, few enough that the table's inverses stay in the L2 cache.
 const TOGETHER: usize = 512;
 
-/// What the fractions of a helper have in common.
+/// A helper whose fractions are all lookups in one range table.
 pub struct Lookups {
     /// The node of `gamma`.
     gamma: usize,
-    /// The table holds the numbers below it, in the first rows of the program's grid.
+    /// The table holds the integers below this, in the first rows of the program's grid.
     size: usize,
     /// Fractions `weight / (gamma + number)`, by the nodes of weight and number.
     lookups: Vec<(usize, usize)>,
-    /// The nodes of the numerators over the table's own numbers, if they are in this helper.
+    /// The nodes of the table's multiplicities, if they belong to this helper.
     tallies: Vec<usize>,
 }
 
 impl Lookups {
-    /// Of a helper, if it has no other fractions and this saves work on so many `cells`.
+    /// `None` unless the helper has only lookups, and the shortcut saves work on this many `cells`.
     pub fn of(program: &Program, helper: &[(usize, usize)], cells: usize) -> Option<Self> {
         let parts = |denominator: usize| match program.nodes[denominator] {
             Node::Add(gamma, number) if matches!(program.nodes[gamma], Node::Challenge(_)) => {
@@ -79,21 +78,21 @@ impl Lookups {
     }
 }
 
-/// What the sum of a helper's terms is made of.
+/// The parts from which a helper's commitment is computed.
 pub struct Parts {
-    /// For each lookup one more than the number of each row, zero where its weight is, and in flat lanes.
+    /// For each lookup and row, the value plus one. It is 0 in flat lanes and where the weight is zero.
     codes: Vec<Vec<u32>>,
     /// For each lane the sum of the fractions that are the same in all of its cells.
     flat: Vec<Fr>,
     /// `1 / (gamma + v)`
     inverses: Vec<Fr>,
-    /// The part of the first cells that comes from the table's own fractions.
+    /// The contribution of the table's own fractions to the first cells.
     own: Vec<Fr>,
-    /// The work to add all up.
+    /// The cost of the commitment, in progress units.
     units: u64,
 }
 
-/// What one lane of a helper comes to.
+/// The output for one lane of a helper.
 struct Lane<'a> {
     cells: &'a mut [Fr],
     /// For each lookup.
@@ -117,7 +116,7 @@ struct State<P: FieldBackend> {
 struct Inverses {
     gamma: Fr,
     of: Vec<Fr>,
-    /// The internal form of an element is 2^256 times it: with this factor it is the element itself.
+    /// Multiplying by this makes an element's Montgomery form (2^256 times it) equal to its plain value.
     plain: Fr,
     held: Fr,
 }
@@ -136,8 +135,8 @@ impl Inverses {
         }
     }
 
-    /// Adds `weight / (gamma + number)` to each cell; numbers are given times [`Inverses::plain`]. Sets the codes of
-    /// weights of 1 and numbers of the table. Whether all others have no weight.
+    /// Adds `weight / (gamma + number)` to each cell; `numbers` are scaled by [`Inverses::plain`]. Sets the code
+    /// where the weight is 1 and the number is in the table. Returns whether all other cells have weight zero.
     fn add(&self, weights: &[Fr], numbers: &[Fr], codes: &mut [u32], cells: &mut [Fr]) -> bool {
         let mut known = true;
         let rows = weights.iter().zip(numbers).zip(codes.iter_mut().zip(cells));
@@ -163,8 +162,8 @@ impl Inverses {
 }
 
 impl<P: FieldBackend> Prover<'_, P> {
-    /// The cells of a helper of lookups, and the parts of its commitment. There are none where a weight is not 0
-    /// or 1, or a number not in the table, as in false statements.
+    /// Computes a lookup helper's cells and the parts of its commitment. There are no parts if a weight is not 0 or
+    /// 1, or a number is not in the table, as in a false statement.
     pub fn look_up(
         &self,
         lookups: &Lookups,
@@ -252,8 +251,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok((values, Some(parts)))
     }
 
-    /// Some packs of a lane, of which the columns are read. Whether the commitment can be made of parts, as far as it
-    /// goes.
+    /// Processes some packs of a lane whose columns are loaded. Returns whether they allow a commitment from parts.
     fn look_up_part(
         &self,
         terms: &Evaluation<P>,
@@ -313,7 +311,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         self.grid.bases.joined(&[(0, &codes)], self.lanes)
     }
 
-    /// The sum of the points of a helper's data cells times its cells.
+    /// The MSM of a helper's data cells, computed from its parts.
     pub fn commit_looked_up(&self, parts: &Parts, lane_sums: &Bases) -> Result<G1Projective> {
         let codes: Vec<(usize, &[u32])> = parts.codes.iter().map(|c| (0, &c[..])).collect();
         let size = parts.inverses.len();

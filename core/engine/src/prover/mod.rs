@@ -36,10 +36,10 @@ use zkp_kernels::{
     Scalars,
 };
 
-/// Depths below this are left to the portable path: transforms take two packs.
+/// Smaller depths use the portable backend, because a SIMD FFT needs two packs.
 const MIN_FAST_SIZE: usize = 16;
 
-/// The path for transforms of so many elements.
+/// The backend for FFTs of this size.
 fn backend_for(size: usize) -> Backend {
     match size < MIN_FAST_SIZE {
         true => Backend::Portable(Portable),
@@ -93,7 +93,7 @@ impl Witness<'_> {
 /// Makes a proof.
 ///
 /// # Errors
-/// [`Error::StatementFalse`] where the cells do not satisfy the program, [`Error::Argument`] where
+/// [`Error::StatementFalse`] if the cells do not satisfy the program, [`Error::Argument`] where
 /// the witness does not fit it, [`Error::Setup`], [`Error::Interrupted`].
 pub fn prove(
     srs: &Srs,
@@ -109,12 +109,12 @@ pub fn prove(
 struct Prover<'a, P> {
     backend: P,
     program: &'a Program,
-    /// Beyond the first so many lanes all data cells are zero.
+    /// All data cells beyond this many lanes are zero.
     lanes: usize,
     task: &'a Task,
     domains: Domains,
     grid: Arc<Grid>,
-    /// The basis of what blinds operands.
+    /// The bases for blinding operands.
     blinds: Arc<Bases>,
     monomials: Arc<Bases>,
     srs_id: [u8; 32],
@@ -123,7 +123,7 @@ struct Prover<'a, P> {
     proof: Vec<u8>,
 }
 
-/// A polynomial in one variable by its coefficients.
+/// A univariate polynomial in coefficient form.
 type Polynomial = Vec<Fr>;
 
 impl<'a, P: FieldBackend> Prover<'a, P> {
@@ -152,7 +152,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         })
     }
 
-    /// Announces the work to come, in the units that each step counts.
+    /// Adds the work of all steps to the task's progress total.
     fn announce(&self, witness: &Witness) {
         let (program, data) = (self.program, self.grid.data());
         let aux = witness
@@ -200,7 +200,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         self.proof.extend_from_slice(&scalar_to_bytes(&scalar));
     }
 
-    /// The commitment to a polynomial in one variable.
+    /// Commits to a univariate polynomial.
     fn commit_polynomial(&self, polynomial: &[Fr]) -> Result<G1Projective> {
         if polynomial.len() > self.monomials.len() {
             return Err(Error::Setup("the set-up has too few monomials".into()));
@@ -213,9 +213,8 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         ))
     }
 
-    /// Commits to polynomials in one variable and sends them. Those that are known at the same
-    /// time are committed to at the same time: a sum of a few thousand terms is too short for all
-    /// threads.
+    /// Commits to univariate polynomials and sends the commitments. They are computed in parallel, because one MSM of
+    /// a few thousand terms cannot keep all threads busy.
     fn send_polynomials(&mut self, polynomials: &[(&str, &[Fr])]) -> Result<()> {
         let points: Result<Vec<G1Projective>> = (polynomials.par_iter())
             .map(|(_, polynomial)| self.commit_polynomial(polynomial))
@@ -385,7 +384,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
     }
 }
 
-/// A challenge took one of the few values that no proof can have; a second proof draws others.
+/// The error for a degenerate challenge. Proving again draws different challenges.
 fn unlucky() -> Error {
     Error::Argument("a challenge took a forbidden value; prove again".into())
 }

@@ -6,14 +6,13 @@ use crate::eval::Root;
 use std::ops::Range;
 use zkp_kernels::{Coset, FieldBackend, Fr};
 
-/// What is summed over the lanes by itself.
+/// The groups of terms that are summed over the lanes separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
-    /// The constraints on those lanes where they have one degree: their share of `G_0 / Z_data` has
-    /// degree `(degree - 1) A - degree + 3`, so that `degree - 1` cosets and the blinding cells
-    /// determine it.
+    /// The constraints on the lanes where they have this degree. Their share of `G_0 / Z_data` has degree
+    /// `(degree - 1) A - degree + 3`, so `degree - 1` cosets and the blinding cells determine it.
     Constraints(usize),
-    /// The sums on lanes inside their mask, without it.
+    /// The sums on lanes inside their mask, without the mask as a factor.
     MaskInterior(MaskInterior),
     /// The sums on other lanes.
     Sums,
@@ -48,7 +47,7 @@ impl Roots {
 /// What is evaluated on one coset, or on the blinding cells.
 pub struct Pass<P: FieldBackend> {
     pub terms: Evaluation<P>,
-    /// What is accumulated, rising.
+    /// The accumulated classes, in ascending order.
     pub classes: Vec<Class>,
     pub roots: Roots,
     /// None for the depth axis itself.

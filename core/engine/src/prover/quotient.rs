@@ -15,7 +15,7 @@ use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use zkp_kernels::{batch_invert, FieldBackend, Fr};
 
-/// What batches sums and constraints, and what is subtracted in step 4.
+/// The weights that batch sums and constraints, and the terms that step 4 subtracts.
 pub struct Batching<'a> {
     pub chis: &'a [Fr],
     pub thetas: &'a [Fr],
@@ -154,7 +154,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok(quotient)
     }
 
-    /// One pass to a coset, and one for the blinding cells.
+    /// One pass per coset, and one for the blinding cells.
     fn passes(&self, cosets: &Cosets, scalars: &[Option<Fr>], batching: &Batching) -> Vec<Pass<P>> {
         let (backend, program, domain) = (self.backend, self.program, &self.domains.depth);
         let constraints = program.constraints.len();

@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 use zkp_kernels::Fr;
 
-/// Expands 32 fresh bytes of the operating system; every use has a label of its own.
+/// Expands 32 fresh bytes from the operating system, with a separate label for each use.
 pub struct Randomness {
     seed: Zeroizing<[u8; 32]>,
     statement: [u8; 32],

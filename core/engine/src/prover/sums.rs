@@ -13,8 +13,8 @@ use ark_ff::{AdditiveGroup, Field};
 use std::collections::{BTreeMap, BTreeSet};
 use zkp_kernels::{FieldBackend, Fr, Portable};
 
-/// Lanes inside a mask, where the mask is the same polynomial on each and can be multiplied in
-/// after they are summed: the sum has one degree less, and its polynomial needs one coset less.
+/// Lanes inside a mask. The mask is the same polynomial on each, so it can be multiplied in after they are summed.
+/// That lowers the degree by one and saves a coset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MaskInterior {
     /// Number of the mask.
@@ -30,11 +30,11 @@ struct State<P: FieldBackend> {
     sums: Vec<Lane<P>>,
 }
 
-/// What the sums come to at each position of the depth axis.
+/// The sums over the lanes, at each position of the depth axis.
 pub struct GridSums {
     /// `G_T`, where masks hide the blinding cells.
     pub values: Vec<Fr>,
-    /// The share of the lanes inside masks, without these.
+    /// The share of the lanes inside masks, without the masks as factors.
     pub inside: BTreeMap<MaskInterior, Vec<Fr>>,
 }
 
@@ -57,7 +57,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         roots.filter(|root| degrees[*root].is_some()).collect()
     }
 
-    /// What a root of [`Prover::sum_roots`] is summed with, if its mask is left out.
+    /// The accumulator for a root of [`Prover::sum_roots`], if that root omits its mask.
     pub fn inside(&self, root: &Root) -> Option<MaskInterior> {
         let sum = root.number.checked_sub(self.program.sums.len())?;
         Some(MaskInterior {
@@ -73,8 +73,8 @@ impl<P: FieldBackend> Prover<'_, P> {
         cells.collect()
     }
 
-    /// Adds, to values on some cosets, those of a mask on the lanes inside it times a polynomial,
-    /// which is given by its values on the axis and on as many cosets as its degree takes.
+    /// Adds the product of a mask (as it is on the lanes inside it) and a polynomial to values on some cosets. The
+    /// polynomial is given by its values on the axis, and on as many cosets as its degree needs.
     pub fn add_inside(
         &self,
         cosets: &Cosets,
@@ -169,7 +169,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok(out)
     }
 
-    /// Says which sum is not what the program says.
+    /// Reports which sum differs from the value that the program claims.
     pub fn wrong_sum(&self, grid: &[GridColumn], scalars: &[Option<Fr>]) -> Result<String> {
         for (l, sum) in self.program.sums.iter().enumerate() {
             let only: Vec<Fr> = (0..self.program.sums.len())
@@ -183,7 +183,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         Ok("a sum has another value".into())
     }
 
-    /// Says which constraint does not hold, and where.
+    /// Reports which constraint is violated, and where.
     pub fn violation(&self, grid: &[GridColumn], scalars: &[Option<Fr>]) -> Result<String> {
         let (backend, depth, data) = (self.backend, self.program.depth, self.grid.data());
         let packs = depth / P::WIDTH;

@@ -8,10 +8,11 @@ use std::ops::Range;
 use zeroize::Zeroizing;
 use zkp_kernels::{Fr, G1Affine};
 
-/// The first lanes of a grid have so many cells.
+/// The number of cells in a grid's first file.
 const FEWEST: usize = 1 << 16;
 
-/// What points of a set-up are for. Each kind is kept in files of which the next has as many lanes as all before it.
+/// The kinds of points in a setup. Each kind is stored in a series of files, each of which doubles the number of
+/// lanes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
     /// `[tau^k]1`, a lane each.
@@ -23,7 +24,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// All kinds that a set-up has.
+    /// All kinds that a setup has.
     pub fn all(shapes: Shapes) -> impl Iterator<Item = Self> {
         let grids = shapes.depths().map(Kind::Grid);
         [Kind::Monomials, Kind::Blinds].into_iter().chain(grids)
@@ -45,7 +46,7 @@ impl Kind {
         }
     }
 
-    /// Points to a lane.
+    /// Points per lane.
     pub fn points(self) -> usize {
         match self {
             Kind::Monomials => 1,
@@ -54,7 +55,7 @@ impl Kind {
         }
     }
 
-    /// The points of some lanes as a file has them: those of a grid's data cells before those of its blinding cells.
+    /// Reorders the points of some lanes as in a file: a grid's data cells first, then its blinding cells.
     pub fn in_order(self, lanes: &[G1Affine]) -> Vec<G1Affine> {
         let Kind::Grid(depth) = self else {
             return lanes.to_vec();
@@ -67,7 +68,7 @@ impl Kind {
         cells(0..data).chain(cells(data..depth)).collect()
     }
 
-    /// All lanes that a set-up has.
+    /// All lanes that a setup has.
     pub fn lanes(self, shapes: Shapes) -> usize {
         match self {
             Kind::Monomials => monomials_needed(shapes.deepest(), shapes.lanes),
@@ -85,7 +86,7 @@ impl Kind {
         first.min(self.lanes(shapes))
     }
 
-    /// The lanes of each file, as many files as it takes for so many lanes.
+    /// The lane ranges of the files that cover `lanes` lanes.
     pub fn files(self, shapes: Shapes, lanes: usize) -> impl Iterator<Item = Range<usize>> {
         let all = self.lanes(shapes);
         let ends = std::iter::successors(Some(self.first(shapes)), move |end| {
@@ -96,8 +97,8 @@ impl Kind {
         files.take_while(move |file| file.start < lanes.max(1))
     }
 
-    /// Lanes, all of them in the first file, of whose points the multiples are kept: what a table of a thousand rows
-    /// takes, and limbs of 11 bits.
+    /// The number of lanes, all in the first file, whose points have precomputed multiples. They cover a table of a
+    /// thousand rows, and 11-bit limbs.
     pub fn near(self, shapes: Shapes) -> usize {
         match self {
             Kind::Monomials | Kind::Blinds => self.first(shapes),
@@ -108,7 +109,7 @@ impl Kind {
         }
     }
 
-    /// The points of some lanes of a development set-up, over the generator.
+    /// The discrete logarithms of the points of some lanes of a development setup.
     pub fn scalars(self, tau: Fr, lanes: Range<usize>) -> Vec<Fr> {
         let count = lanes.len();
         let power = |exponent: usize| tau.pow([exponent as u64]);

@@ -21,16 +21,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use zeroize::{Zeroize, Zeroizing};
 use zkp_kernels::{affine, msm_bases, Bases, Fr, G1Affine, G1Projective, Scalars};
 
-/// Depths of tables, and so of the grids of a set-up.
+/// Depths of tables, and so of the grids of a setup.
 pub const DEPTHS: [usize; 2] = [64, 1024];
 
-/// The basis `G_ij = [l_i(tau^B) L_j(tau)]1` of one depth, of the first lanes, as many as were needed so far.
+/// The Lagrange basis `G_ij = [l_i(tau^B) L_j(tau)]1` of one depth, for as many lanes as have been needed so far.
 pub struct Grid {
     pub depth: usize,
-    /// Of data cells in the order of rows, so that those of a table of this depth lie as they are: `G_ij`
-    /// is at `j D + i`.
+    /// The bases of the data cells in row order: `G_ij` is at `j D + i`.
     pub bases: Bases,
-    /// Of the blinding cells, lane by lane.
+    /// The bases of the blinding cells, lane by lane.
     pub blinding: Bases,
 }
 
@@ -51,11 +50,11 @@ impl Grid {
     }
 }
 
-/// Points of a set-up, loaded when they are first needed. Shared by all threads.
+/// Points of a setup, loaded when they are first needed. Shared by all threads.
 pub struct Srs {
     key: VerificationKey,
     folder: PathBuf,
-    /// The secret of a development set-up, from which points are made that no file has.
+    /// The trapdoor of a development setup, from which missing points are generated.
     tau: Option<Fr>,
     bases: Mutex<HashMap<Kind, Arc<Bases>>>,
     grids: Mutex<HashMap<usize, Arc<Grid>>>,
@@ -67,13 +66,13 @@ impl Drop for Srs {
     }
 }
 
-/// Bits of a window of the multiples of points: the fewest additions for a thousand terms.
+/// Window size of the precomputed multiples. It minimises the additions for a thousand terms.
 const WINDOW: u32 = 11;
 const WINDOWS: usize = (Fr::MODULUS_BIT_SIZE - 1).div_ceil(WINDOW) as usize;
-/// The verification key in a set-up's folder.
+/// The verification key in a setup's folder.
 const KEY_FILE: &str = "vk";
 
-/// Number of monomials that proofs need: more than the degree of any polynomial in one variable.
+/// The number of monomials that proofs need, which exceeds the degree of every univariate polynomial.
 pub fn monomials_needed(depth: usize, lanes: usize) -> usize {
     16 * depth.max(lanes)
 }
@@ -91,11 +90,11 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Srs {
-    /// The development set-up of a folder, made there on first use. Whoever reads the folder can
-    /// forge proofs: the trapdoor is kept so that larger grids belong to the same set-up.
+    /// The development setup of a folder, made there on first use. Whoever reads the folder can
+    /// forge proofs: the trapdoor is kept so that larger grids belong to the same setup.
     ///
     /// # Errors
-    /// [`Error::Setup`] where the folder cannot be used or its trapdoor is damaged.
+    /// [`Error::Setup`] if the folder cannot be used or its trapdoor is damaged.
     pub fn dev(folder: &Path) -> Result<Self> {
         Self::with_depths(folder, &DEPTHS)
     }
@@ -125,10 +124,10 @@ impl Srs {
         ))
     }
 
-    /// A set-up whose secret nobody has, from the folder where [`Srs::install`] put it.
+    /// Opens a setup without a trapdoor, from the folder that [`Srs::install`] wrote.
     ///
     /// # Errors
-    /// [`Error::Setup`] where there is none.
+    /// [`Error::Setup`] if there is none.
     pub fn installed(folder: &Path) -> Result<Self> {
         let path = folder.join(KEY_FILE);
         let bytes = std::fs::read(&path).map_err(|e| unusable(&path, e))?;
@@ -146,13 +145,13 @@ impl Srs {
         }
     }
 
-    /// Puts a set-up into a folder, the key last: a folder with a key is whole.
+    /// Writes a setup to a folder. The key is written last, so a folder with a key is complete.
     ///
     /// # Arguments
     /// `points`: all points of a kind, lane by lane.
     ///
     /// # Errors
-    /// [`Error::Setup`] where the folder cannot be written, and those of `points`.
+    /// [`Error::Setup`] if the folder cannot be written, and those of `points`.
     pub(crate) fn install(
         folder: &Path,
         key: VerificationKey,
@@ -186,7 +185,7 @@ impl Srs {
         Ok(srs)
     }
 
-    /// Whether all points of an installed set-up are there, undamaged.
+    /// Whether all points of an installed setup are there, undamaged.
     pub(crate) fn is_whole(&self) -> bool {
         let shapes = self.key.shapes;
         Kind::all(shapes).all(|kind| {
@@ -207,7 +206,7 @@ impl Srs {
         self.key.srs_id()
     }
 
-    /// Loads or makes what commitments to tables of some depth and lanes need, and proofs about them.
+    /// Loads or generates the points for committing to, and proving about, tables of this depth and lane count.
     ///
     /// # Errors
     /// As [`Srs::grid`].
@@ -218,10 +217,10 @@ impl Srs {
         Ok(())
     }
 
-    /// The basis of a depth, for so many lanes at least.
+    /// The basis of a depth, for this many lanes at least.
     ///
     /// # Errors
-    /// [`Error::Argument`] for a depth that the set-up does not have, [`Error::Setup`] where the points cannot
+    /// [`Error::Argument`] for a depth that the setup does not have, [`Error::Setup`] if the points cannot
     /// be written, [`Error::Interrupted`].
     pub fn grid(&self, depth: usize, lanes: usize, task: &Task) -> Result<Arc<Grid>> {
         if !self.key.shapes.depths().any(|known| known == depth) {
@@ -264,7 +263,7 @@ impl Srs {
         self.bases(Kind::Monomials, count, task)
     }
 
-    /// `[tau^(B i + j)]1` at `3 j + i`, for `i < 3` and so many lanes `j` at least: the basis of what blinds operands.
+    /// The bases for blinding operands: `[tau^(B i + j)]1` at `3 j + i`, for `i < 3` and at least `lanes` lanes `j`.
     ///
     /// # Errors
     /// As [`Srs::grid`].
@@ -272,7 +271,7 @@ impl Srs {
         self.bases(Kind::Blinds, lanes, task)
     }
 
-    /// The points of one kind, for so many lanes at least.
+    /// The points of one kind, for this many lanes at least.
     fn bases(&self, kind: Kind, lanes: usize, task: &Task) -> Result<Arc<Bases>> {
         let mut all = locked(&self.bases);
         let enough = |bases: &&Arc<Bases>| bases.len() >= lanes * kind.points();
@@ -289,7 +288,8 @@ impl Srs {
         Ok(bases)
     }
 
-    /// The points of so many lanes at least, file by file. Announces those that have to be made, all at once.
+    /// The points of at least `lanes` lanes, file by file. All that must be generated are added to the progress total
+    /// first.
     fn points<'a>(
         &'a self,
         kind: Kind,
@@ -324,7 +324,7 @@ impl Srs {
         (self.folder.join(name), part)
     }
 
-    /// The multiples of the first points of a kind, `2^(c w)` times each of them for one `w` after the other.
+    /// The precomputed multiples of the first points of a kind: `2^(c w)` times each point, window by window.
     fn near(&self, kind: Kind, task: &Task) -> Result<Vec<G1Affine>> {
         let lanes = kind.near(self.key.shapes);
         if lanes == 0 {
@@ -405,8 +405,8 @@ fn sort_cells(
     blinding.extend_from_slice(of_blinding);
 }
 
-/// Runs `work` on threads of its own while this one sleeps, for work under a lock: a thread of a
-/// pool that waits for its own pool takes up other work meanwhile, and that may want the lock.
+/// Runs `work` on a separate pool while this thread sleeps. Use it under a lock: a thread that waits on its own pool
+/// steals other work, which might need the same lock.
 fn apart<T: Send>(work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
     let none =
         |e: &dyn std::fmt::Display| Error::Setup(format!("no threads could be started: {e}"));
@@ -422,7 +422,7 @@ fn apart<T: Send>(work: impl FnOnce() -> Result<T> + Send) -> Result<T> {
     })
 }
 
-/// Held by one process at a time; released when dropped.
+/// An inter-process lock, released when dropped.
 fn lock(folder: &Path) -> Result<File> {
     let path = folder.join("lock");
     let file = File::options()
@@ -523,7 +523,7 @@ mod tests {
         let more = srs.grid(1024, 65, &task).unwrap();
         assert_eq!(more.lanes(), 128);
         assert_eq!(srs.grid(1024, 3, &task).unwrap().lanes(), 128);
-        // Read again, they are what a set-up that was made at once has.
+        // Read again, they are what a setup that was made at once has.
         std::fs::remove_file(folder.join("dev-srs/grid-1024-64.bin")).unwrap();
         let whole = Srs::dev(&folder).unwrap().grid(1024, 128, &task).unwrap();
         for i in [

@@ -1,4 +1,4 @@
-//! Programs with their data, proven and verified under a development set-up of the tests' own.
+//! Programs with their data, proven and verified under a development setup of the tests' own.
 
 mod srs;
 

@@ -1,4 +1,4 @@
-//! A set-up for tests, with grids of all depths.
+//! A setup for tests, with grids of all depths.
 
 use std::path::PathBuf;
 use std::sync::OnceLock;

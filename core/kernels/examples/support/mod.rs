@@ -27,7 +27,7 @@ pub fn cpu_time() -> f64 {
     START.get_or_init(Instant::now).elapsed().as_secs_f64() * 1e3
 }
 
-/// The least elapsed and the least processor time of several runs, in milliseconds.
+/// The least elapsed and the least CPU time of several runs, in milliseconds.
 pub fn best(mut f: impl FnMut()) -> (f64, f64) {
     let (mut elapsed, mut cpu) = (f64::INFINITY, f64::INFINITY);
     let began = Instant::now();

@@ -14,10 +14,11 @@ use zeroize::Zeroize;
 /// `a + b w`, where `w^2 = -1 - w`.
 type Eisenstein = [i128; 2];
 
-/// Digits below the highest one: the scalar's absolute value is below `2^127.7`, and so less than 1.5 is left of it.
+/// The number of digits below the top one. The scalar's absolute value is below `2^127.7`, so less than 1.5 remains
+/// for the top digit.
 pub(crate) const DIGITS: usize = 64;
 
-/// A digit: the number of its factor; from bit 2 on how many times that is multiplied by `w`; and its sign.
+/// A digit, packed as the index of its factor, the power of `w` (from bit 2), and a sign.
 pub(crate) type Digit = u8;
 pub(crate) const FACTOR: Digit = 3;
 pub(crate) const TURNS: Digit = 3 << 2;
@@ -25,7 +26,7 @@ pub(crate) const ONCE: Digit = 1 << 2;
 pub(crate) const TWICE: Digit = 2 << 2;
 pub(crate) const NEGATIVE: Digit = 1 << 4;
 
-/// How each factor but the first, which is 1, comes from those before: twice the one, and the digit.
+/// The addition chain for the factors other than 1: each is twice an earlier factor plus a digit.
 pub(crate) const CHAIN: [(usize, Digit); 3] = [(0, ONCE), (1, 1 | ONCE), (1, NEGATIVE)];
 /// `1`, `2 + w`, `3 + 3 w` and `3 + 2 w`. Their products with units are odd numbers, two for each odd class modulo 4, whose
 /// difference is 4 times an odd number.
@@ -92,12 +93,12 @@ const LAST: [Digit; 16] = {
     table
 };
 
-/// A scalar in digits, the lowest first.
+/// A recoded scalar, least significant digit first.
 #[derive(Clone, Zeroize)]
 pub struct Multiplier(pub(crate) [Digit; DIGITS + 1]);
 
 impl Multiplier {
-    /// Of points of a group.
+    /// Recodes a scalar for the endomorphism of group `C`.
     pub fn new<C: Group>(scalar: &Fr) -> Self {
         let (first, second) = C::scalar_decomposition(*scalar);
         let mut rest = [first, second].map(|(positive, half)| signed(positive, half.into_bigint()));

@@ -42,8 +42,8 @@ impl Coordinate for Fq2 {
 
 /// A group of points that are multiplied.
 pub trait Group: GLVConfig<BaseField: Coordinate, ScalarField = Fr> {
-    /// As [`multiply`], several points at once. False, with the points untouched, where the path has no way to do that, or
-    /// where an addition has one of its special cases.
+    /// A SIMD version of [`multiply`]. Returns false and leaves the points unchanged if the backend has none, or an
+    /// addition hits a special case.
     fn multiply_in_lanes(_: Backend, _: &mut [Affine<Self>], _: &[&Multiplier]) -> bool {
         false
     }
@@ -95,13 +95,13 @@ pub fn double<C: SWCurveConfig<BaseField: Coordinate>>(a: &mut [Affine<C>]) {
     }
 }
 
-/// The third point of the line through `a` and a point with the other `x`, mirrored.
+/// Completes the addition of `a` and another point, given the slope and the other point's `x`.
 fn third<C: SWCurveConfig>(slope: C::BaseField, a: &Affine<C>, other: C::BaseField) -> Affine<C> {
     let x = slope.square() - a.x - other;
     Affine::new_unchecked(x, slope * (a.x - x) - a.y)
 }
 
-/// `points[i] *= multiplier(i)`, for a batch at most, of points of the group.
+/// `points[i] *= multiplier(i)`, for at most one batch of points, which must be in the subgroup.
 pub fn multiply<'a, C: Group>(
     points: &mut [Affine<C>],
     multiplier: impl Fn(usize) -> &'a Multiplier,
@@ -109,7 +109,7 @@ pub fn multiply<'a, C: Group>(
     multiply_on(detect(), points, multiplier);
 }
 
-/// As [`multiply`], on a given path.
+/// As [`multiply`], on a given backend.
 pub fn multiply_on<'a, C: Group>(
     backend: Backend,
     points: &mut [Affine<C>],
@@ -121,7 +121,7 @@ pub fn multiply_on<'a, C: Group>(
     }
 }
 
-/// As [`multiply`], by additions that distinguish all cases.
+/// As [`multiply`], with additions that handle all special cases.
 fn multiply_any<C: Group>(points: &mut [Affine<C>], multipliers: &[&Multiplier]) {
     // The digit times a point, of which these are the multiples by factors.
     let term = |multiples: &[Vec<Affine<C>>], i: usize, digit: Digit| -> Affine<C> {

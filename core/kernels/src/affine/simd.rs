@@ -28,8 +28,8 @@ const LESS_FIVE_QUARTERS: Fq =
 const THREE_HALVES: Fq =
     MontFp!("10944121435919637611123202872628637544348155578648911831344518947322613104293");
 
-/// `points[i] *= multipliers[i]`. False, with the points untouched, if points met that the chord rule cannot add: so it is
-/// where a scalar is 0.
+/// `points[i] *= multipliers[i]`. Returns false and leaves the points unchanged if an addition hits a special case,
+/// as it does for a zero scalar.
 pub(crate) fn multiply(s: Simd, points: &mut [G1Affine], multipliers: &[&Multiplier]) -> bool {
     assert_eq!(points.len(), multipliers.len(), "a multiplier for each");
     if points.is_empty() {
@@ -39,7 +39,7 @@ pub(crate) fn multiply(s: Simd, points: &mut [G1Affine], multipliers: &[&Multipl
     unsafe { by_digits(s, points, multipliers) }
 }
 
-/// Points in lanes, settled; and what an addition needs on the way.
+/// One settled point per lane, and the temporaries of an addition.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Bundle {
     pub x: Lanes,
@@ -96,7 +96,7 @@ impl Simd {
         self.settle::<FqMod>(self.sub(a, &self.add(b, b)))
     }
 
-    /// The slope's square less both x: `x` and `x + d`.
+    /// The x of a sum: the squared slope minus `x` and `x + d`.
     #[inline(always)]
     fn next_x(self, square: &E, x: &E, d: &E) -> E {
         let both = self.add(&self.add(x, x), d);
@@ -105,8 +105,8 @@ impl Simd {
 }
 
 kernels! {
-    /// Two products. A function of its own, as the loops that take many would not fit the processor's first cache of
-    /// instructions.
+    /// Two products. Kept out of line, because the loops that call it would otherwise overflow the L1 instruction
+    /// cache.
     #[inline(never)]
     pub(super) fn products_of(s: Simd, a: [&E; 2], b: [&E; 2]) -> [E; 2] {
         s.mul_both::<FqMod>(a, b)
@@ -118,8 +118,7 @@ kernels! {
         s.square_both::<FqMod>(a)
     }
 
-    /// The third point of the line with this slope through a bundle's points and others, mirrored. `d` is the difference of
-    /// their x.
+    /// Completes an addition from its slope. `d` is the difference of the x coordinates.
     #[inline]
     pub(super) fn third(s: Simd, pair: &mut [Bundle; 2], slopes: [E; 2], d: [E; 2]) {
         let squares = squares_of(s, [&slopes[0], &slopes[1]]);
@@ -134,7 +133,8 @@ kernels! {
         }
     }
 
-    /// Points in bundles, an even number of them, as they are computed in pairs. Lanes to spare have the last point.
+    /// Packs points into an even number of bundles, because bundles are processed in pairs. Spare lanes repeat the
+    /// last point.
     fn bundled(s: Simd, points: &[G1Affine]) -> Vec<Bundle> {
         let last = points.len() - 1;
         let mut bundles = vec![Bundle::default(); 2 * points.len().div_ceil(2 * LANES)];
@@ -151,7 +151,8 @@ kernels! {
         bundles
     }
 
-    /// The multiples of each bundle of points, of one point at least; `None` where [`multiply`] gives up.
+    /// The table of multiples for each bundle. Needs at least one point. `None` in the cases where [`multiply`]
+    /// returns false.
     pub(super) fn tables_of(s: Simd, points: &[G1Affine]) -> Option<Vec<Table>> {
         let mut sums = bundled(s, points);
         let mut tables = vec![Table::default(); sums.len()];
@@ -214,10 +215,10 @@ kernels! {
         }
     }
 
-    /// Doubles the sums. False if one has y = 0, which no point of the curve has.
+    /// Doubles the sums. Returns false if one has y = 0, which no point on the curve has.
     ///
-    /// As `y^2 = x^3 + 3`, powers of x make way for those of y: with `e = 3 / (2 y)` and `f = 1/4 - 3 e^2` the double is
-    /// `(f x, y / 8 + 3 e (f + 5/4))`. That is one product less than by the slope.
+    /// Substituting `y^2 = x^3 + 3` removes the powers of x: with `e = 3 / (2 y)` and `f = 1/4 - 3 e^2`, the double
+    /// is `(f x, y / 8 + 3 e (f + 5/4))`. That saves one multiplication over the tangent formula.
     fn double(s: Simd, sums: &mut [Bundle]) -> bool {
         let constant = |x: Fq| s.splat::<FqMod>(x);
         let (one, half) = (s.broadcast(constant(Fq::ONE)), s.broadcast(constant(THREE_HALVES)));

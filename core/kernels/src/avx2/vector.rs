@@ -37,7 +37,7 @@ impl Simd {
         unsafe { _mm256_loadu_si256(x.as_ptr().cast()) }
     }
 
-    /// Each code in the width of a lane, its sign kept.
+    /// Sign-extends each code to 64 bits.
     #[inline(always)]
     pub(crate) fn widen(self, codes: &[u32; LANES]) -> Words {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA, and `codes` holds the 16 bytes that are read.
@@ -88,7 +88,7 @@ impl Simd {
         unsafe { _mm256_fnmadd_pd(a, b, c) }
     }
 
-    /// The nearest whole numbers.
+    /// The nearest integers.
     #[inline(always)]
     pub(crate) fn round(self, a: Doubles) -> Doubles {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA.
@@ -137,14 +137,14 @@ impl Simd {
         unsafe { _mm256_slli_epi64::<BITS>(a) }
     }
 
-    /// The bits of doubles.
+    /// Reinterprets doubles as integers.
     #[inline(always)]
     pub(crate) fn bits(self, a: Doubles) -> Words {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA.
         unsafe { _mm256_castpd_si256(a) }
     }
 
-    /// The doubles of these bits.
+    /// Reinterprets integers as doubles.
     #[inline(always)]
     pub(crate) fn doubles(self, a: Words) -> Doubles {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA.
@@ -157,13 +157,13 @@ impl Simd {
         unsafe { _mm256_castsi256_pd(_mm256_cmpeq_epi64(a, b)) }
     }
 
-    /// The lanes whose highest bit is set. What the others of [`Simd::blend`] hold is no matter here.
+    /// The lanes whose top bit is set. [`Simd::blend`] ignores the other bits of the mask.
     #[inline(always)]
     pub(crate) fn negative(self, a: Words) -> Mask {
         self.doubles(a)
     }
 
-    /// All bits of each lane as its highest one.
+    /// Copies each lane's top bit to all its bits.
     #[inline(always)]
     pub(crate) fn sign(self, a: Words) -> Words {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA.
@@ -206,7 +206,7 @@ impl Simd {
         out
     }
 
-    /// Rows to columns.
+    /// Transposes a 4 x 4 matrix of words.
     #[inline(always)]
     fn transpose(self, r: [Words; 4]) -> [Words; 4] {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA.
@@ -228,8 +228,8 @@ impl Simd {
         }
     }
 
-    /// Of two vectors in blocks of twice `HALF` lanes: the lower halves of their blocks in turn, and the
-    /// upper ones. Its own inverse.
+    /// Splits two vectors into blocks of `2 HALF` lanes. Returns the lower halves, alternating between the vectors,
+    /// and likewise the upper halves. It is its own inverse.
     #[inline(always)]
     pub(crate) fn halves<const HALF: usize>(self, a: Doubles, b: Doubles) -> [Doubles; 2] {
         // SAFETY: `self` proves that the CPU has AVX2 and FMA.

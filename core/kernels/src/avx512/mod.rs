@@ -34,12 +34,12 @@ impl Simd {
     }
 }
 
-/// Where this path keeps its tables for transforms forward and back.
+/// This backend's cached tables for the forward and the inverse FFT.
 fn cached_tables(twiddles: &Twiddles) -> &OnceLock<[Table; 2]> {
     &twiddles.packed_avx512
 }
 
-/// Where it keeps its table for transforms to a coset.
+/// This backend's cached table for a coset FFT.
 fn cached_coset_table(coset: &Coset) -> &OnceLock<Table> {
     &coset.packed_avx512
 }

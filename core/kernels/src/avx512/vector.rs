@@ -15,8 +15,8 @@ pub(crate) type Mask = __mmask8;
 #[repr(C, align(64))]
 pub struct Lanes(pub(crate) [[f64; LANES]; 5]);
 
-/// Lane numbers of two-source shuffles, from 8 on those of the second source: the lower and the upper
-/// halves of blocks of four lanes.
+/// Indices for two-source permutes (8 and above select the second source): the lower and the upper halves of blocks
+/// of four lanes.
 const TWOS: [[u64; 8]; 2] = [[0, 1, 8, 9, 4, 5, 12, 13], [2, 3, 10, 11, 6, 7, 14, 15]];
 /// Pairs of lanes: the first two of both sources in turn, and the last two.
 const PAIRS: [[u64; 8]; 2] = [[0, 1, 8, 9, 2, 3, 10, 11], [4, 5, 12, 13, 6, 7, 14, 15]];
@@ -43,7 +43,7 @@ impl Simd {
         unsafe { _mm512_loadu_si512(x.as_ptr().cast()) }
     }
 
-    /// Each code in the width of a lane, its sign kept.
+    /// Sign-extends each code to 64 bits.
     #[inline(always)]
     pub(crate) fn widen(self, codes: &[u32; LANES]) -> Words {
         // SAFETY: `self` proves that the CPU has AVX-512F, and `codes` holds the 32 bytes that are read.
@@ -94,7 +94,7 @@ impl Simd {
         unsafe { _mm512_fnmadd_pd(a, b, c) }
     }
 
-    /// The nearest whole numbers.
+    /// The nearest integers.
     #[inline(always)]
     pub(crate) fn round(self, a: Doubles) -> Doubles {
         // SAFETY: `self` proves that the CPU has AVX-512F.
@@ -143,14 +143,14 @@ impl Simd {
         unsafe { _mm512_slli_epi64::<BITS>(a) }
     }
 
-    /// The bits of doubles.
+    /// Reinterprets doubles as integers.
     #[inline(always)]
     pub(crate) fn bits(self, a: Doubles) -> Words {
         // SAFETY: `self` proves that the CPU has AVX-512F.
         unsafe { _mm512_castpd_si512(a) }
     }
 
-    /// The doubles of these bits.
+    /// Reinterprets integers as doubles.
     #[inline(always)]
     pub(crate) fn doubles(self, a: Words) -> Doubles {
         // SAFETY: `self` proves that the CPU has AVX-512F.
@@ -170,7 +170,7 @@ impl Simd {
         unsafe { _mm512_cmplt_epi64_mask(a, self.integer(0)) }
     }
 
-    /// All bits of each lane as its highest one.
+    /// Copies each lane's top bit to all its bits.
     #[inline(always)]
     pub(crate) fn sign(self, a: Words) -> Words {
         // SAFETY: `self` proves that the CPU has AVX-512F.
@@ -260,8 +260,8 @@ impl Simd {
         out
     }
 
-    /// Of two vectors in blocks of twice `HALF` lanes: the lower halves of their blocks in turn, and the
-    /// upper ones. Its own inverse.
+    /// Splits two vectors into blocks of `2 HALF` lanes. Returns the lower halves, alternating between the vectors,
+    /// and likewise the upper halves. It is its own inverse.
     #[inline(always)]
     pub(crate) fn halves<const HALF: usize>(self, a: Doubles, b: Doubles) -> [Doubles; 2] {
         // SAFETY: `self` proves that the CPU has AVX-512F.

@@ -11,12 +11,12 @@ use crate::twiddles::Levels;
 use crate::{Coset, FieldBackend, Fr, Portable, Twiddles};
 use ark_ff::Field;
 
-/// Field vectors in floating-point digits. [`Vectors::detect`] gives one where the processor allows.
+/// Field vectors in floating-point digits. [`Vectors::detect`] gives one where the CPU allows.
 #[derive(Clone, Copy, Debug)]
 pub struct Vectors(Simd);
 
 impl Vectors {
-    /// The path, where the processor has what it needs.
+    /// Returns the backend if the CPU supports it.
     pub fn detect() -> Option<Self> {
         Simd::detect().map(Vectors)
     }
@@ -26,14 +26,14 @@ impl Vectors {
     }
 }
 
-/// Factors of each level of a transform, in packs.
+/// The twiddle factors of each FFT level, in packs.
 pub(crate) struct Factors {
     pub packs: Vec<Lanes>,
     /// Where the packs of each level begin.
     pub starts: Vec<usize>,
 }
 
-/// What transforms of two packs or more need.
+/// The tables for FFTs of at least two packs.
 pub(crate) struct Table {
     pub factors: Factors,
     /// Five for each factor, as [`Simd::times`] takes it; for the levels between packs.
@@ -82,7 +82,7 @@ impl Vectors {
         cached_tables(twiddles).get_or_init(levels)
     }
 
-    /// Transforms too short for two packs, by way of the portable path.
+    /// Runs an FFT of fewer than two packs on the portable backend.
     fn short(self, x: &mut [Lanes], f: impl FnOnce(&mut [Fr])) {
         let mut plain = vec![Fr::default(); x.len() * LANES];
         self.store(&mut plain, x);
@@ -185,7 +185,7 @@ kernels! {
         s.export::<FrMod>(&sum)
     }
 
-    /// Montgomery's trick in each lane, with one for zeros.
+    /// Montgomery's trick in each lane. Zeros are replaced by one and restored afterwards.
     fn invert(s: Simd, x: &mut [Lanes], products: &mut [Lanes]) {
         let one = s.broadcast(s.splat::<FrMod>(Fr::from(1u64)));
         let mut product = one;

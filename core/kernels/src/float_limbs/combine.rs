@@ -38,10 +38,10 @@ fn is_unit(k: i64) -> bool {
     k.unsigned_abs() == 1
 }
 
-/// A sum that is settled when more would not fit.
+/// A running sum that is settled before it would exceed its bound.
 struct Accumulator {
     sum: E,
-    /// What its absolute value is at most, in hundredths of p.
+    /// A bound on its absolute value, in hundredths of p.
     size: usize,
 }
 

@@ -67,8 +67,8 @@ impl Adder for Simd {
     }
 }
 
-/// As many lists as there are lanes: their running sums, settled; for the next addition the differences of
-/// coordinates and the products of the denominators of the bundles before.
+/// One list per lane: the settled running sums and, for the next addition, the coordinate differences and the product
+/// of the earlier bundles' denominators.
 #[derive(Clone, Copy, Default)]
 struct Bundle {
     x: Lanes,
@@ -80,10 +80,10 @@ struct Bundle {
     before: Lanes,
 }
 
-/// Running sums of bundles of lists, and what a row of additions needs on the way.
+/// The running sums of all bundles, and the temporaries of one row of additions.
 #[derive(Default)]
 pub(crate) struct Scratch {
-    /// Bundles are computed in pairs; there is one more than wanted where that number is odd.
+    /// Bundles are processed in pairs, so their number is rounded up to even.
     sums: Vec<Bundle>,
     /// The lanes whose sum is the identity.
     empty: Vec<u8>,
@@ -104,7 +104,7 @@ type Codes = [u32; LANES];
 /// A row of a bundle that has ended.
 const NONE: Codes = [ABSENT; LANES];
 
-/// The place of the point of a code, or some place where it is of none.
+/// The index of a code's point, or any valid index for an absent code.
 fn place(points: &[Point], code: u32) -> usize {
     ((code & !NEGATIVE) as usize).min(points.len() - 1)
 }
@@ -121,7 +121,7 @@ const ALL: u8 = u8::MAX >> (8 - LANES);
 
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {
-    /// The lanes whose code is of no point.
+    /// The lanes whose code is [`ABSENT`].
     #[inline(always)]
     fn absent(self, codes: &Codes) -> Mask {
         self.equal(
@@ -135,7 +135,7 @@ impl Simd {
         self.gather::<FqMod>(codes.map(|code| &points[place(points, code)].x))
     }
 
-    /// With the sign of the codes.
+    /// The y coordinates, negated where the code is negative.
     #[inline(always)]
     fn y_of(self, points: &[Point], codes: &Codes) -> E {
         let y = self.gather::<FqMod>(codes.map(|code| &points[place(points, code)].y));
@@ -160,7 +160,7 @@ impl Simd {
     }
 }
 
-/// How many bundles ahead of the addition its points are asked for.
+/// The prefetch distance, in bundles.
 const AHEAD: usize = 8;
 
 kernels! {
@@ -175,11 +175,11 @@ kernels! {
         }
     }
 
-    /// Adds a row to the sums, one inversion for all. False, with the sums untouched, if a point
-    /// had the same x as the sum or a sum was the identity.
+    /// Adds a row to the sums with one shared inversion. Returns false and leaves the sums unchanged if a point has
+    /// the same x as its sum, or a sum is the identity.
     ///
-    /// Products in chains wait for each other, so two bundles are computed side by side. Points are
-    /// gathered from all over a table larger than the caches, so those a few bundles ahead are asked for.
+    /// Two bundles are interleaved to hide the latency of chained products. Points are gathered from a table larger
+    /// than the caches, so they are prefetched a few bundles ahead.
     fn step(s: Simd, points: &[Point], row: Row<'_>, scratch: &mut Scratch) -> bool {
         let one = s.broadcast(s.splat::<FqMod>(Fq::ONE));
         let pairs = (row.starts.len() - 1).div_ceil(2);

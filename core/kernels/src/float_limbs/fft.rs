@@ -27,7 +27,7 @@ use crate::modulus::FrMod;
 use crate::simd::quarters;
 use crate::Fr;
 
-/// Of two packs the lower halves of blocks of twice `HALF` lanes, and the upper ones; its own inverse.
+/// Splits two packs into the lower and the upper halves of blocks of `2 HALF` lanes. It is its own inverse.
 #[inline(always)]
 fn halves<const HALF: usize>(s: Simd, a: &E, b: &E) -> (E, E) {
     let both = each!(|I| s.halves::<HALF>(a[I], b[I]));
@@ -87,7 +87,7 @@ fn merge(s: Simd, lo: &E, hi: &E, c: &E) -> (E, E) {
     (s.add(lo, hi), s.mul::<FrMod>(&s.sub(lo, hi), c))
 }
 
-/// Two packs turned so that neighbouring lanes lie in different ones, as the last level wants them.
+/// Shuffles two packs so that adjacent lanes end up in different packs, as the last level needs.
 #[inline(always)]
 fn blocks(s: Simd, x: &(E, E)) -> (E, E) {
     let x = match LANES {
@@ -98,7 +98,7 @@ fn blocks(s: Simd, x: &(E, E)) -> (E, E) {
     halves::<1>(s, &x.0, &x.1)
 }
 
-/// Back from [`blocks`].
+/// The inverse of [`blocks`].
 #[inline(always)]
 fn packs(s: Simd, x: &(E, E)) -> (E, E) {
     let x = halves::<1>(s, &x.0, &x.1);
@@ -125,7 +125,7 @@ fn forward_level<const HALF: usize>(
     split(s, &lo, &hi, &factors::<HALF>(s, table, level, i))
 }
 
-/// The same back, from lanes that are turned already.
+/// The inverse of [`forward_level`], on lanes that are already shuffled.
 #[inline(always)]
 fn inverse_level<const HALF: usize>(
     s: Simd,
@@ -139,7 +139,7 @@ fn inverse_level<const HALF: usize>(
 }
 
 kernels! {
-    /// Brings factors into the form for transforms.
+    /// Brings factors into the form for FFTs.
     pub fn prepare(s: Simd, packs: &mut [Lanes], factors: &[Fr]) {
         for (pack, factors) in packs.iter_mut().zip(factors.chunks(LANES)) {
             let mut pack_of = [Fr::default(); LANES];

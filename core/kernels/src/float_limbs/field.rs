@@ -27,11 +27,11 @@ use super::modulus::{digits, half, Modulus, BASE};
 use super::vector::{Doubles, Lanes, Mask, Words, LANES};
 use super::Simd;
 
-/// As many elements in registers.
+/// One element per lane, in registers.
 pub(crate) type E = [Doubles; 5];
 
-/// The expression for each digit. (A closure would be a function of its own, which is compiled
-/// without the instructions of its caller where it happens not to be inlined.)
+/// Evaluates an expression for each limb. This is a macro because a closure that is not inlined would be compiled
+/// without the caller's target features.
 macro_rules! each {
     (|$i:ident| $e:expr) => {
         [
@@ -52,21 +52,21 @@ pub(crate) type Columns = [Words; 10];
 pub(super) const UPPER: f64 = 3.0 * (1u128 << 102) as f64;
 /// 3 * 2^51, to which lower halves are added.
 pub(super) const LOWER: f64 = (3 * BASE) as f64;
-/// The bits of a double from 2^52 on, but for what it is above that.
+/// The bit pattern of 2^52. Adding a smaller integer to it gives the bit pattern of their sum as a double.
 const EXPONENT: u64 = ((1u64 << 52) as f64).to_bits();
 const MASK: u64 = BASE as u64 - 1;
 
-/// What makes a column positive, so that it can be shifted down to a carry: 2^62; and half of 2^51,
-/// so that a digit is the nearest one.
+/// Added to each column: 2^62 makes it positive, so that a shift yields the carry, and 2^50 rounds the limb to
+/// nearest.
 pub(super) const BIAS: u64 = (1 << 62) + HALF;
 const HALF: u64 = 1 << 50;
-/// What the bias comes to in the carry.
+/// The bias's contribution to the carry.
 pub(super) const CARRIED: u64 = 1 << 11;
 
-/// Products in a column that are added up and reduced together, at most.
+/// The maximum number of products that are summed before one reduction.
 pub(crate) const TOGETHER: usize = 4;
 
-/// For `n` products of two elements, summed by columns and reduced, what each column starts with.
+/// The initial column values for a sum of `n` products that is then reduced.
 const STARTS: [[u64; 10]; TOGETHER + 1] = {
     let mut out = [[0; 10]; TOGETHER + 1];
     let mut n = 0;
@@ -83,10 +83,9 @@ const SQUARE: [u64; 10] = starts(1, 0);
 /// Where the multiple begins that clears a column.
 const REDUCED: [usize; 5] = [2, 3, 3, 4, 4];
 
-/// What columns start with that get so many products of digits with those of the same number or a higher one, and with
-/// those of a lower one: less what the bits of the constants in halves of products come to, and the bias. Columns 1
-/// to 5 get the biased carry of the one below, and the highest is read as it is, as a number added
-/// to 3 * 2^51.
+/// The initial column values, given how many limb products of each kind (with an equal or higher limb, and with a
+/// lower one) are added. They cancel the bit patterns of the constants in the half products, and add the bias.
+/// Columns 1 to 5 receive the biased carry from below. The top column is read directly, as an offset from 3 * 2^51.
 const fn starts(upwards: u64, downwards: u64) -> [u64; 10] {
     let (upper, lower) = (UPPER.to_bits(), LOWER.to_bits());
     let mut start = [0u64; 10];
@@ -149,8 +148,8 @@ impl Simd {
         each!(|I| self.minus(a[I], b[I]))
     }
 
-    /// The same value, normal, from digits below 2^53: what rounds to a multiple of 2^51 goes to
-    /// the next digit. A digit is then at most 2^50 and 4 by the one below.
+    /// Normalises limbs below 2^53 by carrying the nearest multiple of 2^51 to the next limb. Each limb is then at
+    /// most 2^50, plus a carry of at most 4.
     #[inline(always)]
     pub(crate) fn carry(self, a: E) -> E {
         // Doubles from 2^103 to 2^104 are multiples of 2^51.
@@ -175,7 +174,7 @@ impl Simd {
         ]
     }
 
-    /// A normal element congruent to `a`, at most 0.501 p by absolute value. The absolute value of
+    /// A normal element congruent to `a`, at most 0.501 p in absolute value. The absolute value of
     /// `a` is at most 4.2 p and its digits are those of at most five normal elements added up: less
     /// `k p`, where k is at most 4, they are below (5.1 + 4 * 0.55) 2^50 and nothing is rounded.
     /// (The highest is what the result's value makes it.)
@@ -206,8 +205,8 @@ impl Simd {
         t[c] = self.in_order(self.plus_integer(t[c], self.bits(low)));
     }
 
-    /// The digit as it is, for products that are to be computed after what the columns from `FROM` on hold. The compiler
-    /// would else begin with all products, which then wait in memory.
+    /// Returns the limb through an optimisation barrier, so that its products are scheduled after the columns from
+    /// `FROM` on. Otherwise the compiler computes all products first and spills them.
     #[inline(always)]
     fn in_turn<const FROM: usize>(self, t: &mut Columns, digit: Doubles) -> Doubles {
         let Some(row) = t[FROM..].first_chunk_mut() else {
@@ -218,7 +217,7 @@ impl Simd {
         digit
     }
 
-    /// The digit that a biased column ends with.
+    /// The limb that remains in a biased column after carrying.
     #[inline(always)]
     pub(super) fn digit(self, t: Words) -> Doubles {
         let low = self.and(t, self.integer(MASK));
@@ -226,7 +225,7 @@ impl Simd {
         self.minus(self.doubles(low), self.set((BASE * 2 + HALF as i64) as f64))
     }
 
-    /// What a biased column carries to the next, biased.
+    /// The biased carry out of a biased column.
     #[inline(always)]
     pub(super) fn up(self, t: Words) -> Words {
         self.right::<51>(t)
@@ -285,7 +284,7 @@ impl Simd {
         out
     }
 
-    /// `a b / 2^255`, normal and at most `|a b| / 2.645 p + 0.63 p` by absolute value, which must
+    /// `a b / 2^255`, normal and at most `|a b| / 2.645 p + 0.63 p` in absolute value, which must
     /// be below 2.6 p. The products of their digits must be at most 2^102.
     ///
     /// Of the ten columns of the product the lowest four are cleared by multiples of numbers that are
@@ -368,7 +367,7 @@ impl Simd {
         [self.reduce_last::<M>(t), self.reduce_last::<M>(u)]
     }
 
-    /// What the columns of a sum of `n` products begin with, at most [`TOGETHER`].
+    /// The initial columns for a sum of `n` products, where `n` is at most [`TOGETHER`].
     #[inline(always)]
     pub(crate) fn starts(self, n: usize) -> Columns {
         self.columns_from(&STARTS[n])
@@ -458,14 +457,14 @@ impl Simd {
         self.floats(self.split([x, zero, zero, zero]))
     }
 
-    /// The opposite where the sign is set.
+    /// Negates the lanes whose sign bit is set.
     #[inline(always)]
     pub(crate) fn flip(self, a: &E, sign: Words) -> E {
         each!(|I| self.doubles(self.xor(self.bits(a[I]), sign)))
     }
 
-    /// From arkworks' Montgomery form (R = 2^256), in digits from 0 to 2^51 - 1 of a value below p,
-    /// to this one: half of it modulo p, which lies between 0 and p.
+    /// Converts from the Montgomery form of arkworks (R = 2^256) by halving modulo p. The input is below p, in limbs
+    /// from 0 to 2^51 - 1. The result lies between 0 and p.
     #[inline(always)]
     pub(crate) fn enter<M: Modulus>(self, a: [Words; 5]) -> E {
         let one = self.integer(1);
@@ -518,7 +517,7 @@ impl Simd {
         })
     }
 
-    /// From this form to arkworks' one: twice a settled element, below p.
+    /// Converts a settled element to the Montgomery form of arkworks by doubling. The result is below p.
     #[inline(always)]
     pub(crate) fn leave<M: Modulus>(self, a: &E) -> [Words; 5] {
         self.canonical::<M>(self.settle::<M>(self.add(a, a)))

@@ -3,7 +3,7 @@
 use super::vector::{Lanes, LANES};
 use crate::modulus::Prime;
 
-/// 2^51, what a digit counts to.
+/// The radix, 2^51.
 pub(crate) const BASE: i64 = 1 << 51;
 
 /// A prime field with its constants in digits between -2^50 and 2^50; as floating-point numbers,
@@ -43,7 +43,7 @@ pub(crate) trait Modulus: Prime {
     /// 2^-102 modulo p, at most 0.51 p.
     const TWICE_RAISED: [f64; 5] =
         floats(raised(Self::WORDS, raised(Self::WORDS, [1, 0, 0, 0, 0])));
-    /// 2^204 / p: what a highest digit of 1 comes to, but for 2^-55 of it.
+    /// 2^204 / p, the weight of the top limb in units of p, with a relative error of at most 2^-55.
     const PER_TOP: f64 =
         1.0 / (digits(Self::WORDS)[4] as f64 + digits(Self::WORDS)[3] as f64 / BASE as f64);
 }
@@ -80,7 +80,7 @@ pub(crate) const fn split(w: [u64; 4]) -> [u64; 5] {
     ]
 }
 
-/// The digit between -2^50 and 2^50 that `x` ends with.
+/// The lowest signed limb of `x`, between -2^50 and 2^50.
 const fn last_digit(x: i128) -> i64 {
     let low = x.rem_euclid(BASE as i128) as i64;
     if low >= BASE / 2 {

@@ -12,12 +12,12 @@ use super::Simd;
 /// A sum by columns, not reduced.
 pub(crate) type Multiples = [Words; 6];
 
-/// A factor w for products with `N` digits: the `w 2^(51 i)` modulo p.
+/// A precomputed factor w for operands of `N` limbs: `w 2^(51 i)` modulo p for each limb `i`.
 pub(crate) type Prepared<const N: usize> = [Lanes; N];
 
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {
-    /// What the columns of a sum of `n` multiples begin with, for [`Simd::reduce_multiples`].
+    /// The initial columns for a sum of `n` multiples; see [`Simd::reduce_multiples`].
     #[inline(always)]
     pub(crate) fn multiples_from(self, n: usize) -> Multiples {
         // The halves of `n` products and of one for the reduction.
@@ -27,7 +27,7 @@ impl Simd {
         [lower, both, both, both, both, upper]
     }
 
-    /// `a w` for the element a with these digits, normal and at most `(1.07 + 0.11 v) p` by absolute value if that of
+    /// `a w` for the element a with these digits, normal and at most `(1.07 + 0.11 v) p` in absolute value if that of
     /// a is v p, which may be 4.2 p.
     ///
     /// The absolute values of the digits come to at most `(4 + 0.76 v) 2^50`; half of that, and a little, is how
@@ -46,7 +46,7 @@ impl Simd {
     }
 
     /// A normal element congruent to a sum V of multiples that is below 2^52 p: at most
-    /// `p / 2 + 2.25 V / 2^53` by absolute value.
+    /// `p / 2 + 2.25 V / 2^53` in absolute value.
     ///
     /// How many p to take away is read from the highest two columns; what they leave out is next to nothing. The value
     /// is rounded, and so is its product with [`Modulus::PER_TOP`], which itself is wrong by a quarter as much.

@@ -15,13 +15,13 @@ use ark_bn254::{Config, Fq12, Fq2};
 use ark_ec::bn::BnConfig;
 use ark_ff::{AdditiveGroup, CyclotomicMultSubgroup, Field};
 
-/// Elements of Fq2: the real parts, the imaginary ones, and their opposites.
+/// Elements of Fq2: the real parts, the imaginary parts, and the negated imaginary parts.
 type Part = [Lanes; 3];
 
 /// Elements of Fq12 = Fq2(w) with w^6 = 9 + i, by powers of w.
 type Fq12Lanes = [Part; 6];
 
-/// The product of what the loop of Miller gives for each pair: the lines of a point of G2, and x/y and 1/y of a point of G1.
+/// The multi-Miller loop. Each pair holds the lines of a G2 point, and x/y and 1/y of a G1 point.
 pub(crate) fn miller(s: Simd, pairs: &[(&[Line], (Fq, Fq))]) -> Fq12 {
     // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     let values = unsafe { loops(s, pairs) };
@@ -132,7 +132,7 @@ kernels! {
         std::array::from_fn(|l| from_coefficients(parts.map(|[re, im]| Fq2::new(re[l], im[l]))))
     }
 
-    /// `f` times the line of this number for each pair.
+    /// Multiplies `f` by the line at this index of each pair.
     fn by_lines(s: Simd, mut f: Fq12Lanes, pairs: &[(&[Line], (Fq, Fq))], number: usize) -> Fq12Lanes {
         for pairs in pairs.chunks(LANES) {
             // Lanes without a pair have the line 1.
@@ -209,10 +209,10 @@ kernels! {
         *to = s.part(&s.settle::<FqMod>(re), &s.settle::<FqMod>(im));
     }
 
-    /// Squares an element so many times, whose order divides p^4 - p^2 + 1: Granger and Scott, "Faster squaring in the
+    /// Squares an element this many times, whose order divides p^4 - p^2 + 1: Granger and Scott, "Faster squaring in the
     /// cyclotomic subgroup of sixth degree extensions", 2010.
     ///
-    /// With v = w^3 the element is `x_0 + x_1 w + x_2 w^2` of three numbers `a_k + b_k v`, one to a lane. Of their squares
+    /// With v = w^3 the element is `x_0 + x_1 w + x_2 w^2` of three numbers `a_k + b_k v`, one per lane. Of their squares
     /// `p_k + q_k v` its own has `3 p_0 - 2 a_0`, `3 w^6 q_2 + 2 a_1` and `3 p_1 - 2 a_2` for a, and `3 q_0 + 2 b_0`,
     /// `3 p_2 - 2 b_1` and `3 q_1 + 2 b_2` for b.
     fn squares(s: Simd, f: &Fq12, times: usize) -> Fq12 {

@@ -11,13 +11,13 @@ pub(super) use super::vector::{Lanes, Mask, LANES};
 
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {
-    /// A difference that may be a factor, if the other one is settled; not settled itself.
+    /// An unsettled difference that may be multiplied by a settled element.
     #[inline(always)]
     pub(super) fn gap(self, a: &E, b: &E) -> E {
         self.sub(a, b)
     }
 
-    /// An eighth of a settled element: normal but for 1.5 times their digits, and at most 0.64 p by absolute value.
+    /// An eighth of a settled element: normal but for 1.5 times their digits, and at most 0.64 p in absolute value.
     ///
     /// As p is -1 modulo 8, the lowest digit says how many times p makes a multiple of 8, from -4 to 4. What is left of
     /// the digits' eighths goes to those below.
@@ -37,14 +37,14 @@ impl Simd {
         })
     }
 
-    /// The lanes where these bits of a number are so.
+    /// The lanes where `x & bits == value`.
     #[inline(always)]
     pub(super) fn chosen(self, x: &[u64; LANES], bits: u8, value: u8) -> Mask {
         let bits = self.and(self.load_words(x), self.integer(bits.into()));
         self.equal(bits, self.integer(value.into()))
     }
 
-    /// Elements for arkworks, from settled ones.
+    /// Converts settled elements to those of arkworks.
     #[inline(always)]
     pub(super) fn exported(self, x: &E) -> [Fq; LANES] {
         self.export::<FqMod>(x)

@@ -81,8 +81,8 @@ impl Simd {
 }
 
 kernels! {
-    /// Point `i` belongs to lane `i` modulo `SUMS`, of which `lengths` says how many of its points count, the first one in
-    /// any case. `None` where the chord rule fails: whoever chose the points may have seen to that.
+    /// Point `i` belongs to lane `i % SUMS`. `lengths` gives the number of points in each lane; the first always
+    /// counts. `None` if an affine addition hits a special case, which an adversary can arrange.
     fn interleaved(
         s: Simd,
         points: &[G1Affine],
@@ -113,8 +113,8 @@ kernels! {
         ])
     }
 
-    /// Adds a term of each lane to the sums of all digits; the first ones are these sums. False if two points have the
-    /// same x.
+    /// Adds one term per lane to the sums of all digit positions; the first round initialises them. Returns false if
+    /// two points have the same x.
     fn add_round(
         s: Simd,
         places: &mut [[Bundle; 2]],

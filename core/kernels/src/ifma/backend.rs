@@ -10,12 +10,12 @@ use crate::{Coset, FieldBackend, Fr, Portable, Sum, Twiddles};
 use ark_ff::Field;
 use std::arch::x86_64::*;
 
-/// Field vectors for AVX-512 IFMA. [`Ifma::detect`] gives one where the processor allows.
+/// Field vectors for AVX-512 IFMA. [`Ifma::detect`] gives one where the CPU allows.
 #[derive(Clone, Copy, Debug)]
 pub struct Ifma(Simd);
 
 impl Ifma {
-    /// The path, where the processor has what it needs.
+    /// Returns the backend if the CPU supports it.
     pub fn detect() -> Option<Self> {
         Simd::detect().map(Ifma)
     }
@@ -25,7 +25,7 @@ impl Ifma {
     }
 }
 
-/// What a transform back needs.
+/// The tables for an inverse FFT.
 pub(crate) struct Inverse {
     table: Table,
     last: ifft::Last,
@@ -46,7 +46,7 @@ impl Ifma {
         })
     }
 
-    /// Transforms too short for two packs, by way of the portable path.
+    /// Runs an FFT of fewer than two packs on the portable backend.
     fn short(self, x: &mut [Lanes], f: impl FnOnce(&mut [Fr])) {
         let mut plain = vec![Fr::default(); x.len() * 8];
         self.store(&mut plain, x);
@@ -165,7 +165,7 @@ kernels! {
         s.export::<FrMod>(sum)
     }
 
-    /// Montgomery's trick in each lane, with one for zeros.
+    /// Montgomery's trick in each lane. Zeros are replaced by one and restored afterwards.
     fn invert(s: Simd, x: &mut [Lanes], products: &mut [Lanes]) {
         let one = s.broadcast(s.splat::<FrMod>(Fr::from(1u64)));
         let mut product = one;

@@ -58,7 +58,7 @@ impl Simd {
         }
     }
 
-    /// Eight times the identity.
+    /// The identity in all eight lanes.
     #[inline(always)]
     pub(super) fn identities(self) -> Homogeneous {
         Homogeneous {
@@ -87,8 +87,8 @@ impl Simd {
 }
 
 kernels! {
-    /// For eight runs of points, given by start and length, lane by lane: the sum of the points and
-    /// the sum of each times its place in the run, counted from one.
+    /// For eight runs of points, each given by start and length: the sum of the points, and their sum weighted by
+    /// position, counted from one.
     ///
     /// From the last point down: `running += point; total += running`.
     pub(super) fn weigh(s: Simd, points: &[Packed], runs: &[(usize, usize); 8]) -> [[[Fq; 8]; 3]; 2] {
@@ -167,7 +167,7 @@ kernels! {
 }
 
 kernels! {
-    /// Doubles eight points in Jacobian coordinates so many times: "dbl-2009-l" of the Explicit-Formulas Database,
+    /// Doubles eight points in Jacobian coordinates this many times: "dbl-2009-l" of the Explicit-Formulas Database,
     /// which leaves z = 0, the identity, as it is.
     ///
     /// Products of settled elements are below 1.02 p, so that what is settled lies within 3 p of zero.

@@ -127,23 +127,23 @@ impl Adder for Simd {
     }
 }
 
-/// Eight lists: their running sums, settled; for the next addition the denominators and the products
-/// of those of the bundles before.
+/// Eight lists: the settled running sums and, for the next addition, the denominators and the product of the earlier
+/// bundles' denominators.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Bundle {
     x: Lanes,
     y: Lanes,
     d: Lanes,
     before: Lanes,
-    /// The second coordinates of the points to add, as they lie in memory: these are scattered over a table that is
-    /// larger than what the processor knows of the pages' places, and so are fetched once.
+    /// The y coordinates of the points to add, in memory layout. The points are scattered over a table that exceeds
+    /// the TLB's reach, so they are fetched only once.
     added: [[u64; 8]; 4],
 }
 
-/// Running sums of bundles of eight lists, and what a row of additions needs on the way.
+/// The running sums of all bundles, and the temporaries of one row of additions.
 #[derive(Default)]
 pub(crate) struct Scratch {
-    /// Bundles are computed in pairs; there is one more than wanted where that number is odd.
+    /// Bundles are processed in pairs, so their number is rounded up to even.
     sums: Vec<Bundle>,
     /// The lanes whose sum is the identity.
     empty: Vec<u8>,
@@ -161,7 +161,7 @@ impl Scratch {
     }
 }
 
-/// Factors on the way of an addition.
+/// The temporaries of an addition.
 #[derive(Clone, Copy, Default)]
 struct Step {
     /// The inverse of the denominator; then the difference of x.
@@ -195,7 +195,7 @@ impl Simd {
         self.transpose_rows(self.all_rows::<HALF>(p))
     }
 
-    /// The same as it lies in memory.
+    /// As [`Simd::coordinate`], but not yet transposed.
     #[inline(always)]
     fn all_rows<const HALF: usize>(self, p: &[&Packed; 8]) -> [__m512i; 4] {
         [
@@ -206,7 +206,7 @@ impl Simd {
         ]
     }
 
-    /// Words of points to limbs.
+    /// Transposes the words of eight points, and splits them into limbs.
     #[inline(always)]
     fn transpose_rows(self, [r0, r1, r2, r3]: [__m512i; 4]) -> E {
         let (low, high) = (self.load8(&TWOS[0]), self.load8(&TWOS[1]));
@@ -260,7 +260,7 @@ impl Simd {
         }
     }
 
-    /// The points of these codes, of which there must be any; some point where a code is of none.
+    /// The point of each code, or an arbitrary point for an absent code. Panics if `points` is empty.
     #[inline(always)]
     fn gather<'a>(self, points: &'a [Packed], codes: &[u32; 8]) -> [&'a Packed; 8] {
         let last = points.len().wrapping_sub(1) as u32;
@@ -281,7 +281,7 @@ impl Simd {
         }
     }
 
-    /// The lanes whose code is of a point.
+    /// The lanes whose code is not [`ABSENT`].
     #[inline(always)]
     fn present(self, codes: &[u32; 8]) -> __mmask8 {
         // SAFETY: `self` proves that the CPU has AVX-512 and IFMA, and `codes` holds the 32 bytes that are read.
@@ -302,7 +302,7 @@ impl Simd {
         }
     }
 
-    /// Asks for the points of bundle `i` in row `k`, and for its codes some rows on.
+    /// Prefetches the points of bundle `i` in row `k`, and its codes a few rows ahead.
     #[inline(always)]
     fn prefetch_row<const HINT: i32>(self, points: &[Packed], row: Row<'_>, i: usize, k: usize) {
         if let Some(codes) = row.codes::<8>(i, k) {
@@ -313,7 +313,7 @@ impl Simd {
         }
     }
 
-    /// Asks for a bundle, that many places on.
+    /// Prefetches the bundle at this offset from `sum`.
     #[inline(always)]
     fn prefetch_sum(self, sum: &Bundle, places: isize) {
         let start = std::ptr::from_ref(sum).wrapping_offset(places).cast::<i8>();
@@ -323,7 +323,7 @@ impl Simd {
         }
     }
 
-    /// Asks for the points to be brought near.
+    /// Prefetches the points of these codes.
     #[inline(always)]
     fn prefetch<const HINT: i32>(self, points: &[Packed], codes: &[u32; 8]) {
         for code in codes {
@@ -353,7 +353,7 @@ impl Simd {
     }
 }
 
-/// How many bundles ahead of the addition its points are asked for.
+/// The prefetch distance, in bundles.
 const AHEAD: usize = 4;
 
 /// Pairs of bundles in a block.
@@ -381,16 +381,14 @@ kernels! {
         }
     }
 
-    /// Adds a row to the sums, one inversion for all. False, with the sums untouched, if a point
-    /// had the same x as the sum or a sum was the identity.
+    /// Adds a row to the sums with one shared inversion. Returns false and leaves the sums unchanged if a point has
+    /// the same x as its sum, or a sum is the identity.
     ///
-    /// Points are gathered from all over a table larger than any cache. Those of the next row are
-    /// therefore asked for during the computation, and those a few bundles ahead, which by then
-    /// have come to an outer cache, asked into the innermost.
+    /// Points are gathered from a table larger than any cache. The next row is therefore prefetched into an outer
+    /// cache, and the points a few bundles ahead into L1.
     ///
-    /// The steps of an addition wait for each other, so each is done for a block of bundles before
-    /// the next one. What is only a factor of products is not brought to normal limbs
-    /// ([`Simd::carry_up`]).
+    /// The steps of an addition depend on each other, so each step runs over a block of bundles before the next.
+    /// Values that are only multiplied are not fully normalised ([`Simd::carry_up`]).
     fn step(s: Simd, points: &[Packed], row: Row<'_>, scratch: &mut Scratch) -> bool {
         let one = s.broadcast(s.splat::<FqMod>(Fq::ONE));
         let pairs = (row.starts.len() - 1).div_ceil(2);
@@ -481,7 +479,7 @@ kernels! {
         true
     }
 
-    /// As [`step`] for any points and sums, by distinction of cases.
+    /// As [`step`], but handles all special cases.
     #[cold]
     fn step_any(s: Simd, points: &[Packed], row: Row<'_>, scratch: &mut Scratch) {
         let one = s.broadcast(s.splat::<FqMod>(Fq::ONE));

@@ -20,11 +20,11 @@ use super::transpose::transpose;
 use super::twiddles::{Inner, InnerTwiddles, Table, BLOCK};
 use super::{for_each_two, kernels, Simd};
 
-/// Values are kept around this many p, the middle of what five limbs hold.
+/// Values are centred on this multiple of p, the middle of the range of five limbs.
 const CENTRE: u64 = 42;
 const _: () = assert!(CENTRE >= 4 * SPAN + 2 && CENTRE + 4 * SPAN + 2 <= 84);
 
-/// How lower halves come to a level.
+/// How the lower halves are prepared for a level.
 #[derive(Clone, Copy, PartialEq)]
 enum LowerHalf {
     /// Settled, to be raised to the centre.
@@ -70,8 +70,8 @@ fn split4<F: Factor>(s: Simd, x: [&mut [Lanes; 2]; 4], c: [&F; 3], how: LowerHal
     split(s, [x2, y2], [x3, y3], [c[2]], LowerHalf::Loose);
 }
 
-/// The last three levels of a block that is turned round. Values come from 15 p to 70.1 p, by one
-/// level after a pass; so do they leave the last level, which settles them.
+/// The last three levels of a transposed block. The inputs are one level into a pass, so they lie between 15 p and
+/// 70.1 p. So do the results of the last level, which are then settled.
 #[inline(always)]
 fn last_levels<F: Factor>(s: Simd, x: &mut [Lanes; BLOCK], c: &Inner<F>) {
     let ([x0, x1, x2, x3], _) = x.as_chunks_mut() else {
@@ -137,7 +137,7 @@ kernels! {
         }
     }
 
-    /// Two packs or four, in a block with lanes to spare, whose values mean nothing.
+    /// Handles two or four packs, padded to a block whose spare lanes are ignored.
     fn short(s: Simd, x: &mut [Lanes], table: &Table) {
         let mut block = [Lanes::default(); BLOCK];
         block[..x.len()].copy_from_slice(x);

@@ -20,8 +20,8 @@ pub struct Lanes(pub(crate) [[u64; 8]; 5]);
 /// Eight elements in registers.
 pub(crate) type E = [__m512i; 5];
 
-/// The expression for each limb. (A closure would be a function of its own, which is compiled
-/// without the instructions of its caller where it happens not to be inlined.)
+/// Evaluates an expression for each limb. This is a macro because a closure that is not inlined would be compiled
+/// without the caller's target features.
 macro_rules! each {
     (|$i:ident| $e:expr) => {
         [
@@ -238,8 +238,7 @@ impl Simd {
         [t[0], t[1], t[2], t[3], t[4]]
     }
 
-    /// Two products as [`Simd::mul_loose`] gives them. They are computed in step, as each of them
-    /// waits for its own results most of the time.
+    /// Two products as in [`Simd::mul_loose`], interleaved to hide their latency.
     #[inline(always)]
     pub(crate) fn mul_both_loose<M: Modulus>(self, a: &[E; 2], b: &[E; 2]) -> [E; 2] {
         let mut t = [[self.set(0); 6]; 2];
@@ -363,7 +362,7 @@ impl Simd {
         }
     }
 
-    /// From arkworks' Montgomery form (R = 2^256) in limbs to this one: times 16. Settled.
+    /// Converts from the Montgomery form of arkworks (R = 2^256) by multiplying by 16. The result is settled.
     #[inline(always)]
     pub(crate) fn enter<M: Modulus>(self, a: E) -> E {
         // 16 a < 16 p: shifted limbs have at most 56 bits.
@@ -372,13 +371,13 @@ impl Simd {
         self.settle_wide::<M>(self.carry(shifted))
     }
 
-    /// From this form to arkworks' one: a settled element over 16, canonical.
+    /// Converts a settled element to the canonical Montgomery form of arkworks by dividing by 16.
     #[inline(always)]
     pub(crate) fn leave<M: Modulus>(self, a: E) -> E {
         self.canonical::<M>(self.part::<M, 4>(&a))
     }
 
-    /// A settled element over 2^BITS, of which there are at most four: normal and below 1.1 p.
+    /// Divides a settled element by 2^BITS, where `BITS` is at most 4. The result is normal and below 1.1 p.
     #[inline(always)]
     pub(super) fn part<M: Modulus, const BITS: u32>(self, a: &E) -> E {
         // SAFETY: `self` proves that the CPU has AVX-512 and IFMA.

@@ -15,8 +15,8 @@ use crate::simd::quarters;
 /// The factors of the last pass: 1/n, and the root of -1 over n.
 pub(crate) type Last = [Uniform; 2];
 
-/// What raises differences and sums of settled values, of values within [`SPAN`] p of zero and of
-/// sums of two of these to p at least.
+/// The multiples of p that raise a sum or difference to at least p: for settled values, for values within [`SPAN`] p
+/// of zero, and for sums of two such values.
 const FRESH: u64 = 3;
 const ONES: u64 = 2 * SPAN + 1;
 const TWOS: u64 = 4 * SPAN + 1;
@@ -71,8 +71,8 @@ fn merge4<F: Factor>(s: Simd, x: [&mut [Lanes; 2]; 4], c: [&F; 3]) {
     merge::<_, _, TWOS, true>(s, [y0, y1], [y2, y3], [c[0]]);
 }
 
-/// The first three levels of a block that is turned round, of settled values. Those which the first
-/// leaves are below 2.2 p or products.
+/// The first three levels of a transposed block of settled values. The results of the first level are products, or
+/// below 2.2 p.
 #[inline(always)]
 fn first_levels<F: Factor>(s: Simd, x: &mut [Lanes; BLOCK], c: &Inner<F>) {
     for (four, c) in x
@@ -135,7 +135,7 @@ kernels! {
         two_levels(s, x, table, level, k);
     }
 
-    /// Two packs or four, in a block with lanes to spare, whose values mean nothing.
+    /// Handles two or four packs, padded to a block whose spare lanes are ignored.
     fn short(s: Simd, x: &mut [Lanes], table: &Table) {
         let mut block = [Lanes::default(); BLOCK];
         block[..x.len()].copy_from_slice(x);
@@ -174,8 +174,8 @@ kernels! {
         }
     }
 
-    /// The last two levels, whose factors are 1 but for the root of -1, and the multiplication by
-    /// 1/n, before the last additions so that it is one with that by the root.
+    /// The last two levels, whose only twiddle factor other than 1 is the root of -1, and the scaling by 1/n. The
+    /// scaling precedes the last additions, so that it merges with the multiplication by the root.
     fn last_two_levels(s: Simd, x: &mut [Lanes], last: &Last) {
         let [x0, x1, x2, x3] = quarters(x);
         for ((x0, x1), (x2, x3)) in x0.iter_mut().zip(x1).zip(x2.iter_mut().zip(x3)) {

@@ -41,8 +41,8 @@ macro_rules! kernels {
 }
 pub(crate) use kernels;
 
-/// Runs over the quarters of packs, two packs of each at once. (A macro, because a closure might be
-/// compiled without the instructions of its caller.)
+/// Iterates over the four quarters of a slice, two packs of each at a time. This is a macro because a closure might
+/// be compiled without the caller's target features.
 macro_rules! for_each_two {
     ($x:ident, |$x0:ident, $x1:ident, $x2:ident, $x3:ident| $body:expr) => {
         let [x0, x1, x2, x3] = $crate::simd::quarters($x);

@@ -11,10 +11,10 @@ use ark_bn254::{Config, Fq12};
 use ark_ec::bn::BnConfig;
 use ark_ff::{AdditiveGroup, Field};
 
-/// Lines to a pack.
+/// Lines per pack.
 const LINES: usize = 2;
 
-/// The lines of the loop for a point of G2, two to a pack.
+/// The lines of the loop for a point of G2, two per pack.
 pub(crate) struct Lines(Vec<Lanes>);
 
 impl Lines {
@@ -29,7 +29,7 @@ impl Lines {
     }
 }
 
-/// The product of what the loop of Miller gives for each pair: the lines of a point of G2, and x/y and 1/y of a point of G1.
+/// The multi-Miller loop. Each pair holds the lines of a G2 point, and x/y and 1/y of a G1 point.
 pub(crate) fn miller(backend: Ifma, pairs: &[(&Lines, (Fq, Fq))]) -> Fq12 {
     let (lines, scales): (Vec<_>, Vec<_>) =
         pairs.iter().map(|(lines, by)| (&lines.0[..], *by)).unzip();
@@ -37,7 +37,7 @@ pub(crate) fn miller(backend: Ifma, pairs: &[(&Lines, (Fq, Fq))]) -> Fq12 {
     unsafe { loops(backend.simd(), &lines, &scales) }
 }
 
-/// The last power, but for what all paths have in common of it.
+/// The hard part of the final exponentiation.
 pub(crate) fn hard_part(backend: Ifma, f: &Fq12) -> Fq12 {
     // SAFETY: the `Simd` argument proves that the CPU has the kernel's target features.
     unsafe { final_exponentiation(backend.simd(), f) }
@@ -78,7 +78,7 @@ kernels! {
         s.export_fq12(&f)
     }
 
-    /// `f` times the line of this number for each pair.
+    /// Multiplies `f` by the line at this index of each pair.
     fn by_lines(s: Simd, mut f: Fq12Lanes, lines: &[Vec<Lanes>], number: usize) -> Fq12Lanes {
         let lane = number % LINES * 4;
         for lines in lines {

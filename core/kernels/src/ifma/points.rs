@@ -38,7 +38,7 @@ impl Simd {
         self.part::<FqMod, 3>(a)
     }
 
-    /// The lanes where these bits of a number are so.
+    /// The lanes where `x & bits == value`.
     #[inline(always)]
     pub(super) fn chosen(self, x: &[u64; LANES], bits: u8, value: u8) -> Mask {
         let (bits, value) = (self.set(bits.into()), self.set(value.into()));
@@ -46,7 +46,7 @@ impl Simd {
         unsafe { _mm512_cmpeq_epi64_mask(_mm512_and_si512(self.load8(x), bits), value) }
     }
 
-    /// Elements for arkworks, from settled ones.
+    /// Converts settled elements to those of arkworks.
     #[inline(always)]
     pub(super) fn exported(self, x: &E) -> [Fq; LANES] {
         self.export::<FqMod>(*x)

@@ -9,13 +9,13 @@ use super::modulus::{complement, multiple, FrMod, Modulus, MASK};
 use super::{shoup_asm, Simd};
 use std::arch::x86_64::*;
 
-/// Products lie this many p around zero at most.
+/// Products lie within this multiple of p of zero.
 pub(crate) const SPAN: u64 = 9;
 
-/// What is subtracted from what the products below give by themselves, from 0 to 17 p.
+/// The multiple of p that centres the raw products, which lie between 0 and 17 p.
 const SHIFT: u64 = 8;
 
-/// A factor, of one value in all lanes or of eight, in a form for products.
+/// A precomputed factor: one value for all lanes, or eight values.
 pub(crate) trait Factor {
     /// `a_0 c_0` and `a_1 c_1`, as this module says. Of the limbs of `a` the low 52 bits are read,
     /// which must be those of its normal form; values are below 2^260.
@@ -34,17 +34,17 @@ pub(crate) fn products<F: Factor, const N: usize>(s: Simd, a: &[E; 2], c: [&F; N
     }
 }
 
-/// The factor w, the same in all lanes, for [`folded`]: limbs of `w_i`, and the quotients.
+/// One factor w for all lanes, as `shoup_asm` reads it: the limbs of the `w_i`, and the quotients `v_i`.
 #[derive(Clone, Copy, Default)]
 #[repr(C, align(64))]
 pub(crate) struct Uniform([[u64; 5]; 6]);
 
-/// Eight factors for [`folded`].
+/// Eight factors, as `shoup_asm` reads them.
 #[derive(Clone, Copy, Default)]
 #[repr(transparent)] // read by assembly
 pub(crate) struct Folded([Lanes; 6]);
 
-/// Eight factors in a third of the memory, with products that take longer: w and its quotient.
+/// Eight factors as w and its quotient. This takes a third of the memory, but products are slower.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Narrow([Lanes; 2]);
 
@@ -93,7 +93,7 @@ impl Factor for Narrow {
 
 /// 2^260 - 8 p, for subtracting 8 p modulo 2^260 by multiply-add.
 pub(crate) const EIGHTFOLD: [u64; 5] = complement(multiple(FrMod::P, 8));
-/// The start of sums that shall come lower by [`SHIFT`] p.
+/// The initial accumulator, which lowers a product by [`SHIFT`] p.
 pub(crate) const LOWERED: [u64; 5] = complement(multiple(FrMod::P, SHIFT));
 
 /// Products by way of w and `w' = floor(w 2^260 / p)`: 75 multiply-adds.
@@ -127,8 +127,8 @@ fn narrow(s: Simd, a: &E, Narrow(c): &Narrow) -> E {
 
 #[allow(clippy::inline_always)] // as in `field`
 impl Simd {
-    /// As [`Simd::carry`], except that limbs keep what they have passed on: their low 52 bits,
-    /// which are all that a product reads, are those of the normal form.
+    /// As [`Simd::carry`], but without masking the limbs. Their low 52 bits, which are all that a product reads, are
+    /// those of the normal form.
     #[inline(always)]
     pub(crate) fn carry_up(self, mut a: E) -> E {
         for i in 0..4 {
@@ -226,10 +226,10 @@ impl Simd {
         out
     }
 
-    /// Eight settled elements, in Montgomery form, as factors for [`folded`].
+    /// Precomputes eight settled elements in Montgomery form as [`Folded`] factors.
     ///
-    /// The limbs of `floor(w 2^260 / p)` are the digits of the long division of `w 2^260` by p: each
-    /// is `v_i = floor(w_i 2^52 / p)`, the highest one first, and `w_(i+1) = w_i 2^52 - v_i p`.
+    /// The limbs of `floor(w 2^260 / p)` are the digits of the long division of `w 2^260` by p. From the top, they
+    /// are `v_i = floor(w_i 2^52 / p)`, where `w_(i+1) = w_i 2^52 - v_i p`.
     #[inline(always)]
     pub(crate) fn fold(self, w: &E) -> Folded {
         let [mut w, digits] = self.prepare(w);
@@ -312,7 +312,7 @@ mod tests {
         out
     }
 
-    /// Factors whose quotients have limbs near 2^52 or near 0, and whose products so err most.
+    /// Factors whose quotients have limbs near 0 or 2^52, which maximise the error of a product.
     fn factors() -> Vec<Fr> {
         let mut out: Vec<Fr> = (0..3).map(Fr::from).collect();
         out.extend((1..3).map(|x| -Fr::from(x)));

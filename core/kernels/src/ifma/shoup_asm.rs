@@ -16,7 +16,7 @@ use super::shoup::{Folded, Uniform, EIGHTFOLD, LOWERED};
 use super::{kernels, Simd};
 use std::arch::{asm, x86_64::__m512i as M};
 
-/// What products begin with, and 2^260 - 8 p.
+/// The initial accumulator, and 2^260 - 8 p.
 static CONSTANTS: [[u64; 5]; 2] = [LOWERED, EIGHTFOLD];
 
 /// Multiply-adds of `$op` (lower or upper halves) of `$a` and `$b` by limbs in registers `$w` and

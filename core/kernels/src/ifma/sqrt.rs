@@ -8,7 +8,7 @@ use crate::sqrt::EXPONENT;
 use crate::Fq;
 use ark_ff::{AdditiveGroup, Field};
 
-/// The square root of each element that has one; of the others anything.
+/// The square root of each element. The result for a non-square is unspecified.
 pub(crate) fn roots(backend: Ifma, x: &[Fq]) -> Vec<Fq> {
     let mut out = Vec::with_capacity(x.len().next_multiple_of(16));
     for chunk in x.chunks(16) {

@@ -10,7 +10,7 @@ use ark_ec::AffineRepr;
 use ark_ff::AdditiveGroup;
 use std::arch::x86_64::*;
 
-/// Multiples of eight points, from none of them to the largest digit.
+/// The multiples of eight points, from zero to the largest digit.
 type Multiples = [[Lanes; 3]; (1 << (WINDOW - 1)) + 1];
 
 /// The sum of the terms of each lane.
@@ -77,7 +77,7 @@ kernels! {
         table
     }
 
-    /// The multiple by each lane's digit. All are looked at, which takes less time than to gather them.
+    /// Selects the multiple for each lane's digit. Scanning the whole table is faster than a gather.
     fn multiple(s: Simd, table: &Multiples, digits: __m512i) -> Homogeneous {
         let size = _mm512_abs_epi64(digits);
         let [x, y, z] = &table[0];

@@ -18,8 +18,8 @@ pub(super) type Fq12Lanes = [E; 2];
 /// Where the coefficient of w^0 lies in [`Shifts`].
 const FIRST: usize = 12;
 
-/// The coefficients of an element b, after those of (9 + i) b from w^1 on: from `FIRST - 2 k` on lie those of w^k b.
-/// Once b itself and once i b, limb by limb.
+/// The coefficients of (9 + i) b from w^1 on, followed by those of b, so that w^k b starts at `FIRST - 2 k`. Stored
+/// limb by limb, once for b and once for i b.
 pub(super) struct Shifts([[[u64; 28]; 5]; 2]);
 
 /// Sums of products, not reduced.
@@ -107,7 +107,7 @@ impl Simd {
         [self.alternating(low), self.alternating(high)]
     }
 
-    /// Odd powers of w with the other sign.
+    /// Negates the coefficients of odd powers of w.
     #[inline(always)]
     fn alternating(self, x: &E) -> E {
         let negative = self.sub(&self.zero(), x);

@@ -5,8 +5,8 @@ use super::twiddles::BLOCK;
 use super::{kernels, Simd};
 use std::arch::x86_64::*;
 
-/// Lane numbers of two-source shuffles, from 8 on those of the second source: squares of two
-/// lanes and two packs, then of four and four. (Squares of one have an instruction.)
+/// Indices for two-source permutes (8 and above select the second source), which swap blocks of 2 x 2 and 4 x 4.
+/// Blocks of 1 x 1 use the unpack instructions.
 const TWOS: [[u64; 8]; 2] = [[0, 1, 8, 9, 4, 5, 12, 13], [2, 3, 10, 11, 6, 7, 14, 15]];
 const FOURS: [[u64; 8]; 2] = [[0, 1, 2, 3, 8, 9, 10, 11], [4, 5, 6, 7, 12, 13, 14, 15]];
 

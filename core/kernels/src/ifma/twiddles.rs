@@ -6,12 +6,12 @@ use super::{kernels, Simd};
 use crate::twiddles::Levels;
 use crate::Fr;
 
-/// Packs to a block whose last three levels are done on packs turned round: lane `l` of all eight
-/// holds what was pack `l`.
+/// Packs per block. The last three levels work on the transposed block, where lane `l` of the eight packs holds what
+/// was pack `l`.
 pub(crate) const BLOCK: usize = 8;
 
-/// Length in packs from which the factors of lanes are kept in a third of the memory: there they
-/// are read from memory, which takes longer than the products by them.
+/// From this length in packs, the per-lane twiddle factors are stored as [`Narrow`]. They no longer fit in cache, so
+/// loading them costs more than multiplying.
 const LONG: usize = 1 << 11;
 
 /// Factors of a block for the last three levels, lane by lane: one for the first of them, where
@@ -24,7 +24,7 @@ pub(crate) enum InnerTwiddles {
     Narrow(Vec<Inner<Narrow>>),
 }
 
-/// The factors of a transform, of two packs at least.
+/// The twiddle factors for an FFT of at least two packs.
 pub(crate) struct Table {
     /// The factors of levels whose blocks are at least two packs, and where each level begins.
     factors: Vec<Uniform>,
@@ -35,7 +35,7 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    /// For transforms of `packs` packs, with these levels.
+    /// For FFTs of `packs` packs, with these levels.
     pub fn new(s: Simd, packs: usize, levels: &Levels) -> Self {
         let plain = levels.starts.iter().all(|start| *start == 0);
         let outer = levels.starts.len() - 3;
@@ -96,7 +96,7 @@ fn lanes<F>(
     let [ones, twos, fours] = [0, 1, 2].map(|l| levels.level(level + l));
     let inner = |b: usize| {
         let pick = |from: &[Fr], width: usize, m: usize| {
-            // Transforms shorter than a block have lanes to spare.
+            // FFTs shorter than a block have lanes to spare.
             let factor = |lane: usize| from.get(width * (8 * b + lane) + m).copied();
             prepare(&std::array::from_fn(|lane| {
                 factor(lane).unwrap_or_default()
@@ -115,7 +115,7 @@ fn lanes<F>(
     (0..blocks).map(inner).collect()
 }
 
-/// A number for [`Uniform`] products by `x`.
+/// Precomputes `x` as a [`Uniform`] factor.
 pub(crate) fn single(s: Simd, x: Fr) -> Uniform {
     folded(s, &[x; 8]).uniform(0)
 }

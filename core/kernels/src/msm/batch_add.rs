@@ -8,7 +8,7 @@ use super::lists::{Digits, Lists};
 use super::Adder;
 use rayon::prelude::*;
 
-/// Lists whose additions share inversions: their sums fit the second-level cache.
+/// Lists whose additions share inversions: their sums fit the L2 cache.
 const TOGETHER: usize = 1 << 11;
 
 /// One row of bundles.

@@ -10,7 +10,7 @@ use rayon::prelude::*;
 /// Terms that are sorted together, unless a single region has more.
 const TASK: usize = 1 << 15;
 
-/// Points that are sorted together at most, where they are summed by number: the lists of more would leave the caches.
+/// The maximum number of points that are sorted together when summing by code. Longer lists would not fit in cache.
 const JOINED: usize = 1 << 20;
 
 /// Buckets of a set below which their sum is not split further.
@@ -25,8 +25,7 @@ pub(super) struct Points<A: Adder> {
     table: Option<Table<A>>,
 }
 
-/// Multiples of the first points by the weights of the windows: with these, one set of buckets serves all
-/// windows.
+/// Precomputed multiples of the first points for every window, so that one set of buckets serves all windows.
 struct Table<A: Adder> {
     /// Bits of a window.
     c: u32,
@@ -40,7 +39,7 @@ struct Table<A: Adder> {
 struct Task<'a, A: Adder> {
     adder: A,
     points: &'a [A::Point],
-    /// From the point of one term to that of the next.
+    /// The stride between the points of consecutive terms.
     step: usize,
     identities: bool,
     digits: &'a Digits<'a>,
@@ -76,8 +75,8 @@ impl<A: Adder> Points<A> {
         }
     }
 
-    /// The sum of the points of each of `count` numbers. Each list has a code for each point from its start on:
-    /// one more than a number, zero for none.
+    /// Sums the points into `count` groups. Each list is a start index and one code per point: its group plus one, or
+    /// 0 for none.
     pub fn joined(&self, lists: &[(usize, &[u32])], count: usize) -> Self {
         let terms = lists.iter().map(|list| list.1.len()).max().unwrap_or(0);
         // Parts of the points are sorted by themselves, as many as there are threads or more, where that takes longer
@@ -196,7 +195,7 @@ impl<A: Adder> Points<A> {
         A::to_affine(&self.points[i])
     }
 
-    /// The weighted sum of the buckets of each region; `None` once `progress` says no.
+    /// The weighted sum of the buckets of each region. `None` if `progress` cancels.
     pub fn region_sums(
         &self,
         rows: &Rows,
@@ -288,9 +287,8 @@ impl<A: Adder> Task<'_, A> {
 
     /// The weighted sum of each set of buckets, given by start and length.
     ///
-    /// Of bucket `i 2^h + j` the weight is split: buckets of equal j are summed, and those of equal
-    /// i, and of these few sums those of j are weighed by j and those of i by i and 2^h. So most of
-    /// the work are two additions for each bucket, of the kind that shares inversions.
+    /// The weight of bucket `i 2^h + j` is split. The buckets are summed once by j and once by i, and only those few
+    /// sums are weighted, by j and by `i 2^h`. Most of the work is then two batched affine additions per bucket.
     fn weigh(&self, sets: &[(usize, usize)]) -> Vec<G1Projective> {
         let lists = self.lists();
         let most = sets.iter().map(|(_, n)| *n).max().unwrap_or(0);
@@ -339,8 +337,8 @@ impl<A: Adder> Task<'_, A> {
         low.zip(high).map(|(low, high)| low + high).collect()
     }
 
-    /// The same by running sums. By parts of a power of two of buckets: the weighted sum of a part by
-    /// itself, and its plain sum times the buckets below it.
+    /// The same by running sums, in parts whose size is a power of two. Each part contributes its own weighted sum,
+    /// plus its plain sum times the number of buckets below it.
     fn weigh_few(&self, buckets: &[A::Point], sets: &[(usize, usize)]) -> Vec<G1Projective> {
         let parts = (16 / sets.len()).max(1);
         let mut runs = Vec::new();

@@ -14,7 +14,7 @@ pub(super) struct Digits<'a> {
     pub bucket: usize,
     /// The first point.
     pub point: usize,
-    /// From one point to the next.
+    /// The stride between consecutive points.
     pub step: usize,
 }
 
@@ -31,8 +31,7 @@ pub(super) struct Lists {
     pub split: Option<Vec<u32>>,
 }
 
-/// Lists to aim for at least where buckets are few and long: so many that their additions share
-/// inversions well.
+/// The number of lists to aim for when buckets are few and long, so that enough additions share each inversion.
 const MANY: usize = 1 << 12;
 
 impl Lists {
@@ -113,8 +112,8 @@ impl Lists {
     }
 }
 
-/// Buckets cut into lists of at most `longest`: the bucket and the length of each list, and how
-/// many each bucket has if not all have one at most.
+/// Splits buckets into lists of at most `longest` points. Returns each list's bucket and length and, if any bucket
+/// was split, the number of lists per bucket.
 fn cut(sizes: &[u32], longest: u32) -> (Vec<u32>, Vec<u32>, Option<Vec<u32>>) {
     let (mut buckets, mut lengths) = (
         Vec::with_capacity(sizes.len()),

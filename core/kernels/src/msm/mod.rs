@@ -47,14 +47,14 @@ impl Scalars<'_> {
     }
 }
 
-/// Arithmetic of points, as one path does it.
+/// A backend's point arithmetic.
 pub(crate) trait Adder: Copy + Send + Sync {
     /// An affine point or the identity.
     type Point: Copy + Send + Sync;
     /// Running sums of bundles of lists, and space to compute them.
     type Scratch: Default + Send;
     const IDENTITY: Self::Point;
-    /// Cost of a bucket, in additions of a point to one.
+    /// The cost of reducing a bucket, relative to adding a point to it.
     const BUCKET_WEIGHT: f64;
     /// Lists in a bundle: additions that are done at once.
     const PACK: usize;
@@ -72,15 +72,15 @@ pub(crate) trait Adder: Copy + Send + Sync {
     /// The sums of all bundles, list by list.
     fn finish(self, scratch: &mut Self::Scratch, out: &mut [Self::Point]);
 
-    /// For each run of points, given by start and length: their sum, and the sum of each times its
-    /// place in the run, counted from one.
+    /// For each run of points, given by start and length: their sum, and their sum weighted by position, counted from
+    /// one.
     fn weighted_sums(
         self,
         points: &[Self::Point],
         runs: &[(usize, usize)],
     ) -> Vec<(G1Projective, G1Projective)>;
 
-    /// Doubles each point so many times.
+    /// Doubles each point this many times.
     fn double(self, points: &mut [G1Projective], times: u32) {
         for point in points {
             for _ in 0..times {
@@ -90,8 +90,7 @@ pub(crate) trait Adder: Copy + Send + Sync {
     }
 }
 
-/// Points in the form that sums of multiples are computed from on one path. Worth keeping where
-/// the same points serve again.
+/// MSM bases in the representation of one backend. Keep them if the same points are used again.
 pub struct Bases(Form);
 
 enum Form {
@@ -104,7 +103,7 @@ enum Form {
     Ifma(Points<ifma::Simd>),
 }
 
-/// The same expression for the points in each form.
+/// Evaluates an expression on the points, whatever their backend.
 macro_rules! in_any_form {
     ($form:expr, $points:ident => $e:expr) => {
         match $form {
@@ -119,7 +118,7 @@ macro_rules! in_any_form {
     };
 }
 
-/// The same, of an expression whose value is of points in that form, as a form.
+/// Like `in_any_form`, for an expression that returns points of the same backend.
 macro_rules! in_same_form {
     ($form:expr, $points:ident => $e:expr) => {
         match $form {
@@ -135,12 +134,12 @@ macro_rules! in_same_form {
 }
 
 impl Bases {
-    /// The points in the form of the path of [`detect`].
+    /// The points in the form of the backend of [`detect`].
     pub fn new(points: &[G1Affine]) -> Self {
         Self::with_backend(detect(), points)
     }
 
-    /// The points in the form of a given path.
+    /// The points in the form of a given backend.
     pub fn with_backend(backend: Backend, points: &[G1Affine]) -> Self {
         Bases(match backend {
             Backend::Portable(_) => Form::Plain(Points::new(Plain, points)),
@@ -153,12 +152,11 @@ impl Bases {
         })
     }
 
-    /// The same points, of which the first `n` are given with their multiples by powers of `2^c`, `2^(c w)` times
-    /// point `i` at `w * n + i`: sums over these of a few thousand terms take about two thirds of the time, and of a
-    /// hundred a third.
+    /// Adds precomputed multiples of the first `n` points: `2^(c w)` times point `i` is at `w * n + i`. An MSM over
+    /// them takes about two thirds of the time for a few thousand terms, and a third for a hundred.
     ///
     /// # Panics
-    /// Unless there are as many multiples of each as full scalars have windows, and no more than there are points.
+    /// Unless each point has one multiple per window of a full-size scalar, and `n` is at most the number of points.
     pub fn with_multiples(self, multiples: &[G1Affine], c: u32) -> Self {
         let windows = (Fr::MODULUS_BIT_SIZE - 1).div_ceil(c) as usize;
         let n = multiples.len() / windows;
@@ -167,16 +165,16 @@ impl Bases {
         Bases(in_same_form!(self.0, points => points.with_table(multiples, n, c)))
     }
 
-    /// The points at some places from `start` on.
+    /// The points at the given offsets from `start`.
     ///
     /// # Panics
-    /// If there is no point at one of them.
+    /// If an offset is out of range.
     pub fn gather(&self, start: usize, places: &[u32]) -> Self {
         Bases(in_same_form!(&self.0, points => points.at_places(start, places)))
     }
 
-    /// For each of `count` numbers the sum of the points that have it, as often as they have it. A list has a code for
-    /// each of the points from its start on: one more than the point's number, or zero for none.
+    /// Sums the points into `count` groups. Each list is a start index and one code per point: its group plus one, or
+    /// 0 for none. A point is added once for each list that names it.
     ///
     /// # Panics
     /// If there are more codes than points, or a code is larger than `count`.
@@ -189,7 +187,7 @@ impl Bases {
         Bases(in_same_form!(&self.0, points => points.joined(lists, count)))
     }
 
-    /// Bits of the windows of the multiples that are known of the first `n` points, if they are of all.
+    /// The window size of the precomputed multiples, if all of the first `n` points have them.
     fn table_bits(&self, n: usize) -> Option<u32> {
         in_any_form!(&self.0, points => points.table_bits(n))
     }
@@ -212,8 +210,8 @@ impl Bases {
         in_any_form!(&self.0, points => points.get(i))
     }
 
-    /// Width of a window for sums of `n` terms with scalars of `bits` bits: the one with the
-    /// fewest additions, one for each point and window and `weight` for each bucket.
+    /// The window size that minimises the additions for `n` terms of `bits` bits, counting one per point and window,
+    /// and `weight` per bucket.
     fn window_bits(&self, n: usize, bits: u32) -> u32 {
         let weight = in_any_form!(&self.0, points => points.bucket_weight());
         let cost = |c: &u32| {
@@ -228,7 +226,7 @@ impl Bases {
     }
 }
 
-/// Where the terms of several sums lie: term `j` of sum `i` is scalar `i * terms + j` with base
+/// The layout of several MSMs: term `j` of MSM `i` is scalar `i * terms + j` with base
 /// `start + i * row + j * column`.
 #[derive(Clone, Copy, Debug)]
 pub struct Rows {
@@ -263,10 +261,10 @@ struct Region {
     terms: Range<usize>,
 }
 
-/// `sum_i scalars[i] * bases[i]`; the identity where there are none.
+/// `sum_i scalars[i] * bases[i]`, or the identity if there are no terms.
 ///
-/// Its time depends on the largest scalar, by absolute value where a field element above r/2
-/// counts as negative. Where the bases serve again, [`msm_bases`] spares their conversion.
+/// The time depends on the largest absolute value, where a scalar above r/2 counts as negative. If the bases are
+/// reused, [`msm_bases`] avoids converting them again.
 ///
 /// # Panics
 /// If the numbers of bases and scalars differ.
@@ -283,10 +281,11 @@ pub fn msm_bases(bases: &Bases, range: Range<usize>, scalars: Scalars<'_>) -> G1
     msm_with_progress(bases, range, scalars, &|_| true).unwrap_or_default()
 }
 
-/// Is told, from any thread, what share of the work was done since it was last; whether to go on.
+/// A callback that receives, on any thread, the fraction of the work done since its last call. It returns false to
+/// cancel.
 pub type Progress<'a> = &'a (dyn Fn(f64) -> bool + Sync);
 
-/// As [`msm_bases`], for long sums; `None` once `progress` says no.
+/// As [`msm_bases`], for long MSMs. `None` if `progress` cancels.
 ///
 /// # Panics
 /// If the range has not as many bases as there are scalars.
@@ -310,8 +309,8 @@ pub fn msm_with_progress(
     msm_magnitudes(bases, range, magnitudes, progress)
 }
 
-/// One in how many scalars at most is not zero where zeros are left out beforehand: each window
-/// would read them again.
+/// Zeros are removed first if at most one in this many scalars is non-zero, because every window would read them
+/// again.
 const SPARSE: usize = 8;
 
 fn msm_magnitudes(

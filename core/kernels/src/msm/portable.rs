@@ -10,12 +10,12 @@ use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
 use rayon::prelude::*;
 
-/// The additions of the portable path.
+/// The additions of the portable backend.
 #[derive(Clone, Copy)]
 pub(crate) struct Plain;
 
-/// An affine point in one line of the caches: that of arkworks has a flag beside its coordinates. All zero is
-/// the identity (no point has y = 0: the group's order is odd).
+/// An affine point that fits in one cache line, unlike that of arkworks with its extra flag. All zeros is the
+/// identity; no point has y = 0, because the group's order is odd.
 #[derive(Clone, Copy)]
 #[repr(align(64))]
 pub(crate) struct Point {
@@ -61,7 +61,7 @@ impl From<&Point> for G1Affine {
 /// Running sums of lists.
 #[derive(Default)]
 pub(crate) struct Scratch {
-    /// Coordinates of the sums' opposites, any values below `1.17 p`.
+    /// The coordinates of the negated sums, as any representatives below `1.17 p`.
     sums: Vec<[Words; 2]>,
     /// Whether one of the sums may be the identity.
     identities: bool,
@@ -83,11 +83,11 @@ impl Scratch {
     }
 }
 
-/// How many lists ahead of the addition its point is asked for.
+/// The prefetch distance, in lists.
 const AHEAD: usize = 12;
 
-/// The coordinates of a point or, by the code's sign, of its opposite; at most `p`. Signs are as good as random: a
-/// branch would be guessed wrong half of the time.
+/// The coordinates of a point, negated if the code is negative, and at most `p`. Branch-free, because the signs are
+/// effectively random.
 #[inline(always)]
 fn coordinates(point: &Point, code: u32) -> [Words; 2] {
     let y = FqMod::raw(&point.y);
@@ -97,7 +97,7 @@ fn coordinates(point: &Point, code: u32) -> [Words; 2] {
     [FqMod::raw(&point.x), chosen]
 }
 
-/// The element of any value.
+/// Reduces any 256-bit value to an element.
 fn element(x: Words) -> Fq {
     FqMod::from_raw(canonical::<FqMod>(x))
 }
@@ -187,7 +187,8 @@ fn add_points<A: Arithmetic>(arithmetic: A, points: &[Point], scratch: &mut Scra
     sums.for_each(|(sum, p)| *sum = opposite(&p.into()));
 }
 
-/// Adds a point to each of the first sums by the chord rule; `false`, and nothing done, where two have the same x.
+/// Adds a point to each of the first sums by the chord rule. Returns false and changes nothing if a point has the
+/// same x as its sum.
 fn chords<A: Arithmetic>(arithmetic: A, points: &[Point], scratch: &mut Scratch) -> bool {
     let Scratch {
         sums, terms, codes, ..

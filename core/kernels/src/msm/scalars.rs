@@ -4,8 +4,8 @@ use crate::{Fr, Scalars};
 use ark_ff::{BigInteger, PrimeField};
 use rayon::prelude::*;
 
-/// Scalars with what is known of their magnitudes: `|s|`, where one above r/2 stands for the negative of r minus it,
-/// so that small negative values stay small.
+/// Scalars as sign and magnitude. A scalar `s` above r/2 is treated as `-(r - s)`, so that small negative values stay
+/// small.
 pub(crate) struct Magnitudes<'a> {
     scalars: Scalars<'a>,
     /// Magnitudes and signs where they are not read from the scalars themselves.
@@ -16,8 +16,8 @@ pub(crate) struct Magnitudes<'a> {
     pub present: usize,
 }
 
-/// Words of magnitudes, the lowest of all scalars first: a window is read from one or two of these lists. The sign is
-/// the top bit of the last word, which no magnitude reaches.
+/// The magnitudes in word-major order, so that a window is read from one or two vectors. The sign is the top bit of
+/// the last word, which no magnitude reaches.
 type Words = Vec<Vec<u64>>;
 
 /// A scalar of one word.
@@ -58,7 +58,7 @@ impl Word for u8 {
     }
 }
 
-/// An expression for scalars of one word, whichever they are, and one for field elements.
+/// Evaluates one expression for single-word scalars of any type, and another for field elements.
 macro_rules! of_words {
     ($scalars:expr, $s:ident => $e:expr, $fields:ident => $f:expr) => {
         match $scalars {
@@ -85,8 +85,8 @@ fn chunks(words: &mut [Vec<u64>]) -> Vec<Vec<&mut [u64]>> {
     std::iter::from_fn(|| lists.iter_mut().map(Iterator::next).collect()).collect()
 }
 
-/// Bits of magnitudes whose digits are read from the scalars themselves: so many that the carries of
-/// [`Magnitudes::recode`] stay in the word.
+/// Magnitudes of up to this many bits are read from the scalars directly, because the carries of
+/// [`Magnitudes::recode`] still fit in the word.
 const NARROW: u32 = 62;
 
 impl<'a> Magnitudes<'a> {
@@ -140,7 +140,7 @@ impl<'a> Magnitudes<'a> {
         words.map_or(self.scalars.len(), |words| words[0].len())
     }
 
-    /// Leaves out the zeros; the places of those that stay.
+    /// Removes the zeros, and returns the indices of the remaining scalars.
     pub fn compact(&mut self) -> Vec<u32> {
         let scalars = self.scalars;
         let words =

@@ -13,18 +13,18 @@ use ark_ff::{AdditiveGroup, PrimeField};
 pub(crate) const WINDOW: usize = 4;
 /// Digits of a scalar, which has 254 bits.
 pub(crate) const DIGITS: usize = 256 / WINDOW;
-/// Most terms of a sum that the portable path does not compute by buckets.
+/// The largest MSM that the portable backend computes without buckets.
 const FEW: usize = 16;
 
 /// A scalar and the point that it multiplies.
 pub(crate) type Term = (Fr, G1Affine);
 
-/// The sum of `x P` for the terms `(x, P)` of each list. Meant for a few dozen terms in all.
+/// One MSM for each list of terms `(x, P)`. Meant for a few dozen terms in total.
 pub fn small_msms(lists: &[Vec<(Fr, G1Affine)>]) -> Vec<G1Projective> {
     small_msms_on(detect(), lists)
 }
 
-/// As [`small_msms`], on a given path.
+/// As [`small_msms`], on a given backend.
 pub fn small_msms_on(backend: Backend, lists: &[Vec<(Fr, G1Affine)>]) -> Vec<G1Projective> {
     match backend {
         #[cfg(target_arch = "x86_64")]
@@ -37,7 +37,7 @@ pub fn small_msms_on(backend: Backend, lists: &[Vec<(Fr, G1Affine)>]) -> Vec<G1P
     }
 }
 
-/// `N` sums at a time: a long one takes several lanes.
+/// Computes `N` MSMs at a time. A long one is spread over several lanes.
 #[cfg(target_arch = "x86_64")]
 fn by_lanes<const N: usize>(
     lists: &[Vec<Term>],
@@ -73,7 +73,7 @@ pub(crate) fn jacobian(x: Fq, y: Fq, z: Fq) -> G1Projective {
     }
 }
 
-/// One sum, for every processor.
+/// One MSM, without SIMD.
 pub(crate) fn sum(terms: &[Term]) -> G1Projective {
     if terms.len() > FEW {
         let (scalars, bases): (Vec<Fr>, Vec<G1Affine>) = terms.iter().copied().unzip();

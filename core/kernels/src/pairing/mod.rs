@@ -8,7 +8,7 @@ use ark_bn254::{Bn254, Fq12, G2Affine};
 use ark_ec::pairing::Pairing;
 use std::sync::OnceLock;
 
-/// A point of G2 with what its pairings need.
+/// A G2 point with precomputed line coefficients.
 pub struct Prepared {
     point: G2Affine,
     plain: OnceLock<<Bn254 as Pairing>::G2Prepared>,
@@ -43,7 +43,7 @@ pub fn pairing_product(pairs: &[(G1Projective, &Prepared)]) -> Fq12 {
     pairing_product_on(detect(), pairs)
 }
 
-/// As [`pairing_product`], on a given path.
+/// As [`pairing_product`], on a given backend.
 pub fn pairing_product_on(backend: Backend, pairs: &[(G1Projective, &Prepared)]) -> Fq12 {
     #[cfg(target_arch = "x86_64")]
     if let Some(product) = simd::product(backend, pairs) {

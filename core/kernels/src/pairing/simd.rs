@@ -9,7 +9,7 @@ use ark_ec::bn::{BnConfig, G2Prepared};
 use ark_ff::{AdditiveGroup, Field};
 use std::sync::OnceLock;
 
-/// `None` where the path has no way of its own, or a line is not as [`Line`] has it.
+/// `None` if the backend has no SIMD pairing, or a line cannot be normalised to a [`Line`].
 pub(super) fn product(backend: Backend, pairs: &[(G1Projective, &Prepared)]) -> Option<Fq12> {
     let proper =
         |(p, q): &&(G1Projective, &Prepared)| *p != G1Projective::ZERO && !q.point.infinity;
@@ -47,10 +47,10 @@ pub(super) fn product(backend: Backend, pairs: &[(G1Projective, &Prepared)]) -> 
     })
 }
 
-/// A line of the loop of Miller for a point of G2, at (x, y) of G1: `1 + a (x/y) w + b (1/y) w^3`, with a and b in Fq2,
-/// whose parts these are.
+/// A Miller loop line of a G2 point, evaluated at (x, y) in G1 as `1 + a (x/y) w + b (1/y) w^3`. It holds the parts
+/// of a and b, which are in Fq2.
 ///
-/// It is left without a factor in Fq2, which the last power makes 1.
+/// A factor in Fq2 is dropped, because the final exponentiation maps it to 1.
 pub(crate) type Line = [Fq; 4];
 
 /// The lines of a point, made when they are first needed.
@@ -90,7 +90,8 @@ fn norm(x: &Fq2) -> Fq {
     x.c0.square() + x.c1.square()
 }
 
-/// To the power (p^6 - 1)(p^2 + 1); the element is not zero, as no line is.
+/// The easy part of the final exponentiation, to the power (p^6 - 1)(p^2 + 1). `f` is non-zero, because no line is
+/// zero.
 fn easy_part(f: Fq12) -> Fq12 {
     let inverse = f.inverse().unwrap_or_default();
     let mut conjugate = f;
@@ -109,12 +110,12 @@ pub(crate) fn coefficients(x: &Fq12) -> [Fq2; 6] {
     [x.c0.c0, x.c1.c0, x.c0.c1, x.c1.c1, x.c0.c2, x.c1.c2]
 }
 
-/// The element with these.
+/// The inverse of [`coefficients`].
 pub(crate) fn from_coefficients([c0, c1, c2, c3, c4, c5]: [Fq2; 6]) -> Fq12 {
     Fq12::new(Fq6::new(c0, c2, c4), Fq6::new(c1, c3, c5))
 }
 
-/// The curve's parameter in digits -1, 0 and 1, no two next to each other other than 0; the lowest first.
+/// The curve's parameter in non-adjacent form, least significant digit first.
 pub(crate) const X: [i8; 64] = {
     let mut rest = Config::X[0];
     let mut digits = [0; 64];
