@@ -1,7 +1,7 @@
-"""Our kernels beside halo2curves, arkworks and gnark-crypto, in one run: `python benchmarks/kernels/compare.py`.
+"""Compare the kernels with halo2curves, arkworks and gnark-crypto: `python benchmarks/kernels/compare.py`.
 
 Runs `core/kernels/examples/compare.rs` and, where Go is installed, `gnark.go`, one thread each, and prints one Markdown
-table of processor times: a field multiplication within 1,024 elements, a transform and sums of 2^20 terms.
+table of CPU times: a field multiplication on vectors of 1,024 elements, and an FFT and MSMs of size 2^20.
 """
 
 from __future__ import annotations
@@ -36,15 +36,15 @@ def main() -> int:
         times |= measured(["go", "run", "."], HERE)
     else:
         print("SKIPPED: gnark-crypto, because there is no Go on this machine", file=sys.stderr)
-    paths = [name for name in ("ifma", "avx512", "avx2", "portable") if (name, "mul") in times]
-    columns = [*paths, *(name for name in LIBRARIES if (name, "mul") in times)]
-    print("|", " | ".join(["what", *columns, f"best library / {paths[0]}"]), "|")
+    backends = [name for name in ("ifma", "avx512", "avx2", "portable") if (name, "mul") in times]
+    columns = [*backends, *(name for name in LIBRARIES if (name, "mul") in times)]
+    print("|", " | ".join(["what", *columns, f"best library / {backends[0]}"]), "|")
     print("|---" * (len(columns) + 2) + "|")
     for operation, title in OPERATIONS.items():
         row = {name: times[name, operation] for name in columns if (name, operation) in times}
         best = min(row[name] for name in LIBRARIES if name in row)
         cells = [f"{row[name]:.1f}" if name in row else "" for name in columns]
-        print("|", " | ".join([title, *cells, f"{best / row[paths[0]]:.1f}"]), "|")
+        print("|", " | ".join([title, *cells, f"{best / row[backends[0]]:.1f}"]), "|")
     return 0
 
 

@@ -65,7 +65,7 @@ mod tests {
     #[test]
     fn equal_keys_are_together_and_their_rows_in_order() {
         let many = 3 * ALONE;
-        // Of the last ones the first 40 bits of the images are the same.
+        // The hashes of the last list share their top 40 bits.
         let inverse = 0xF1DE_83E1_9937_733D_u64;
         let close = |i: usize| {
             let x = (i as u64 % 900).wrapping_mul(inverse);

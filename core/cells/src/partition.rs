@@ -27,7 +27,7 @@ pub(crate) fn partition<T: Copy + Default + Send>(
     let sizes_of = |part: usize| counts.iter().map(move |sizes| sizes[part]);
 
     let mut items = vec![T::default(); keys.len()];
-    // For each share the place of its items in every part.
+    // For each chunk, its output slice in every partition.
     let mut places: Vec<Vec<&mut [T]>> = counts.iter().map(|_| Vec::new()).collect();
     let pieces = cut(&mut items, (0..parts).flat_map(sizes_of));
     for (i, piece) in pieces.into_iter().enumerate() {

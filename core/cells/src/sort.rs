@@ -89,7 +89,7 @@ impl Bitmap {
     fn next(&self, key: u64) -> Option<u64> {
         let place = key.wrapping_sub(self.least);
         let word = (place / 64) as usize;
-        // Two shifts: a shift by 64 would be none.
+        // Two shifts, because a single shift by 64 would overflow.
         let here = (self.bits[word] >> (place % 64)) >> 1;
         if here != 0 {
             return Some(key.wrapping_add(1 + u64::from(here.trailing_zeros())));
@@ -131,7 +131,7 @@ fn sorted(keys: &[u64], low: u64) -> Vec<Pair> {
         if part.len() < keys.len() / 2 {
             return by_key(part);
         }
-        // Few lie far from all others: these are dealt out by themselves.
+        // A few outliers put most keys in one partition, which is partitioned again.
         let near: Vec<u64> = part.iter().map(|pair| pair.0).collect();
         let rows: Vec<u32> = part.iter().map(|pair| pair.1).collect();
         let own = sorted(&near, 0)

@@ -203,7 +203,7 @@ pub fn commit(
         let blinding: Fr = commitment_blinding(seed, srs.id(), depth, label);
         let sum = match sum {
             Some(sum) => sum,
-            // Their depth sums take hardly longer than one sum, and spare the first proof of a fact the half of its work.
+            // Their depth sums cost little more than one MSM, and halve the work of the first proof of a fact.
             None if narrow => depth_sums(task, srs.id(), &grid, column)?.iter().sum(),
             None => commit_cells(task, &grid, depth, &column.cells)?,
         };

@@ -161,7 +161,7 @@ pub fn fold_at((depth, lanes): (usize, usize), all: usize, x: Fr) -> Fr {
 
 /// `1, x, .., x^(n-1)`.
 pub fn powers(x: Fr, n: usize) -> Vec<Fr> {
-    // Room for all at once: a vector that grows leaves copies behind, and `x` may be secret.
+    // Allocate once: a vector that grows leaves copies behind, and `x` may be secret.
     let mut out = Vec::with_capacity(n);
     out.extend(std::iter::successors(Some(Fr::ONE), |p| Some(*p * x)).take(n));
     out

@@ -42,7 +42,7 @@ pub(crate) struct Adx(());
 
 impl Adx {
     pub fn detect() -> Option<Self> {
-        // An emulator that has them wrong goes without: `scripts/emulate_ifma.sh`.
+        // Bochs emulates ADX wrongly, so `scripts/emulate_ifma.sh` turns it off.
         let has = cfg!(not(without_adx))
             && is_x86_feature_detected!("bmi2")
             && is_x86_feature_detected!("adx");

@@ -6,8 +6,7 @@
 //! `ifma`, four or eight in floating-point limbs on `avx2` and `avx512`. It offers only whole-slice operations, so
 //! that each can be compiled for the backend's target features. All backends give bit-identical results.
 
-// `float_limbs` is compiled for vectors of two widths: instructions are chosen for functions, and functions that
-// are generic over vectors would all have those of one width.
+// `float_limbs` is compiled once per vector width, because target features cannot depend on a type parameter.
 #![allow(clippy::duplicate_mod)]
 
 #[cfg(all(target_arch = "aarch64", not(miri)))]

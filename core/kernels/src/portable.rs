@@ -94,7 +94,7 @@ impl FieldBackend for Portable {
 
     fn add_scaled_integers(self, dst: &mut [Fr], src: &[u64], signed: bool, c: Fr) {
         let shifted = c * Fr::from(1u128 << 64);
-        // By the sign, which a branch would often guess wrong.
+        // Branch-free, because the sign is unpredictable.
         let factors = [shifted, -shifted].map(|c| IntegerFactor::new(FrMod::raw(&c)));
         for (d, x) in zip(dst, src) {
             let negative = u64::from(signed) & (x >> 63);

@@ -43,7 +43,7 @@ fn transform(rows: &mut [G1Affine], size: usize, task: &Task) -> Result<()> {
         let factors = powers.iter().map(|power| *power * factor);
         factors.map(|x| Multiplier::new::<Config>(&x)).collect()
     };
-    // Whatever leaves the first block of a level takes the factor `1/size` with it; so at last one row is without.
+    // Rows are scaled by `1/size` as they leave the first block of a level, so only one row is left to scale.
     let first = multipliers(Domain::of(size).twiddles.len_inv);
     let others = multipliers(Fr::ONE);
     let mut half = size / 2;

@@ -199,7 +199,7 @@ impl<P: FieldBackend> Evaluation<P> {
 
     fn stretch(&self, lane: usize) -> &LaneRun {
         let after = self.stretches.partition_point(|s| s.first <= lane);
-        // The first stretch starts at lane 0.
+        // The first run starts at lane 0.
         &self.stretches[after - 1]
     }
 

@@ -235,7 +235,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         codes.retain(|codes| common(codes) != Some(0));
         let units_of_parts = lookups.units(values.len());
         if !all_known.into_inner() {
-            // The whole sum is to be computed instead.
+            // Fall back to the full MSM.
             self.task.step(units_of_parts)?;
             let scalars = Scalars::Field(&values);
             self.task.expect(values.len() as u64 * units(&scalars));

@@ -378,7 +378,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         if !self.open(&polynomials, &values)? {
             return Err(Error::StatementFalse(self.violation(&grid, &scalars)?));
         }
-        // To overwrite what they hold takes a while.
+        // Zeroising them takes a while.
         grid.into_par_iter().for_each(drop);
         Ok(self.proof)
     }

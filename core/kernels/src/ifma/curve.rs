@@ -93,7 +93,7 @@ impl Adder for Simd {
         points: &[Packed],
         runs: &[(usize, usize)],
     ) -> Vec<(G1Projective, G1Projective)> {
-        // The lanes of a pack take as long as the longest run among them: like goes with like.
+        // A pack takes as long as its longest run, so runs of similar length are packed together.
         let mut order: Vec<usize> = (0..runs.len()).collect();
         order.sort_by_key(|i| runs[*i].1);
         let weigh_eight = |eight: &[usize]| {
@@ -505,7 +505,7 @@ kernels! {
             s.store(&mut scratch.sums[i].before, product);
             product = s.mul::<FqMod>(&product, &d);
         }
-        // No point of the curve has y = 0. Of points that are on none, the sum means nothing.
+        // No point of the curve has y = 0. For points off the curve the result is unspecified.
         let [mut inverse, _] = s.invert_both([product, one]).unwrap_or([one; 2]);
         for i in (0..bundles).rev() {
             let codes = row.codes::<8>(i, row.k).unwrap_or(&NONE);

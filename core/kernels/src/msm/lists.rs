@@ -85,7 +85,7 @@ impl Lists {
         if split.is_some() {
             place_pieces(digits, &sizes, &places, &lengths, pack, &mut codes);
         } else {
-            // The one list of each bucket. Half as long words stay in a nearer cache.
+            // The one list of each bucket. Half-width indices fit in a closer cache.
             let mut next = vec![0u32; count];
             for (bucket, place) in buckets.iter().zip(&places) {
                 next[*bucket as usize] = *place as u32;
