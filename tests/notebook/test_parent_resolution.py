@@ -196,6 +196,9 @@ def test_what_is_typed_in_by_hand_is_made_of_nothing_by_chance(told: Notebook, d
 def test_tables_from_files_that_tell_their_origin_have_one(told: Notebook, code: str, said: str) -> None:
     told.run(TYPED + "later = s.assign(price=s.price + 50)\nlater.zkp.commit()")
     told.run("cities = pd.DataFrame({'shop': list('abc'), 'city': list('xyx')})\ncities.zkp.commit()")
+    told.run(
+        "zkp.set_disclosure(label_rows=1)"
+    )  # a pivot names its columns after values that few rows hold here
     # Silent cells are not remembered.
     told.shell.run_cell(f"table = {code}.rename(columns=str)", silent=True)
     told.shell.run_cell(

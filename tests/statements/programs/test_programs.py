@@ -236,7 +236,6 @@ def test_tables_of_different_set_ups_do_not_meet() -> None:
         ({"depth": 8, "n_rows": 6000}, "a depth that is not that of its rows"),
         ({"depth": 32768}, "a depth that is not that of its rows"),
         ({"depth": 8}, "a depth that is not that of its rows"),
-        ({"n_rows": 0}, "a depth that is not that of its rows"),
     ],
 )
 def test_records_that_describe_no_table_are_refused(change: dict[str, int], words: str) -> None:
@@ -244,6 +243,13 @@ def test_records_that_describe_no_table_are_refused(change: dict[str, int], word
     record = subject.record.model_copy(update=change)
     with pytest.raises(StatementError, match=words):
         claims.sum("x").state(replace(subject, record=record))
+
+
+def test_no_sum_is_proven_of_a_table_without_rows() -> None:
+    subject = committed(FRAME)
+    statement = claims.sum("x").state(subject)
+    with pytest.raises(StatementError, match="has no rows"):
+        statement.programs({subject.dataset_id: subject.record.model_copy(update={"n_rows": 0})})
 
 
 def test_records_whose_commitments_are_not_those_of_their_types_are_refused() -> None:
