@@ -57,7 +57,7 @@ def table_depth(n_rows: int) -> int:
         return MIN_DEPTH if n_rows <= MAX_SMALL_ROWS else MAX_DEPTH
     raise SetupError(
         f"A table of {n_rows:,} rows is larger than the largest grid.",
-        why=f"A set-up of this version holds {MAX_ROWS:,} rows.",
+        why=f"A setup of this version holds {MAX_ROWS:,} rows.",
         todo="Commit it in parts.",
     )
 
@@ -111,7 +111,7 @@ def chosen() -> str | None:
         return None
     if not (setups_folder() / wanted / "vk").exists():
         raise SetupError(
-            f"The set-up {wanted[:16]} is in use, but not installed.",
+            f"The setup {wanted[:16]} is in use, but not installed.",
             todo="Install it again with `zkp ceremony use FILE`, or go back with `zkp ceremony use dev`.",
         )
     return wanted
@@ -165,7 +165,7 @@ def current_srs(
         most, depths = srs.grids
         if depth not in depths or lanes > most:
             raise SetupError(
-                f"The set-up in use holds tables of {most_rows(most, depths):,} rows at most.",
+                f"The setup in use holds tables of {most_rows(most, depths):,} rows at most.",
                 todo="Begin a larger ceremony, go back with `zkp ceremony use dev`, or commit the table in parts.",
             )
         srs.prepare(depth, lanes, progress)
@@ -174,7 +174,7 @@ def current_srs(
         raise ProvingInterrupted("Making the set-up was stopped.", todo="Run it again to go on.") from error
     except (_core.CoreError, OSError) as error:
         raise SetupError(
-            "The set-up cannot be used.",
+            "The setup cannot be used.",
             why=str(error),
             todo=f"See that {folder} can be written and has room, or name another folder in ZKP_NB_CACHE.",
         ) from error

@@ -267,7 +267,7 @@ def test_a_project_has_its_folder_for_itself(here: Path, capsys: pytest.CaptureF
     assert run(["log", "--project", "."]) == 1
     assert "There is no project in" in capsys.readouterr().err
     assert run(["commit", "loans.csv", "--project", "."]) == 1
-    assert "other things" in capsys.readouterr().err
+    assert "other files" in capsys.readouterr().err
     assert sorted(here.iterdir()) == before
     (here / "empty").mkdir(mode=0o755)
     assert run(["log", "--project", "empty"]) == 1

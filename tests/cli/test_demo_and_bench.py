@@ -88,7 +88,7 @@ def test_the_bench_says_which_kernels_ran(capfd: pytest.CaptureFixture[str]) -> 
     assert run([*command, "portable"]) == 0
     assert json.loads(capfd.readouterr().out)["kernels"] == "portable"
     assert run([*command, "none such"]) == 1
-    assert "cannot take the path none such" in capfd.readouterr().err
+    assert "does not support the backend none such" in capfd.readouterr().err
 
 
 def test_a_name_of_no_kernels_is_passed_over_aloud_and_once() -> None:

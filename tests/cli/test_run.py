@@ -312,7 +312,7 @@ def test_a_script_runs_without_a_project(here: Path, monkeypatch: pytest.MonkeyP
     )
     done = _zkp_run("copies.py")
     assert done.stdout == "done\n"
-    assert done.stderr.startswith(f"Note: Nothing was followed. No project can begin in {here}")
+    assert done.stderr.startswith(f"Note: Nothing was followed. A project cannot be created in {here}")
     assert len(done.stderr.splitlines()) == 1
 
 

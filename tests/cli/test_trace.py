@@ -203,7 +203,7 @@ def test_a_table_called_as_the_id_of_another_is_not_that_one(
     assert f"`{name} {false.id[:8]}`" in str(trace)
     assert trace.came_from("adults", false.id[:16])
     for other in (name, false.id[:15]):  # an id that begins with fewer digits of another is soon found
-        with pytest.raises(ZkpError, match="No receipt that verifies speaks of a table"):
+        with pytest.raises(ZkpError, match="No valid receipt mentions a table"):
             trace.came_from("adults", other)
 
 
@@ -241,7 +241,7 @@ def test_in_python() -> None:
     assert trace
     assert [table.name for table in trace.sources] == ["loans"]
     assert trace.came_from("adults", "loans")
-    with pytest.raises(ZkpError, match="No receipt that verifies speaks of a table `train`"):
+    with pytest.raises(ZkpError, match="No valid receipt mentions a table `train`"):
         trace.came_from("train", "loans")
     Path("empty").mkdir()
     with pytest.raises(ZkpError, match="There are no receipts in empty"):

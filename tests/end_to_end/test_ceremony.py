@@ -131,7 +131,7 @@ def test_a_key_does_not_choose_its_makers(world: World) -> None:
         assert other != key
         verdict = verify(with_key(world.receipt, other))
         assert not verdict
-        assert "not that of the set-up" in verdict.failure
+        assert "not that of the setup" in verdict.failure
 
 
 def test_the_file_says_who_took_part(world: World, capsys: pytest.CaptureFixture[str]) -> None:
@@ -195,7 +195,7 @@ def test_what_cannot_be_done_is_said(
     damaged.write_bytes(content)
     for arguments, complaint in (
         (["begin", str(world.file), "--name", "Eve"], "is there already"),
-        (["begin", str(tmp_path / "new"), "--name", "Eve", "--rows", "99999999"], "No set-up holds tables"),
+        (["begin", str(tmp_path / "new"), "--name", "Eve", "--rows", "99999999"], "No setup holds tables"),
         (["begin", str(tmp_path / "new"), "--name", " ", "--rows", "9"], "name has 1 to 100 bytes"),
         (
             ["begin", str(tmp_path / "new"), "--name", "Eve", "--rows", "9", "--ptau", str(damaged)],

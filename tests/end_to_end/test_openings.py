@@ -115,7 +115,7 @@ def test_openings_of_other_tables_and_damaged_ones(given: Any, tmp_path: Path) -
     assert Opening.read(data) == Opening.read(data.replace(b"\n", b"\r\n") + b"\n") == opening
     elsewhere = opening.model_copy(update={"dataset": "0" * 64})
     for wrong, words in (
-        (elsewhere, "does not speak of the table"),
+        (elsewhere, "does not mention the table"),
         (data[:-9], "damaged"),
         (data.replace(b'"version":2', b'"version":1'), "damaged"),
         (b"", "damaged"),
@@ -167,7 +167,7 @@ def test_another_set_up_is_not_crossed(given: Any, tmp_path: Path, monkeypatch: 
     monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
     project = Project(tmp_path / "project")
     assert verify(receipt, table=LOANS, opening=opening).ok, "whoever has no bases can check"
-    with pytest.raises(SetupError, match="under another set-up"):
+    with pytest.raises(SetupError, match="under another setup"):
         project.adopt(LOANS, receipt, opening)
     project.close()
 

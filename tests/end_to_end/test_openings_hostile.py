@@ -130,7 +130,7 @@ def test_a_table_of_the_provers_own_is_none_that_the_receipt_speaks_of(project: 
     opening = Opening(dataset=witness, seed=held.seed.hex(), proof=project._prover.open(held).hex())
     opening.check(held.table, names[witness], project._prover.verification_key())
     verdict = verify(receipt, table=held.table, opening=opening)
-    assert "does not speak of the table" in verdict.failure
+    assert "does not mention the table" in verdict.failure
 
 
 def logged(project: Project, **changes: Any) -> tuple[Any, Opening]:
@@ -151,7 +151,7 @@ def logged(project: Project, **changes: Any) -> tuple[Any, Opening]:
         ({"depth": 1024}, "names a depth that is not that of its rows"),
         ({"n_rows": 2**50}, "rows"),
         ({"columns": ()}, "has no columns"),
-        ({"labels": MADE_FOR_A_PROOF}, "does not speak of the table"),
+        ({"labels": MADE_FOR_A_PROOF}, "does not mention the table"),
         ({"name": "x` is yours. `y"}, "is yours. \\x60y`. At least one value"),
     ],
 )

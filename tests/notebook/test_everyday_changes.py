@@ -714,7 +714,7 @@ def test_a_committed_frame_may_be_scaled_in_place(sales: Notebook) -> None:
         ("out = sales.assign(last=sales.age.rolling(3).sum())", "Column 'age' has nulls"),
         (
             "out = sales.assign(n=sales.groupby('state').cumcount(), week=sales.groupby('state').price.shift(-7))",
-            "Within keys, columns are shifted by one row, and 'week' is by 7.",
+            "Within groups, only a shift by one row can be proven, and 'week' is shifted by 7.",
         ),
         ("out = pl.from_pandas(sales).group_by('grade').len()", "before: drop_nulls('grade')."),
         (

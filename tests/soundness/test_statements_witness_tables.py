@@ -72,5 +72,5 @@ def test_a_hidden_table_has_no_other_columns(name: str, at: int) -> None:
     record = records[statement.witnesses[at]]
     wider = with_columns(record, *record.columns, record.columns[-1].model_copy(update={"name": "b"}))
     named = [*statement.witnesses[:at], wider.id, *statement.witnesses[at + 1 :]]
-    with pytest.raises(StatementError, match="The hidden table of the"):
+    with pytest.raises(StatementError, match="The witness table"):
         parse(statement.document() | {"witnesses": named}).programs(records | {wider.id: wider})

@@ -164,7 +164,7 @@ def test_select_and_take() -> None:
     assert table.take([1]).column("b").nullable
     with pytest.raises(TableError, match="no column 'c'"):
         table.select(["c"])
-    with pytest.raises(TableError, match="each column once"):
+    with pytest.raises(TableError, match="names a column twice"):
         table.select(["a", "a"])
     for rows in ([], [3], [-1], [0.5], [[0]], [True], [False] * 3):
         with pytest.raises(TableError, match="positions"):

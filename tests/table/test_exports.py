@@ -63,7 +63,7 @@ def test_whoever_hands_over_arrow_is_a_frame(made: Callable[[pa.Table], Any]) ->
 def test_a_stream_is_read_once() -> None:
     stream = pa.table(FRAME).to_reader()
     from_frame(stream)
-    with pytest.raises(TableError, match=r"no rows, or no more.*stream.read_all"):
+    with pytest.raises(TableError, match=r"no rows, or was already consumed.*stream.read_all"):
         from_frame(stream)
 
 

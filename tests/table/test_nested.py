@@ -143,5 +143,5 @@ def test_fields_without_a_value_are_no_data() -> None:
 
 
 def test_no_constant_is_compared_with_them() -> None:
-    with pytest.raises(TableError, match="with no constant"):
+    with pytest.raises(TableError, match="cannot be compared with a constant"):
         ColumnType("nested").encode_scalar([1])

@@ -140,7 +140,8 @@ def run_bench(
             line = min(lines, key=lambda line: line.prove_s or line.commit_s)
             if kernels not in (None, line.kernels):
                 raise ZkpError(
-                    f"This processor cannot take the path {kernels}.", todo=f"It takes {line.kernels}."
+                    f"This processor does not support the backend {kernels}.",
+                    todo=f"It takes {line.kernels}.",
                 )
             click.echo(json.dumps(asdict(line)) if as_json else _written(line))
     return 1 if failed else 0

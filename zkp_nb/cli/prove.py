@@ -59,7 +59,7 @@ def prove(
         claims.append(catalogue.filter(where))
     if len(children) > 1 and claims:
         raise StatementError(
-            "A claim is about one table; several are named.",
+            "Several tables are named, but a claim is about one table.",
             todo="Leave out the claims to prove a split, or prove them one file at a time.",
         )
     first, *others = [reading.read(each, [*children, *parents]) for each in children]

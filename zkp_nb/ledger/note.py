@@ -55,7 +55,7 @@ class VerifierKey:
     def __post_init__(self) -> None:
         if not _NAME.fullmatch(self.name):
             raise NoteError(
-                "The name of a log key is empty, or holds a space, a plus or a sign that is not ASCII."
+                "The name of a log key is empty, or holds a space, a plus or a non-ASCII character."
             )
         if len(self.public) != 32:
             raise NoteError("An Ed25519 public key is 32 bytes long; this one is not.")
@@ -77,7 +77,7 @@ class VerifierKey:
         """
         parts = vkey.split("+", 2)
         if len(parts) != 3:
-            raise NoteError("A log key is written as name+id+base64; this text is not.")
+            raise NoteError("The log key is not of the form name+id+base64.")
         name, key_id, encoded = parts
         material = decode_base64(encoded, "the log key")
         if material[:1] != ED25519:
@@ -178,7 +178,7 @@ class Checkpoint:
         """
         lines = text.split("\n")
         if len(lines) != 4 or lines[3] or not lines[0]:
-            raise NoteError("A checkpoint has three lines: origin, size, root. This text has not.")
+            raise NoteError("The checkpoint does not have its three lines: origin, size, root.")
         origin, size, encoded = lines[:3]
         canonical = size == "0" or not size.startswith("0")
         if not (size.isascii() and size.isdigit() and canonical and len(size) <= _MAX_SIZE_DIGITS):

@@ -148,7 +148,7 @@ class ReceiptFile(Document):
     @model_validator(mode="after")
     def _versioned(self) -> Self:
         if self.version != max(entry.version for entry in self.entries):
-            raise LedgerError("The version of a receipt is the highest version of its entries.")
+            raise LedgerError("The receipt's version is not the highest version of its entries.")
         return self
 
     @classmethod
@@ -345,7 +345,7 @@ class ReceiptFile(Document):
         srs_id = sha256_hex(decode_base64(self.verification_key, "the verification key"))
         if any(record.srs_id != srs_id for record in records.values()):
             raise ReceiptError(
-                "The verification key in the receipt is not that of the set-up that its datasets name.",
+                "The verification key in the receipt is not that of the setup that its datasets name.",
                 why="Its hash is not their srs_id.",
             )
 

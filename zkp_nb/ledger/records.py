@@ -222,7 +222,7 @@ class ColumnRecord(Document):
     def _canonical_parts(cls, value: dict[str, str]) -> dict[str, str]:
         if not value or not set(value) <= set(COMMITMENT_PARTS):
             allowed = ", ".join(COMMITMENT_PARTS)
-            raise LedgerError(f"The commitments of a column are labelled by some of {allowed}.")
+            raise LedgerError(f"The labels of a column's commitments must be among {allowed}.")
         return {part: check_hex32(value[part], "A commitment") for part in COMMITMENT_PARTS if part in value}
 
 
@@ -254,7 +254,7 @@ class DatasetRecord(Document):
     def _printable_name(cls, value: object) -> str:
         if not isinstance(value, str) or not 1 <= len(value) <= MAX_NAME or not is_printable(value):
             raise LedgerError(
-                f"The name of a dataset is text of 1 to {MAX_NAME} characters, all printable.",
+                f"The name of a dataset must be a string of 1 to {MAX_NAME} characters, all printable.",
                 todo="Choose a shorter, plainer name.",
             )
         return value
@@ -294,7 +294,7 @@ def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
         LedgerError: the statement is not of the form every statement has.
     """
     if not isinstance(statement.get("version"), int) or not isinstance(statement.get("kind"), str):
-        raise LedgerError("A statement must have a version and a kind; this one has not.")
+        raise LedgerError("The statement lacks a version or a kind.")
     named = {}
     for role in ROLES:
         ids = statement.get(role, [])

@@ -98,7 +98,7 @@ class ZkpMagics(Magics):
         frames = [self._variable(name) for name in names]
         if len(frames) > 1 and wanted:
             raise StatementError(
-                "A claim is about one frame; several are named.",
+                "Several frames are named, but a claim is about one frame.",
                 todo="Leave out the claims to prove a split, or prove them one frame at a time.",
             )
         parents = [self._variable(name) for name in given.parents]
@@ -154,7 +154,7 @@ class ZkpMagics(Magics):
         """Show the newest entries of the log: `%zkp_log 20`."""
         given = _read(self.zkp_log, line)
         if given.limit < 1:
-            raise ZkpError("A number of entries is at least 1.")
+            raise ZkpError("The number of entries to show must be at least 1.")
         return self._shown(LogView(session.project().log(given.limit)))
 
     @no_var_expand
@@ -176,7 +176,7 @@ class ZkpMagics(Magics):
         """Run the cell as a SQL query over the notebook's frames: `%%zkp_sql result`."""
         name = _read(self.zkp_sql, line).result
         if name is not None and not name.isidentifier():
-            raise ZkpError(f"{name} is no name for a variable.", todo="Write %%zkp_sql result.")
+            raise ZkpError(f"{name} is not a valid variable name.", todo="Write %%zkp_sql result.")
         result = sql(cell)
         if name is not None:
             self._shell.user_ns[name] = result

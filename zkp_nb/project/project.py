@@ -355,11 +355,11 @@ class Project:
         file, held = read_receipt(receipt), Opening.read(opening)
         verdict = verify(file, table=frame, opening=held)
         if not verdict:
-            raise ReceiptError("The table is not taken up.", why=verdict.failure)
+            raise ReceiptError("The table cannot be imported.", why=verdict.failure)
         record = file.records()[held.dataset]
         if record.srs_id != srs_id_of(self._prover.verification_key()):
             raise SetupError(
-                f"`{record.name}` was committed under another set-up, and proofs do not cross from one to another.",
+                f"`{record.name}` was committed under another setup, and a proof cannot combine setups.",
                 todo="Work on the same ledger server (zkp.connect), or commit the frame yourself.",
             )
         self._tables.adopt(frame, record, bytes.fromhex(held.seed))
@@ -590,7 +590,7 @@ class Project:
         if isinstance(frame, Dataset):
             if frame.id not in self._tables:
                 raise VaultError(
-                    f"The data of `{frame.name}` are not at hand.", todo="Load the frame and commit it again."
+                    f"The data of `{frame.name}` are not loaded.", todo="Load the frame and commit it again."
                 )
             return frame.id
         return self._commit(frame)[0].id
@@ -740,7 +740,7 @@ def _begin(folder: Path) -> None:
         others = folder.exists() and any(each.name != ".gitignore" for each in folder.iterdir())
         if others and not is_project(folder):  # another process may have begun it just now
             raise VaultError(
-                f"No project can begin in {folder}, as other things are there.",
+                f"A project cannot be created in {folder}, which holds other files.",
                 why="Its folder holds private keys, and is for it alone.",
                 todo=f"Name a new folder, such as {folder / '.zkp'}.",
             )

@@ -164,12 +164,12 @@ class Trace:
         if found:
             ids = " and ".join(each.id for each in found)
             raise ZkpError(
-                f"{called} can be each of {len(found)} tables: {ids}.",
+                f"{called} is ambiguous: it matches {len(found)} tables: {ids}.",
                 why="Names are their owners' words, and say nothing of what is in a table.",
                 todo="Name one by its id.",
             )
         raise ZkpError(
-            f"No receipt that verifies speaks of a table {called}.",
+            f"No valid receipt mentions a table {called}.",
             todo="Add the receipt that does, or name a table by its id.",
         )
 

@@ -125,7 +125,7 @@ def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
 def _grids(rows: int) -> tuple[int, list[int]]:
     """Lanes and depths of the smallest set-up for tables of so many rows."""
     if not 0 < rows <= MAX_ROWS:
-        raise SetupError(f"No set-up holds tables of {rows:,} rows.", why=f"The largest have {MAX_ROWS:,}.")
+        raise SetupError(f"No setup holds tables of {rows:,} rows.", why=f"The largest have {MAX_ROWS:,}.")
     if rows <= MAX_SMALL_ROWS:
         return _FEWEST_LANES, [MIN_DEPTH]
     lanes = _FEWEST_LANES
@@ -186,4 +186,4 @@ def _translated() -> Iterator[None]:
             "The ceremony does not hold.", why=str(error), todo="Ask for the file again."
         ) from None
     except _core.CoreError as error:
-        raise SetupError("That cannot be done with this ceremony.", why=str(error)) from None
+        raise SetupError("This ceremony does not allow the operation.", why=str(error)) from None

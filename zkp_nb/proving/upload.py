@@ -77,7 +77,7 @@ def send_table(
             if offset == length:
                 sent(length)
                 return
-    raise LedgerError("The upload does not arrive whole.", todo="Check the network, then run it again.")
+    raise LedgerError("The upload arrived incomplete.", todo="Check the network, then run it again.")
 
 
 def _offset(http: Http, path: str, waiting: Callable[[], None]) -> int:

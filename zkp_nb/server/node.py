@@ -184,16 +184,16 @@ class Node:
         """
         wanted = {record.srs_id for record in records.values()}
         if len(wanted) != 1:
-            raise SetupError("The datasets of the statement were committed under different set-ups.")
+            raise SetupError("The datasets of the statement were committed under different setups.")
         (srs_id,) = wanted
         key = submitted if submitted is not None else self.state.verification_key(srs_id)
         if key is None:
             raise SetupError(
-                "The verification key of the entry's set-up is not known here.",
+                "The verification key of the entry's setup is not known here.",
                 todo="Send it with the entry.",
             )
         if srs_id_of(key) != srs_id:
-            raise SetupError("The verification key is not that of the set-up which the records name.")
+            raise SetupError("The verification key is not that of the setup which the records name.")
         started = time.perf_counter()
         self.verify(entry, records, key, self.ledger.id)
         self.metrics.verification.observe(time.perf_counter() - started)

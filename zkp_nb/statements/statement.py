@@ -160,7 +160,7 @@ class Statement(DocumentModel):
             return self
         inputs, least, most = self.shape
         if len(self.inputs) != inputs or not least <= len(self.outputs) <= most:
-            raise StatementError(f"A statement of kind {self.kind!r} does not name that many datasets.")
+            raise StatementError(f"A statement of kind {self.kind!r} names the wrong number of datasets.")
         if len(set(self.outputs)) != len(self.outputs):
             # `a` and `a` are not two parts of a split.
             raise StatementError("A statement names an output twice.")
@@ -399,7 +399,7 @@ def compiled(source: _Source, layouts: tuple[Layout, ...]) -> Compiled:
     if said != list(range(len(tasks))) or not all(layout.tasks for layout in layouts):
         raise StatementError("The programs do not say what the statement says, each part of it once.")
     if not {layout.limb_bits for layout in layouts}.issubset(source.limb_widths):
-        raise StatementError("There are no ranges with limbs of that width beside such tables.")
+        raise StatementError("The limb width of the range checks is not available for these tables.")
     programs = []
     for layout in layouts:
         builder = empty.other(layout.limb_bits)
@@ -444,7 +444,7 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
         StatementError: the kind is unknown, or the document is not one that this version writes.
     """
     if not isinstance(document, Mapping):
-        raise StatementError("A statement is a JSON object; this is none.")
+        raise StatementError("The statement is not a JSON object.")
     kind = document.get("kind")
     if document.get("version") != VERSION or not isinstance(kind, str) or kind not in MODULE_OF:
         raise UnknownStatement(
@@ -454,7 +454,7 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
         )
     sections = [document.get("parameters"), document.get("results")]
     if not all(isinstance(section, Mapping) for section in sections):
-        raise StatementError("A statement has parameters and results; this one lacks them.")
+        raise StatementError("The statement lacks its parameters or results.")
     fields = {role: document[role] for role in ROLES if role in document}
     for section in sections:
         fields |= section  # type: ignore[arg-type]

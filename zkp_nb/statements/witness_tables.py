@@ -47,7 +47,7 @@ class WitnessTables:
         assert statement.witnesses == self.ids
         commit = self._subject.commit
         if commit is None and self._tried:
-            raise StatementError("This claim needs a table of its own, and there is nothing that commits it.")
+            raise StatementError("This claim needs a witness table, and there is no project to commit it in.")
         statement.programs(records_of(self._subject, *others, *self._tried))
         if commit is None:
             return statement

@@ -49,7 +49,7 @@ def exported(obj: Any) -> pa.Table:
         ) from None
     if not table.num_rows and hasattr(type(obj), "read_all"):
         raise TableError(
-            f"The {type(obj).__name__} has no rows, or no more.",
+            f"The {type(obj).__name__} has no rows, or was already consumed.",
             why="A stream can be read once.",
             todo="Keep what it has: table = stream.read_all().",
         )

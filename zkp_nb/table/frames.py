@@ -196,13 +196,16 @@ def _check_names(names: list[Any]) -> None:
 def _check_mapping(argument: str, declared: object, example: str) -> None:
     if declared is not None and not isinstance(declared, Mapping):
         raise TableError(
-            f"The {argument} are declared for each column by its name.", todo=f"Write {argument}={example}."
+            f"The {argument} must be given as a mapping from column names.",
+            todo=f"Write {argument}={example}.",
         )
 
 
 def _check_declared(declared: Collection[str], names: list[str]) -> None:
     if isinstance(declared, (str, bytes)):
-        raise TableError("Nullable columns are given as a list of names.", todo='Write nullable=["name"].')
+        raise TableError(
+            "Nullable columns must be given as a list of names.", todo='Write nullable=["name"].'
+        )
     for name in declared:
         if name not in names:
             raise TableError(

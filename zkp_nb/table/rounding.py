@@ -61,7 +61,7 @@ def rounded(column: Column, target: ColumnType) -> Column:
             the type.
     """
     if column.type.kind not in ("int", "decimal", "float64") or column.type.wide:
-        raise TableError(f"Column {column.name!r} is {column.type.describe()}, which is not rounded.")
+        raise TableError(f"Column {column.name!r} is {column.type.describe()}, which cannot be rounded.")
     codes, null, scale = as_floats(column), column.null, target.scale or 0
     values = float_values(codes)
     values = values if null is None else np.where(null, 0.0, values)

@@ -48,7 +48,7 @@ def encode_hashed(type_: ColumnType, value: object) -> tuple[int, int]:
     """(head, tail) of a text or byte string."""
     if type_.kind == "nested":
         raise TableError(
-            "Lists and records are compared with each other, and with no constant.",
+            "Lists and records cannot be compared with a constant.",
             why="They are committed as hashes of all that they hold.",
             todo="Make a column of what is looked for first.",
         )
@@ -281,7 +281,7 @@ def _duration_ns(value: object) -> int | None:
 
 def _numpy_time(kind: str, cell: int, unit: str) -> object:
     if not -(2**63) < cell < 2**63:
-        raise TableError("The time lies outside of what any calendar here can show.")
+        raise TableError("The time is outside the supported range.")
     return np.array([cell], f"{kind}[{unit}]")[0]
 
 

@@ -103,7 +103,7 @@ class Table:
         """
         wanted = list(names)
         if not wanted or len(set(wanted)) != len(wanted):
-            raise TableError("A selection names at least one column, and each column once.")
+            raise TableError("The selection names no column, or names a column twice.")
         return Table(self.n_rows, tuple(self.column(name) for name in wanted))
 
     def take(self, rows: npt.ArrayLike) -> Table:
@@ -118,7 +118,7 @@ class Table:
         positions = index.dtype.kind in "iu" and index.ndim == 1 and index.size > 0
         if not positions or int(index.min()) < 0 or int(index.max()) >= self.n_rows:
             raise TableError(
-                "Rows are taken by positions from 0 or by a mask of all rows, and at least one is.",
+                "The row selection is empty, out of range, or neither positions from 0 nor a mask of all rows.",
                 todo="Check the positions, or the filter that they come from.",
             )
         return Table(int(index.size), tuple(each.take(index) for each in self.columns))

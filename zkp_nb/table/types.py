@@ -74,17 +74,17 @@ class ColumnType:
                 raise TableError(f"A column of type {self.kind} has no {field}.")
         widths = _INT_BITS if self.kind == "int" else _DECIMAL_BITS
         if "bits" in used and (type(self.bits) is not int or self.bits not in widths):
-            raise TableError(f"The width of {self.kind} is one of {', '.join(map(str, widths))} bits.")
+            raise TableError(f"The width of {self.kind} must be one of {', '.join(map(str, widths))} bits.")
         if "signed" in used and type(self.signed) is not bool:
-            raise TableError(f"A column of type {self.kind} is signed or not; this one does not say.")
+            raise TableError(f"The column type {self.kind} does not say whether it is signed.")
         if "scale" in used and (type(self.scale) is not int or not 0 <= self.scale <= MAX_SCALE):
-            raise TableError(f"The scale of a decimal is an integer from 0 to {MAX_SCALE}.")
+            raise TableError(f"The scale of a decimal must be an integer from 0 to {MAX_SCALE}.")
         if "unit" in used and self.unit not in UNITS:
-            raise TableError(f"The unit of a {self.kind} is one of {', '.join(UNITS)}.")
+            raise TableError(f"The unit of a {self.kind} must be one of {', '.join(UNITS)}.")
         if self.zone is not None and (type(self.zone) is not str or not _ZONE.fullmatch(self.zone)):
-            raise TableError("The zone of a timestamp is the name of a time zone, or absent.")
+            raise TableError("The zone of a timestamp must be the name of a time zone, or absent.")
         if self.rounded not in (None, True):
-            raise TableError("A decimal is rounded, or does not speak of it.")
+            raise TableError("The `rounded` field of a decimal must be true or absent.")
 
     # -- the types that occur in practice, by name
 

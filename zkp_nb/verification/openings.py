@@ -81,7 +81,8 @@ class Opening(Document):
         body, _, digest = _as_utf8(data).rstrip().replace(b"\r\n", b"\n").rpartition(b"\n")
         if len(data) > _MAX_BYTES or digest.decode("latin-1") != sha256_hex(body):
             raise ReceiptError(
-                "The opening is damaged, or it is none.", todo="Ask for it again from whoever gave it to you."
+                "The opening is damaged, or the file is not an opening.",
+                todo="Ask for it again from whoever gave it to you.",
             )
         try:
             return cls.model_validate_json(body)

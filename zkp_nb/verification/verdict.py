@@ -194,7 +194,7 @@ def _verify_entry(
     statement = parse(entry.statement, written)
     srs_id = srs_id_of(verification_key)
     if any(record.srs_id != srs_id for record in records.values()):
-        raise SetupError("A dataset was committed under another set-up than the verification key at hand.")
+        raise SetupError("A dataset was committed under another setup than the verification key at hand.")
     _verify_proofs(entry, statement, records, verification_key, context, verifier)
     verified = [] if verified is None else verified
     for proof in entry.type_proofs:
@@ -507,13 +507,13 @@ def _check_held(
 
     if table is None or opening is None:
         raise ReceiptError(
-            "A table is checked with its opening, and an opening with its table.",
+            "A table and its opening must be given together.",
             todo="Ask whoever gave you the table for its .opening file.",
         )
     held = Opening.read(opening)
     record = records.get(held.dataset)
     if record is None or record.id not in document.spoken_of or record.made_for_a_proof:
-        raise ReceiptError("The receipt does not speak of the table that the opening is of.")
+        raise ReceiptError("The receipt does not mention the table that the opening belongs to.")
     note = held.check(table, record, _verification_key(document), verifier)
     name = name_of(names_of(records), record.id)
     return f"Your table is {name}: {shape_of(record)}.{_rounding_words(record)} {note}".rstrip()
@@ -543,7 +543,7 @@ def _is_known(document: ReceiptFile, checkpoint: Checkpoint) -> bool:
 def _verification_key(document: ReceiptFile) -> bytes:
     if document.verification_key is None:
         raise ReceiptError(
-            "The receipt does not carry the verification key of its set-up.",
+            "The receipt does not carry the verification key of its setup.",
             todo="Ask its maker for one that does.",
         )
     return base64.b64decode(document.verification_key)

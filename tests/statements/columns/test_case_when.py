@@ -139,7 +139,7 @@ def test_what_cannot_stand_in_the_column_is_said() -> None:
     child = committed(SHIFTS.assign(pay=SHIFTS.hours), "paid", [parent])
     for value, why in (
         ("much", "int64"),
-        (None, "has no nulls"),
+        (None, "is not nullable"),
         (col("city"), "compared"),
         (2**70, "int64"),
     ):

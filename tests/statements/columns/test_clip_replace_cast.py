@@ -327,7 +327,7 @@ def test_ends_labels_and_halves_of_several_bins_are_refused(width: int) -> None:
 def test_values_outside_of_all_bins_are_named() -> None:
     with pytest.raises(StatementFalse, match="2 values of column 'k' of `in` are outside of all bins"):
         binned([0, 3], [0])
-    with pytest.raises(StatementError, match="different labels"):
+    with pytest.raises(StatementError, match="labels are not distinct"):
         claimed(binned([0, 2, 5], [0, 1]), labels=(1, 1))
 
 

@@ -114,13 +114,13 @@ def test_other_values_are_false() -> None:
 
 
 def test_what_cannot_be_read() -> None:
-    with pytest.raises(StatementError, match="says nothing in words"):
+    with pytest.raises(StatementError, match="not a string column"):
         read(claims.parsed("n", into="m"), m=range(4))
     with pytest.raises(StatementError, match="No text of"):
         read(claims.parsed())
     with pytest.raises(StatementError, match="More than 16,384 texts"):
         read(claims.parsed("x"), pd.DataFrame({"x": ["1234.56", "7.00"]}), x=[1234.56, 7])
-    with pytest.raises(StatementError, match="those of one column"):
+    with pytest.raises(StatementError, match="exactly one column"):
         claims.parsed("a", "b", formats="{}")
 
 

@@ -130,7 +130,7 @@ def test_what_cannot_be_said() -> None:
     child = committed(TRIPS.assign(hours=[3, 7, 0, 5, 8], speed=[33.3, 35.7, 1.0, 0.0, 4.1]), "out", [parent])
     with pytest.raises(StatementError, match="divisors that are not above 0"):
         claims.quotient("km", "hours", into="speed", digits=1).state(child)
-    with pytest.raises(StatementError, match="is text, and is not scaled, divided"):
+    with pytest.raises(StatementError, match="is text, and cannot be scaled, divided"):
         claims.quotient("name", "hours", into="speed", digits=1).state(child)
     with pytest.raises(StatementError, match="whole number from 0"):
         claims.quotient("km", "hours", into="speed", digits=-1).state(child)

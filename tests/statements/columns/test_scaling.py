@@ -181,7 +181,7 @@ def test_what_is_not_claimed() -> None:
         case_of(FRAME.assign(k=[0, 2, 0, 4, 3]), claims.scaled("k", divide=10, rule="down"))
     with pytest.raises(StatementFalse, match="column 'v'"):
         case_of(FRAME.assign(k=FRAME.k // 10, v=1.0), claims.scaled("k", divide=10, rule="down"))
-    with pytest.raises(StatementError, match="above 0"):
+    with pytest.raises(StatementError, match="divisor is not positive"):
         claims.scaled("k", divide=0)
     with pytest.raises(StatementError, match="finite"):
         claims.scaled("k", divide=float("inf"))

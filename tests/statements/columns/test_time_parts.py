@@ -142,7 +142,7 @@ def test_what_is_not_claimed() -> None:
     with pytest.raises(StatementError, match="from March 1900 to February 2096"):
         part_of("month")
     there = WHEN.assign(when=WHEN.when.dt.tz_localize("Europe/Kyiv"))
-    with pytest.raises(StatementError, match="whose clocks no proof knows"):
+    with pytest.raises(StatementError, match="whose UTC offsets proofs do not support"):
         part_of("hour", there)
 
 

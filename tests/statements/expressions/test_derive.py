@@ -105,7 +105,7 @@ def test_overflow_is_no_result() -> None:
 @pytest.mark.parametrize(
     ("claim", "words"),
     [
-        (claims.derive(total="name + 1"), "Column 'name' is text, with which formulas do not calculate"),
+        (claims.derive(total="name + 1"), "Column 'name' is text, which formulas cannot use"),
         (claims.derive(total="1 + 1"), "names no column"),
         (claims.derive(missing="price"), "has no column 'missing'"),
         (claims.derive(total="price * ratio"), "is float64"),
@@ -209,7 +209,7 @@ def test_python_writes_times_and_durations_alike() -> None:
     assert "left + timedelta(seconds=1.5)" in case.sentence
     since = committed(TRIPS.assign(due=TRIPS.left - pd.Timestamp("2024-01-01")), "out", [parent])
     assert Case(claims.derive("due", col("left") - datetime(2024, 1, 1)), since).holds()
-    with pytest.raises(StatementError, match="is no time"):
+    with pytest.raises(StatementError, match="is not a valid time"):
         claims.derive("due", col("left") - "2024-soon").state(since)
     later = committed(TRIPS.iloc[[0, 3]], "later", [parent])
     assert Case(claims.filter(col("left") - timedelta(days=1) > datetime(2024, 1, 1)), later).statement

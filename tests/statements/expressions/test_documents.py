@@ -273,7 +273,7 @@ def test_classes_of_a_table_without_rows() -> None:
     for each in document["results"]["classes"]:
         each["counts"] = [0, 1]
     document["inputs"] *= 2
-    with pytest.raises(StatementError, match="counted has rows"):
+    with pytest.raises(StatementError, match="counts of a table are all 0"):
         parse(document)
 
 
@@ -284,5 +284,5 @@ def test_documents_with_fewer_values_than_columns_or_bins() -> None:
         parse(document)
     document = claims.histogram("age", [0, 20, 70]).state(PARENT).document()
     document["results"]["counts"].pop()
-    with pytest.raises(StatementError, match="a count for each"):
+    with pytest.raises(StatementError, match="one count for each"):
         parse(document)

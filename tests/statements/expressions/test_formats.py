@@ -77,7 +77,7 @@ def test_an_example_shows_how_texts_are_read(
 
 
 def test_a_text_has_one_meaning() -> None:
-    with pytest.raises(StatementError, match="mean two things"):  # though one byte cannot hold 300
+    with pytest.raises(StatementError, match="is ambiguous"):  # though one byte cannot hold 300
         Rule(("{}", "30{}"), 0, 300).written(ColumnType.integer(8))
     assert len(Rule(("{}", "{:,}"), 999, 1001).written(CENTS)) == 201 + 101
     for rule in (
@@ -85,7 +85,7 @@ def test_a_text_has_one_meaning() -> None:
         Rule(("%b %y",), "1950-01-01", "2060-12-31"),
         Rule(("%Y",), "2020-01-01", "2020-12-31", missing=("2020",)),
     ):
-        with pytest.raises(StatementError, match="mean two things"):
+        with pytest.raises(StatementError, match="is ambiguous"):
             rule.written(DATES)
 
 
@@ -117,8 +117,8 @@ def test_rules_fit_their_columns() -> None:
     for rule, type_, why in (
         (Rule(("{}",), 0, 1), DATES, "read as numbers is not"),
         (Rule(("%Y",), "2020-01-01", "2021-01-01"), CENTS, "read as dates is not"),
-        (Rule(("%Y%m%d%H",), "2020-01-01", "2020-01-01"), DATES, "has no hours"),
-        (Rule(("%Y", "{}"), 1, 2), CENTS, "as numbers or as dates"),
+        (Rule(("%Y%m%d%H",), "2020-01-01", "2020-01-01"), DATES, "format has hours"),
+        (Rule(("%Y", "{}"), 1, 2), CENTS, "formats are mixed"),
         (Rule(("{}",), 2, 1), CENTS, "wrong order"),
         (Rule(("{}",), "x", 1), CENTS, "not written as"),
         (Rule(("{}",), 0, 1), ColumnType("text"), "is not text"),

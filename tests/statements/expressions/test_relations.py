@@ -209,9 +209,9 @@ def test_selected_nulls_are_refused() -> None:
         ("landed - left > 1", "'1' cannot be compared with 'landed - left'"),
         ("seconds(landed) > 1", "mixes times, durations and numbers"),
         ("landed + left > 1", "mixes times, durations and numbers"),
-        ("3 > 2", "names at least one column"),
+        ("3 > 2", "names no column"),
         ("price > cost", "has no column 'cost'"),
-        ("planned - flown - 1 > 0", "differs by more than 64 bits"),
+        ("planned - flown - 1 > 0", "exceeds 64 bits"),
         ("planned * flown * planned * flown > 0", "too large for a proof"),
     ],
 )

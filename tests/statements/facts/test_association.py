@@ -102,7 +102,7 @@ def test_what_has_no_correlation() -> None:
         claims.correlation("age", "one").state(subject)
     with pytest.raises(StatementError, match="has no sum"):
         claims.correlation("age", "state").state(subject)
-    with pytest.raises(StatementError, match="Two columns or more"):
+    with pytest.raises(StatementError, match="Fewer than two columns"):
         claims.covariance("age").state(subject)
     with pytest.raises(StatementFalse, match="In 1 row of `table` both 'a' and 'b' have values"):
         claims.covariance("a", "b").state(committed(pd.DataFrame({"a": [1, None], "b": [1, 2]})))
@@ -114,7 +114,7 @@ def test_what_has_no_correlation() -> None:
 def test_pairs_are_those_of_the_columns() -> None:
     case = Case(claims.covariance("age", "price"), committed(FRAME))
     case.statement = case.statement.model_copy(update={"columns": ("price", "age")})
-    with pytest.raises(StatementError, match="each pair once"):
+    with pytest.raises(StatementError, match="each pair of columns once"):
         _ = case.programs
 
 

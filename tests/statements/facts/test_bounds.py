@@ -104,7 +104,7 @@ def test_nulls_are_exempt_and_only_nulls() -> None:
     ("column", "low", "high", "words"),
     [
         ("name", "a", "c", "too wide to compare"),
-        ("age", None, None, "at least one side"),
+        ("age", None, None, "Neither a lower nor an upper bound"),
         ("age", 10, 5, "No value of column 'age' can lie"),
         ("age", "x", None, "cannot be compared with a column of int64"),
         ("missing", 0, 1, "has no column 'missing'"),

@@ -110,7 +110,7 @@ def test_a_list_that_contradicts_itself_is_refused_by_its_reader() -> None:
     case.statement = ValueCounts(
         inputs=case.statement.inputs, column="age", values=(ValueCount(value=31, count=3),), nulls=1
     )
-    with pytest.raises(StatementError, match="has no nulls by its record"):
+    with pytest.raises(StatementError, match="is not nullable"):
         _ = case.programs
     with pytest.raises(StatementError, match="greater than 0"):
         ValueCount(value="TX", count=0)

@@ -113,7 +113,7 @@ def test_null_counts_of_columns_without_companion_are_zero_by_the_record() -> No
     assert isinstance(case.statement, NullCounts)
     wrong = case.statement.columns[0].model_copy(update={"nulls": 1})
     case.statement = case.statement.model_copy(update={"columns": (wrong,)})
-    with pytest.raises(StatementError, match="has no nulls by its record"):
+    with pytest.raises(StatementError, match="is not nullable"):
         _ = case.programs
 
 
@@ -155,10 +155,10 @@ def test_text_has_no_sum(claim: claims.Claim) -> None:
 @pytest.mark.parametrize(
     ("claim", "words"),
     [
-        (claims.sum(), "names at least one"),
-        (claims.sum("age", "age"), "each of them once"),
+        (claims.sum(), "No column is named"),
+        (claims.sum("age", "age"), "a column is named twice"),
         (claims.sum("aeg"), "has no column 'aeg'. Its columns are 'age', 'price'"),
-        (claims.variance("age", ddof=2), "ddof is 1"),
+        (claims.variance("age", ddof=2), "ddof must be 1"),
     ],
 )
 def test_malformed_claims(claim: claims.Claim, words: str) -> None:

@@ -224,7 +224,7 @@ def test_columns_that_cannot_be_compared() -> None:
     customers = committed(CUSTOMERS, "customers")
     with pytest.raises(StatementError, match="Cells of different types cannot be compared"):
         Case(claims.in_key("name", customers, "id"), committed(FRAME), customers)
-    with pytest.raises(StatementError, match="as many columns"):
+    with pytest.raises(StatementError, match="different numbers of columns"):
         Case(claims.in_key(["name", "id"], customers, "name"), committed(FRAME), customers)
 
 

@@ -110,7 +110,7 @@ def test_a_row_goes_up_where_it_first_differs(levels: list[int]) -> None:
 
 
 def test_ways_are_as_many_as_columns() -> None:
-    with pytest.raises(StatementError, match="which way it goes"):
+    with pytest.raises(StatementError, match="number of sort directions"):
         claims.sorted_by("a", "b", descending=[True]).state(committed(FRAME))
 
 

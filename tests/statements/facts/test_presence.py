@@ -182,7 +182,7 @@ def test_other_values_or_other_places_are_refused() -> None:
     assert claimed(case, rows=(row(0, 1, 2.5), row(1, 4, 1.25)))
     assert claimed(case, rows=(first, row(2, 1, 2.5)))
     for wrong in ((second, first), (first, first), (first, row(5, 1, 2.5))):
-        with pytest.raises(StatementError, match="each row once"):
+        with pytest.raises(StatementError, match="row numbers are repeated"):
             claimed(case, rows=wrong)
     # Twice row 3 and row 4 taken back, as equal as they are.
     same = of(claims.opening([3], "id", "price"))
@@ -195,7 +195,7 @@ def test_what_cannot_be_shown() -> None:
         of(claims.opening(5))
     with pytest.raises(StatementError, match="hashes alone"):
         claims.opening(0, "name").state(committed(FRAME, "t"))
-    with pytest.raises(StatementError, match="by their numbers"):
+    with pytest.raises(StatementError, match="by their integer positions"):
         of(claims.opening([True]))
     with pytest.raises(StatementError, match="1 to 1,000 rows"):
         of(claims.opening([]))
@@ -237,7 +237,7 @@ def test_what_is_no_dependency() -> None:
         of(claims.determines("zip", "n"), PLACES.assign(zip=pd.array([None] * 6, "string")))
     with pytest.raises(StatementError, match="on both sides"):
         of(claims.determines("zip", ()), PLACES)
-    with pytest.raises(StatementError, match="each of them once"):
+    with pytest.raises(StatementError, match="a column is named twice"):
         of(claims.determines("zip", "zip"), PLACES)
 
 
@@ -268,7 +268,7 @@ def test_a_key_of_the_table_of_keys_is_never_null() -> None:
     case.tables[other.dataset_id] = other.table
     with pytest.raises(StatementError, match="does not have the columns"):
         claimed(case, witnesses=(other.dataset_id,))
-    with pytest.raises(StatementError, match="one table of keys"):
+    with pytest.raises(StatementError, match="one witness table of keys"):
         claimed(case, witnesses=(*case.statement.witnesses, other.dataset_id))
 
 

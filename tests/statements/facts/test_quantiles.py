@@ -113,7 +113,7 @@ def test_a_quantile_among_another_number_of_values_is_refused() -> None:
     assert case.violations(case.witness())
     plain = Case(claims.quantile("age", 0), committed(FRAME))
     plain.statement = plain.statement.model_copy(update={"count": 3})
-    with pytest.raises(StatementError, match="has no nulls by its record"):
+    with pytest.raises(StatementError, match="is not nullable"):
         _ = plain.programs
 
 

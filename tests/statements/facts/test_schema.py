@@ -140,7 +140,7 @@ def test_malformed_schemas() -> None:
         ({"state": (1, 2)}, "Column 'state'"),
         ({"state": ("a", "b")}, "has no bounds here"),
         ({"aeg": None}, "has no column 'aeg'"),
-        ({}, "at least one"),
+        ({}, "No column is named"),
         ({"age": list(range(200))}, "too long for one proof"),
         ({"age": (5, 1)}, "No value of column 'age' can lie"),
     ):

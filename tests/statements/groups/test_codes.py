@@ -75,7 +75,7 @@ def test_other_numbers_are_false(wrong: list[int]) -> None:
 
 
 def test_what_has_no_numbers() -> None:
-    with pytest.raises(StatementError, match="is no whole number"):
+    with pytest.raises(StatementError, match="is not an integer column"):
         coded(list("abacb"))
     with pytest.raises(StatementError, match="has a null in k"):
         coded([-1, -1], "k", pd.DataFrame({"k": pd.array([None, None], "Int64")}))

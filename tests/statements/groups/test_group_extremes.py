@@ -106,7 +106,7 @@ def test_groups_split_invented_or_left_out_are_refused() -> None:
     assert claimed(case, groups=(first, second, GroupRange(key=(3,), counts=(1,), minima=(3,), maxima=(3,))))
     with pytest.raises(StatementError, match="without values"):
         with_group(case, 0, counts=(0,), minima=(None,), maxima=(None,))
-    with pytest.raises(StatementError, match="where it has values"):
+    with pytest.raises(StatementError, match="if it has values"):
         with_group(ends(), 2, minima=(1.5, 5))
 
 

@@ -104,7 +104,7 @@ def test_what_is_no_mean_is_said() -> None:
     ):
         claims.grouped("state", income=("income", "mean")).state(wrong)
     floats = committed(means.assign(income=np.sqrt([2, 3, 5])), "means", [parent], aligned=False)
-    with pytest.raises(StatementError, match="which no exact total is") as caught:
+    with pytest.raises(StatementError, match="cannot hold an exact aggregate") as caught:
         claims.grouped("state", income=("income", "mean")).state(floats)
     assert "scales=" in caught.value.todo
 

@@ -124,7 +124,7 @@ def test_medians_beside_rows() -> None:
     assert len(case.statement.witnesses) == 3
     value = int(output_of(case).table.column("mid").data[0][0])
     assert forged(case, (output_of(case), "mid", "value", 0, value + 1))
-    with pytest.raises(StatementError, match="two tables of their own"):
+    with pytest.raises(StatementError, match="medians need two"):
         claimed(case, witnesses=case.statement.witnesses[:1])
 
 
@@ -132,8 +132,8 @@ def test_medians_beside_rows() -> None:
     ("column", "found", "error", "words"),
     [
         ("income", [50.5, 20, -3], StatementFalse, "1 value of 'mid' in `mids` is not the median of income"),
-        ("income", [50.5, 20.5, None], StatementError, "which no exact total is"),
-        ("income", [np.pi, 20.5, -3], StatementError, "which no exact total is"),
+        ("income", [50.5, 20.5, None], StatementError, "cannot hold an exact aggregate"),
+        ("income", [np.pi, 20.5, -3], StatementError, "cannot hold an exact aggregate"),
         ("paid", [1, 0, 1], StatementError, "true or false, and has no median"),
         ("state", [1, 0, 1], StatementError, "is text, whose cells are too wide"),
         ("none", [1, 0, 1], StatementError, "A group has no values in column 'none', and so no median"),

@@ -116,7 +116,7 @@ def test_what_is_no_quantile_is_said() -> None:
     ):
         claims.grouped("state", top=("income", 0.9)).state(child)
     for share in (0.1234, 1.5, -0.1, 0.0):
-        with pytest.raises(StatementError, match="lies between 0 and 1, and has three digits at most"):
+        with pytest.raises(StatementError, match="must lie between 0 and 1, and have three digits at most"):
             claims.grouped("state", top=("income", share)).state(child)
 
 

@@ -153,7 +153,7 @@ def test_what_is_no_variance_is_said() -> None:
     ):
         claims.grouped("state", income=("income", "var")).state(committed(found, "v", [parent]))
     floats = committed(found.assign(income=np.sqrt([2, 3, 5])), "v", [parent], aligned=False)
-    with pytest.raises(StatementError, match="which no exact total is"):
+    with pytest.raises(StatementError, match="cannot hold an exact aggregate"):
         claims.grouped("state", income=("income", "var")).state(floats)
 
 

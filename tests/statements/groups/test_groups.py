@@ -249,7 +249,7 @@ def test_of_a_group_without_rows_no_mean_or_extreme_is_known() -> None:
         with pytest.raises(StatementFalse, match="are not those of"):
             claims.grouped("k", v=("v", function)).state(child)
         one = Aggregate.model_validate({"name": "v", "function": function, "column": "v"})
-        with pytest.raises(StatementError, match="only sums and numbers are known"):
+        with pytest.raises(StatementError, match="only sums and counts can be proven"):
             GroupTable(
                 inputs=(parent.dataset_id,),
                 outputs=(child.dataset_id,),
@@ -402,7 +402,7 @@ def test_values_that_are_null_have_no_extreme() -> None:
     assert forged(case, (output, "lo", "value", 0, 0))
     none = frame.assign(v=pd.array([None, None, 5], "Int32"))
     empty = none.groupby("k").agg(lo=("v", "min"), n=("v", "count")).reset_index()
-    with pytest.raises(StatementError, match="may be null"):
+    with pytest.raises(StatementError, match="is nullable"):
         claim.state(committed(empty, "g", [committed(none, "t")]))
     with pytest.raises(StatementFalse, match="is not the min of v"):
         claim.state(committed(totals.assign(lo=[4, 5]), "g", [parent]))

@@ -149,7 +149,7 @@ def test_what_is_not_claimed() -> None:
     gaps = committed(table.assign(jan=[1, 7, None]), "out", [PARENT])
     with pytest.raises(StatementError, match="fill_value=0"):
         claims.pivot("shop", "month", "n").state(gaps)
-    with pytest.raises(StatementError, match="number of rows is of none"):
+    with pytest.raises(StatementError, match="number of rows takes none"):
         claims.pivot("shop", "month", function="sum")
 
 

@@ -98,10 +98,10 @@ def test_what_is_not_claimed() -> None:
     with pytest.raises(StatementFalse, match="not the sum of x"):
         Case(claims.with_totals("g", t=("x", "sum")), wrong)
     means = committed(FRAME.assign(t=FRAME.groupby("g").x.transform("mean")), "out", [parent])
-    with pytest.raises(StatementError, match="which no exact total is"):
+    with pytest.raises(StatementError, match="cannot hold an exact aggregate"):
         Case(claims.with_totals("g", t=("x", "mean")), means)
     right = committed(FRAME.assign(t=[13, -2, 13, 2**40, -2, 13]), "out", [parent])
-    with pytest.raises(StatementError, match="nothing that commits"):
+    with pytest.raises(StatementError, match="no project to commit"):
         claims.with_totals("g", t=("x", "sum")).state(right)
     keyless = FRAME.assign(g=pd.Series([None] * 6, dtype="string"))
     child = committed(

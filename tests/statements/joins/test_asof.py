@@ -243,9 +243,9 @@ def test_a_turn_of_another_key_is_no_later_one() -> None:
 
 def test_a_tolerance_is_no_distance_of_floats() -> None:
     """Their cells keep their order alone: nearly all numbers above 1 are less than the cell of 0.5 apart."""
-    with pytest.raises(StatementError, match="is float64, by which no as-of join is proven"):
+    with pytest.raises(StatementError, match="is float64, on which an as-of join cannot be proven"):
         _with_float_times(joined(by=""))
-    with pytest.raises(StatementError, match="is float64, of which an as-of join proves no tolerance"):
+    with pytest.raises(StatementError, match="is float64, for which an as-of join cannot prove a tolerance"):
         _with_float_times(joined(by="", tolerance=4), tolerance=0.5)
 
 
@@ -290,5 +290,5 @@ def test_what_is_no_such_join() -> None:
         StatementFalse, match="2 rows of `out` do not hold what the nearest row of `quotes` has"
     ):
         Case(claims.asof_join(quotes, "at", "who"), child, quotes)
-    with pytest.raises(StatementError, match="as many key columns in both tables"):
+    with pytest.raises(StatementError, match="different numbers of key columns"):
         claims.asof_join(quotes, "at", "who", right_by=["who", "bid"])

@@ -332,7 +332,7 @@ def test_random_joins_agree_with_pandas(keys: list[int | None], others: set[int]
 
 def test_keys_of_a_join_come_in_pairs() -> None:
     """Sentences are written of receipts that nobody has checked yet."""
-    with pytest.raises(StatementError, match="as many key columns"):
+    with pytest.raises(StatementError, match="different numbers of key columns"):
         LeftJoin(
             inputs=("a" * 64, "b" * 64),
             outputs=("c" * 64,),

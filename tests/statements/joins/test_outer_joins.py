@@ -291,7 +291,7 @@ def test_another_kind_of_join_is_refused() -> None:
     on = case.statement.left  # type: ignore[attr-defined]
     swapped = [each.model_copy(update={"column": {"k": "x", "x": "k"}[each.column]}) for each in on]
     assert claimed(case, left=tuple(swapped))
-    with pytest.raises(StatementError, match="that many hidden tables"):
+    with pytest.raises(StatementError, match="wrong number of witness tables"):
         claimed(case, witnesses=case.statement.inputs[:1])
 
 

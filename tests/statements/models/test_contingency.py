@@ -92,11 +92,11 @@ def test_what_is_no_prediction() -> None:
     subject = committed(FRAME)
     for names in (("ill", "guess"), ("lasts", "lasts2"), ("state", "found")):
         frame = FRAME.assign(lasts2=FRAME.lasts)
-        with pytest.raises(StatementError, match="a prediction is one of the labels"):
+        with pytest.raises(StatementError, match="must have the same type"):
             claims.confusion(*names, known={name: frame[name].unique() for name in names}).state(
                 committed(frame)
             )
-    with pytest.raises(StatementError, match="each of them once"):
+    with pytest.raises(StatementError, match="a column is named twice"):
         claims.confusion("ill", "ill").state(subject)
     with pytest.raises(StatementError, match="holds hashes alone"):
         claims.confusion("animal", "guess").state(subject)
@@ -111,7 +111,7 @@ def test_columns_of_a_document_are_of_one_kind() -> None:
     subject = committed(FRAME)
     document = claims.confusion("ill", "found").state(subject).document()
     document["parameters"]["columns"] = ["lasts", "found"]
-    with pytest.raises(StatementError, match="a prediction is one of the labels"):
+    with pytest.raises(StatementError, match="must have the same type"):
         parse(document).programs({subject.dataset_id: subject.record})
 
 

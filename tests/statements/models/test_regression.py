@@ -120,7 +120,7 @@ def test_what_has_no_regression() -> None:
         (["one"], "'one' is constant or follows"),
         (["age", "twice"], "has no sum|follows from those before"),
         (["state"], "has no sum"),
-        (["income"], "each of them once"),
+        (["income"], "a column is named twice"),
     ):
         with pytest.raises(StatementError, match=said):
             claims.regression("income", on).state(subject)
@@ -162,5 +162,5 @@ def test_sums_that_no_numbers_have() -> None:
 def test_a_regression_has_all_of_its_sums() -> None:
     document = regression(["age"]).statement.document()
     document["results"]["products"].pop()
-    with pytest.raises(StatementError, match="a sum for each column"):
+    with pytest.raises(StatementError, match="one sum for each column"):
         parse(document)

@@ -117,5 +117,5 @@ def test_what_has_no_such_area() -> None:
     ):
         with pytest.raises(error, match=said):
             claims.auc(outcome, score).state(subject)
-    with pytest.raises(StatementError, match="nothing that commits"):
+    with pytest.raises(StatementError, match="no project to commit"):
         claims.auc("label", "grade").state(subject)

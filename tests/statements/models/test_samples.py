@@ -126,7 +126,7 @@ def test_independence_of_two_columns() -> None:
     assert claimed(
         case, pairs=(first.model_copy(update={"rows": 1}), second.model_copy(update={"rows": 2}), *others)
     )
-    with pytest.raises(StatementError, match="two values of each column"):
+    with pytest.raises(StatementError, match="fewer than two distinct values"):
         claims.chi_squared("one", "adult").state(committed(FRAME))
 
 

@@ -307,7 +307,7 @@ def test_many_claims_about_wide_tables_are_refused_before_they_take_long(
     said = [claims.clip("c0", low=-at).state(child) for at in range(32)]
     records = {each.dataset_id: each.record for each in (parent, child)}
     assert len(conjunction(said[:8]).programs(records)) == 8
-    with pytest.raises(StatementError, match="take too long to put together"):
+    with pytest.raises(StatementError, match="too many claims about wide tables"):
         conjunction(said).programs(records)
 
 
@@ -332,8 +332,8 @@ def test_programs_are_put_together_as_a_layout_says() -> None:
         ({"tasks": (0,)}, "each part of it once"),
         ({"tasks": (0, 1, 1)}, "each part of it once"),
         ({"tasks": (0, 2)}, "each part of it once"),
-        ({"limb_bits": 8}, "limbs of that width"),
-        ({"limb_bits": 22}, "limbs of that width"),
+        ({"limb_bits": 8}, "limb width"),
+        ({"limb_bits": 22}, "limb width"),
         ({"helpers": ()}, "do not add up"),
         ({"helpers": (-1, 100)}, "do not add up"),
         ({"helpers": (0, 8)}, "do not add up"),

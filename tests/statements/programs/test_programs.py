@@ -226,7 +226,7 @@ def test_tables_of_different_set_ups_do_not_meet() -> None:
     other = two.record.model_copy(update={"srs_id": "11" * 32})
     builder = Builder({one.dataset_id: one.record, other.id: other})
     builder.table(one.dataset_id)
-    with pytest.raises(StatementError, match="different set-ups"):
+    with pytest.raises(StatementError, match="different setups"):
         builder.table(other.id)
 
 

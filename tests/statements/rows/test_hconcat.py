@@ -65,7 +65,7 @@ def test_what_a_statement_cannot_say() -> None:
     without = case.statement.model_copy(update={"columns": tuple(columns[:-1])})
     with pytest.raises(StatementError, match="names other columns"):
         without.programs(case.records)
-    with pytest.raises(StatementError, match="gives a column"):
+    with pytest.raises(StatementError, match="contributes no column"):
         beside(A)
     a, longer = committed(A, "a"), committed(pd.concat([B, B]), "longer")
     other = case.statement.model_copy(update={"inputs": (a.dataset_id, longer.dataset_id)})

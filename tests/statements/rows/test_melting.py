@@ -143,13 +143,13 @@ def test_other_columns_are_refused() -> None:
     first, second = case.statement.melted  # type: ignore[attr-defined]
     swapped = (first.model_copy(update={"label": "q2"}), second.model_copy(update={"label": "q1"}))
     assert claimed(case, melted=swapped)
-    with pytest.raises(StatementError, match="a label of its own"):
+    with pytest.raises(StatementError, match="distinct labels"):
         claimed(case, melted=(first, first))
     with pytest.raises(StatementError, match="once for each column"):
         claimed(case, melted=(first,))
     with pytest.raises(StatementError, match="names other columns"):
         claimed(case, kept=())
-    with pytest.raises(StatementError, match="a label of its own"):
+    with pytest.raises(StatementError, match="distinct labels"):
         claimed(case, value="variable", kept=("id", "value"))
 
 

@@ -111,7 +111,7 @@ def test_what_are_no_folds() -> None:
         Case(claims.folds(even, key="patient"), odd, even)
     with pytest.raises(StatementFalse, match="are not a split of `t`"):
         Case(claims.folds(second, third, rests=[first] * 3), first, first, second, third)
-    with pytest.raises(StatementError, match="as many sets of rows"):
+    with pytest.raises(StatementError, match="one complement for each fold"):
         Case(claims.folds(second, third, rests=[first]), first, first, second, third)
 
 
@@ -145,7 +145,7 @@ def test_a_table_of_keys_has_its_columns() -> None:
     more = committed(pd.DataFrame({"key0": [1, 2], "key1": [1, 2], "fold": [1, 2]}), "keys")
     replaced(case, nullable=nullable, texts=texts, more=more)
     for each in (nullable, texts, more):
-        with pytest.raises(StatementError, match=r"table of keys|whole number"):
+        with pytest.raises(StatementError, match=r"table of keys|not an integer column"):
             claimed(case, witnesses=(each.dataset_id,))
     with pytest.raises(StatementError, match="does not name the tables"):
         claimed(case, witnesses=())
@@ -245,7 +245,7 @@ def test_a_table_of_classes_has_its_columns() -> None:
         replaced(case, other=other)
         with pytest.raises(StatementError, match="table of classes"):
             claimed(case, witnesses=(other.dataset_id,))
-    with pytest.raises(StatementError, match="one table of classes"):
+    with pytest.raises(StatementError, match="one witness table of classes"):
         claimed(case, witnesses=())
 
 
@@ -448,7 +448,7 @@ def test_a_table_of_rows_has_its_columns() -> None:
         replaced(case, other=other)
         with pytest.raises(StatementError, match="table of rows"):
             claimed(case, witnesses=(other.dataset_id,))
-    with pytest.raises(StatementError, match="one table of rows"):
+    with pytest.raises(StatementError, match="more than one witness table"):
         claimed(case, witnesses=(*case.statement.witnesses, case.statement.inputs[0]))
     with pytest.raises(StatementError, match="no column"):
         claimed(case, key=("other",))

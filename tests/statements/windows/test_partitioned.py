@@ -328,11 +328,11 @@ def test_what_is_there_stays_when_gaps_are_filled() -> None:
     ("claim", "words"),
     [
         (lambda: claims.ffill("price", within="shop"), "has no nulls to fill"),
-        (lambda: claims.lag("price", 2, within="shop"), "shifted by one row"),
-        (lambda: claims.difference("price", -1, within="shop"), "to the row before"),
+        (lambda: claims.lag("price", 2, within="shop"), "only a shift by one row"),
+        (lambda: claims.difference("price", -1, within="shop"), "to the previous row"),
         (lambda: claims.running_sum("city", within="shop"), "is text"),
         (lambda: claims.lag("price", within="missing"), "has no column 'missing'"),
-        (lambda: claims.lag("shop", within="shop"), "The key stays as it is"),
+        (lambda: claims.lag("shop", within="shop"), "cannot be one of the group keys"),
     ],
 )
 def test_what_cannot_be_claimed(claim: Any, words: str) -> None:

@@ -78,10 +78,10 @@ def test_what_is_no_such_value_is_refused() -> None:
     child = committed(shifted, "out", [committed(frame, "in")])
     with pytest.raises(StatementFalse, match="column 'before' of `out`"):
         claims.place_lag("price", 2, within="shop", place="nth", into="before").state(child)
-    with pytest.raises(StatementError, match="counts nothing"):
+    with pytest.raises(StatementError, match="is not an integer column"):
         claims.place_lag("price", 2, within="shop", place="city", into="before").state(child)
     full = committed(frame.assign(before=1), "out", [committed(frame, "in")])
-    with pytest.raises(StatementError, match="has no nulls, where a group has no such row"):
+    with pytest.raises(StatementError, match="is not nullable, but rows with no row"):
         claims.place_lag("price", 2, within="shop", place="nth", into="before").state(full)
 
 

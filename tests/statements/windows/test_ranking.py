@@ -147,7 +147,7 @@ def test_all_kinds_of_columns_that_have_an_order(values: Any) -> None:
     [
         (lambda: claims.rank("name", into="rank"), "'name' is text, whose cells are too wide"),
         (lambda: claims.rank("time", into="name"), "'name' is text"),
-        (lambda: claims.rank("time", into="race", within="race"), "stays as it is"),
+        (lambda: claims.rank("time", into="race", within="race"), "is also the output column"),
         (lambda: claims.rank("time", into="rank", method="last"), 'takes "first" or "min"'),
         (lambda: claims.rank("none", into="rank"), "No value in column 'none'"),
     ],

@@ -221,7 +221,7 @@ def test_what_is_not_claimed() -> None:
         case_of(FRAME.x.shift(1), "prev", claims.lag("x", -1, into="prev"))
     with pytest.raises(StatementError, match="too few"):
         case_of(FRAME.x.shift(5), "prev", claims.lag("x", 5, into="prev"))
-    with pytest.raises(StatementError, match="one row or more"):
+    with pytest.raises(StatementError, match="shift by 0 rows"):
         lagged(0)
     gaps = committed(FRAME.assign(x=[1, 2, None, 4, 5]), "in")
     child = committed(FRAME.assign(x=[1, 2, None, 4, 5], sum=[1, 3, 3, 7, 12]), "out", [gaps])

@@ -58,7 +58,7 @@ def run_script(
             f"{script} cannot be read.", why=f"{error.strerror}.", todo="Check the path."
         ) from None
     except (ValueError, LookupError, TypeError):
-        raise ZkpError(f"{script} is no notebook.", todo="Check the file: is it whole?") from None
+        raise ZkpError(f"{script} is not a notebook.", todo="Check the file: is it whole?") from None
     sys.modules["__main__"] = main
     sys.argv = [script, *arguments]
     try:

@@ -285,7 +285,7 @@ def _parse(body: bytes) -> tuple[AnyEntry, bytes | None]:
 def _verify(node: Node, entry: AnyEntry, key: bytes | None) -> None:
     _check_named(node, entry)
     if isinstance(entry, DatasetEntry) and key is not None and srs_id_of(key) != entry.record.srs_id:
-        raise SetupError("The verification key is not that of the set-up which the record names.")
+        raise SetupError("The verification key is not that of the setup which the record names.")
     node.ledger.verify(entry, verifier=partial(node.check_proof, key))
 
 

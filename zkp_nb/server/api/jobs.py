@@ -335,7 +335,7 @@ def _check(node: Node, request: AnyRequest) -> int:
         raise Problem("too-large", f"The tables of one job have at most {limit:,} bytes.")
     if isinstance(request, CommitRequest):
         if table_depth(request.n_rows) != request.depth:
-            raise SetupError("A table of so many rows has another depth.")
+            raise SetupError("The depth does not match the number of rows.")
         for column in request.columns:
             ColumnType.from_json(column.type)
         return _memory(node, request)
@@ -350,7 +350,7 @@ def _check(node: Node, request: AnyRequest) -> int:
         raise SetupError("A record names a depth that is not that of its rows.")
     srs_id = srs_id_of(node.workers.prover().verification_key())
     if any(record.srs_id != srs_id for record in records):
-        raise SetupError("The tables were committed under another set-up than that of this server.")
+        raise SetupError("The tables were committed under another setup than that of this server.")
     return _memory(node, request)
 
 

@@ -212,7 +212,7 @@ def _aggregate(name: str, given: Total) -> tuple[grouptotals.Taken, str | None]:
         ):
             return function, given[0]
     raise StatementError(
-        f"{name!r} is none of the totals that can be proven.",
+        f"{name!r} is not an aggregate that can be proven.",
         todo=f'Write {name}=("column", "sum"), with "sum", "count", "mean", "median", "min", "max" or "var"; '
         f'{name}=("column", 0.9) for a quantile; or {name}="size".',
     )
@@ -238,7 +238,7 @@ def pivot(
     keys, named = _key(by), None if columns is None else dict(columns)
     chosen: pivoting.Function = function or ("size" if values is None else "sum")
     if (chosen == "size") != (values is None):
-        raise StatementError("A sum or count is one of a column, the number of rows is of none.")
+        raise StatementError("A sum or count needs a `values` column, and the number of rows takes none.")
     state = of_a_parent(
         lambda parent, child: pivoting.state_pivot(parent, child, keys, across, chosen, values, named)
     )
@@ -344,7 +344,7 @@ def asof_join(
     ours = (*column_names(by), on)
     theirs = (*column_names(by if right_by is None else right_by), right_on or on)
     if len(ours) != len(theirs):
-        raise StatementError("An as-of join has as many key columns in both tables.")
+        raise StatementError("The two tables of the as-of join have different numbers of key columns.")
     state = partial(
         asof.state_asof_join,
         on=ours,
@@ -446,7 +446,7 @@ def _key(given: Keys) -> tuple[str, ...]:
     names = column_names(given)
     if not names:
         raise StatementError(
-            "Groups have a key of one column at least.",
+            "No column to group by is given.",
             todo='Prove totals of all rows as facts of the parent, as in df.zkp.prove(zkp.sum("price")).',
         )
     return names
@@ -456,5 +456,5 @@ def _keys(ours: Keys, theirs: Keys | None) -> tuple[tuple[str, ...], tuple[str, 
     names = column_names(ours)
     others = names if theirs is None else column_names(theirs)
     if not names or len(names) != len(others):
-        raise StatementError("A key has as many columns in both tables, one at least.")
+        raise StatementError("The key is empty, or has different numbers of columns in the two tables.")
     return names, others

@@ -105,7 +105,7 @@ def _of_tree(
 def _number(numbers: Any, classes: Any) -> float:
     """The number that a leaf of a regression holds, or of two classes the share of the second one."""
     if classes is not None and len(classes) != 2:
-        raise ModelUnclear("Shares are proven of models of two classes.")
+        raise ModelUnclear("Class probabilities can be proven only for models of two classes.")
     return float(numbers[0] if classes is None else numbers[1] / numbers.sum())
 
 

@@ -71,7 +71,7 @@ def fill_nulls(values: Mapping[str, object] | None = None, /, **named: object) -
     """
     given = {**(values or {}), **named}
     if not given:
-        raise StatementError("Nulls are filled with constants.", todo="Write fill_nulls(age=0).")
+        raise StatementError("No constant to fill the nulls with is given.", todo="Write fill_nulls(age=0).")
     state = of_a_parent(lambda parent, child: missing.state_fill_nulls(parent, child, given))
     (first, constant), *others = given.items()
     makes = None if others else lambda table: making.filled(table, first, constant)
@@ -136,7 +136,7 @@ def replace(column: str, values: Mapping[Any, object], *, others: str = "keep") 
     """
     if others not in ("keep", "null"):
         raise StatementError(
-            "Other values are kept or become null.", todo='Write others="keep" or others="null".'
+            "`others` must be 'keep' or 'null'.", todo='Write others="keep" or others="null".'
         )
     given = dict(values)
     state = of_a_parent(
@@ -186,7 +186,8 @@ def parsed(
     }
     if given and len(columns) != 1:
         raise StatementError(
-            "Formats and bounds are those of one column.", todo="Claim each column by itself."
+            "Formats and bounds can be given only when exactly one column is named.",
+            todo="Claim each column by itself.",
         )
     written = (formats,) if isinstance(formats, str) else tuple(formats)
     told = None if missing is None else tuple(missing)
@@ -323,7 +324,9 @@ def difference(
     """
     if within:
         if periods < 0:
-            raise StatementError("Within keys, differences are to the row before.")
+            raise StatementError(
+                "Within groups, only the difference to the previous row can be proven, not to the next."
+            )
         return _in_groups("difference", within, column, into, "difference", periods)
     return _shift("difference", column, periods, into, difference=True)
 
@@ -458,7 +461,8 @@ def _in_groups(
         # Not before: code that does so is told why nothing is proven of it.
         if not {1, -1}.issuperset(periods):
             raise StatementError(
-                f"Within keys, columns are shifted by one row, and {target!r} is by {abs(periods[0])}.",
+                f"Within groups, only a shift by one row can be proven, and {target!r} is shifted by "
+                f"{abs(periods[0])}.",
                 todo="Count the rows of each key, and name that column: place_lag(..., place=...).",
             )
         return ingroups.state_in_groups(parent, child, keys, column, target, function)

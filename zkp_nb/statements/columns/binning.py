@@ -138,7 +138,7 @@ class Cut(Statement):
         theirs, ours = source.column(self.column), output.column(self.into)
         labels = [member_of(each, ours) for each in self.labels]
         if len(set(labels)) != len(labels) or len(labels) != len(self.edges) - 1:
-            raise StatementError("Bins have different labels, one more than there are inner edges.")
+            raise StatementError("The bin labels are not distinct, or there is not exactly one per bin.")
         if None in self.edges[1:-1]:
             raise StatementError("Only the first and the last bin may lack a bound.")
         least, greatest = interval(theirs)
@@ -154,7 +154,7 @@ class Cut(Statement):
                 raise StatementError(f"The bin from {low} to {high} cannot hold a value.")
             bins.append(Bin(first, last, labels[at]))
         if any(one.last >= two.first for one, two in pairwise(bins)):
-            raise StatementError("The edges of bins ascend.")
+            raise StatementError("The bin edges are not in ascending order.")
         return theirs, ours, bins
 
     def _bounded(self, builder: Builder, *, sides: Sequence[str]) -> None:
@@ -256,7 +256,7 @@ def state_cut(
     source, output = source_of(parent), source_of(child)
     theirs, ours = source.column(name), output.column(into)
     if not 2 <= len(edges) <= MAX_BINS + 1 or len(labels) != len(edges) - 1:
-        raise StatementError(f"There are 1 to {MAX_BINS} bins, each with a label.")
+        raise StatementError(f"There must be 1 to {MAX_BINS} bins, each with a label.")
     statement = Cut(
         inputs=(parent.dataset_id,),
         outputs=(child.dataset_id,),

@@ -109,7 +109,9 @@ def _only_where(builder: Builder, source: Source, ours: SourceColumn, weight: Ex
         if ours.null:
             equations.add([(1, ours.null)], builder.constant(-int(missing)))
         elif missing:
-            raise StatementError(f"Column {ours.name!r} has no nulls, where one of its values is null.")
+            raise StatementError(
+                f"Column {ours.name!r} is not nullable, but one of the values assigned to it is null."
+            )
     else:
         for equation in equations_of(source, ours, value):
             terms, products = written(builder, source, equation)

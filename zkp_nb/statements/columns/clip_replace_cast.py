@@ -96,7 +96,7 @@ class Clipped(DocumentModel):
     @model_validator(mode="after")
     def _bounded(self) -> Self:
         if self.low is None and self.high is None:
-            raise StatementError("A column is cut off at one bound at least.")
+            raise StatementError("Neither a lower nor an upper bound to clip at is given.")
         return self
 
 
@@ -258,9 +258,11 @@ class Replace(Rewriting):
             for each in self.pairs
         ]
         if len({old for old, _ in pairs}) != len(pairs):
-            raise StatementError("A dictionary names each value once.")
+            raise StatementError("The mapping names a value twice.")
         if not ours.nullable and any(new is None for _, new in pairs):
-            raise StatementError(f"Column {ours.name!r} of the output has no nulls by its record.")
+            raise StatementError(
+                f"Column {ours.name!r} of the output is not nullable, but the mapping gives nulls."
+            )
         return theirs, ours, pairs
 
     def wrong(self, source: Source, output: Source, at: int) -> Mask:
@@ -462,7 +464,7 @@ def state_replace(
     theirs, ours = source_of(parent).column(name), source_of(child).column(name)
     if not 1 <= len(values) <= MAX_PAIRS:
         raise StatementError(
-            f"A dictionary has 1 to {MAX_PAIRS} pairs.",
+            f"The mapping must have 1 to {MAX_PAIRS} pairs.",
             todo="Commit a larger one as a table, and prove a left join with it.",
         )
     if keep_others and theirs.family != ours.family:

@@ -53,7 +53,7 @@ class Codes(Statement):
     @model_validator(mode="after")
     def _complete(self) -> Self:
         if len(self.witnesses) != 1:
-            raise StatementError("The statement names one table of keys.")
+            raise StatementError("The statement needs exactly one witness table of keys.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -109,9 +109,9 @@ def _numbers(output: Source, name: str, *, nulls: bool) -> SourceColumn:
     """The column, if it can hold numbers of keys."""
     column = output.column(name)
     if column.type.kind not in ("int", "decimal") or column.unit != 1:
-        raise StatementError(f"Column {name!r} numbers keys, and is no whole number.")
+        raise StatementError(f"Column {name!r} holds group numbers, but is not an integer column.")
     if nulls and not column.nullable:
-        raise StatementError(f"Column {name!r} has no nulls, where a key is null.")
+        raise StatementError(f"Column {name!r} is not nullable, but a key can be null.")
     return column
 
 

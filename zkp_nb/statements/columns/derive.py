@@ -284,7 +284,7 @@ def calculate(source: Source, name: str, formula: Formula) -> Column:
     columns = [polynomials.numeric(source.column(each)) for each in {*references(formula)}]
     value, near, scale = _evaluate(source, formula, slice(0, source.extent.rows))
     if not columns or np.abs(near).max() >= 2.0**62 or scale > MAX_SCALE:
-        raise StatementError(f"The formula of column {name!r} gives no numbers of 64 bits.")
+        raise StatementError(f"The formula of column {name!r} does not give numbers that fit 64 bits.")
     null = np.logical_or.reduce([_null(column, source.extent.rows) for column in columns])
     value = np.where(null, np.uint64(0), value)  # which may be the column's own
     type_ = ColumnType.decimal(scale) if scale else ColumnType.integer()
@@ -292,7 +292,7 @@ def calculate(source: Source, name: str, formula: Formula) -> Column:
     if kind != "number":
         units = [unit for unit, each in UNITS.items() if each == 10**scale]
         if not units:
-            raise StatementError(f"The formula of column {name!r} gives times of no usual unit.")
+            raise StatementError(f"The formula of column {name!r} gives times in an unsupported unit.")
         type_ = ColumnType(kind, unit=units[0], zone=zone)
     return Column.of(name, type_, (value.view(np.int64),), null if null.any() else None)
 

@@ -84,7 +84,7 @@ def flag_column(output: Source, name: str, *, nulls: bool) -> SourceColumn:
             todo=f"Make it one: df[{name!r}].astype(bool).",
         )
     if nulls and not column.nullable:
-        raise StatementError(f"Column {name!r} has no nulls, where it is not known.")
+        raise StatementError(f"Column {name!r} is not nullable, but its condition can be null.")
     return column
 
 

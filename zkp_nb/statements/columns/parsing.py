@@ -74,7 +74,7 @@ class Parsed(DocumentModel):
     @model_validator(mode="after")
     def _each_once(self) -> Parsed:
         if any(len(set(each)) != len(each) for each in (self.formats, self.missing)):
-            raise StatementError("A format, or a text that means null, is named twice.")
+            raise StatementError("A format, or a string that means null, is named twice.")
         self.rule.examples()  # which there are of formats and bounds alone
         return self
 
@@ -227,7 +227,7 @@ def made(table: BoundTable, column: Parsed, type_: ColumnType) -> Column:
     heads = allowed.cells(0)
     at = places(heads, cells_of(theirs))
     if (heads[at] != cells_of(theirs)).any():
-        raise StatementError(f"Column {column.column!r} has other texts than the rule.")
+        raise StatementError(f"The strings of column {column.column!r} do not match the parsing rule.")
     null = at < allowed.nulls
     return Column.of(column.into, type_, (allowed.cells(3)[at],), null if null.any() else None)
 
@@ -247,7 +247,7 @@ def text_column(source: Source, name: str) -> SourceColumn:
     column = source.column(name)
     if column.type.kind != "text":
         raise StatementError(
-            f"Column {name!r} of `{source.record.name}` is {column.type.describe()}, and says nothing in words.",
+            f"Column {name!r} of `{source.record.name}` is {column.type.describe()}, not a string column.",
             todo="Name a column of texts.",
         )
     return column
@@ -277,7 +277,7 @@ class Asked(NamedTuple):
             meanings = _meanings(theirs, ours)
             if not formats and not any(each is not None for each in meanings.values()):
                 raise StatementError(
-                    f"The texts of column {theirs.name!r} are not at hand.", todo="Name their formats."
+                    f"The strings of column {theirs.name!r} are not available.", todo="Name their formats."
                 )
             rows = partial(_rows_with, theirs)
             missing = _told(theirs, meanings) if missing is None else missing
@@ -306,7 +306,7 @@ def _value(column: SourceColumn, cell: int) -> Value:
         return found
     if not isinstance(found, (int, Decimal)) or isinstance(found, bool):
         raise StatementError(
-            f"Column {column.name!r} is {column.type.describe()}, which no text is read as.",
+            f"Column {column.name!r} is {column.type.describe()}, which strings cannot be parsed into.",
             todo=column.how_exact(),
         )
     return Fraction(found)

@@ -213,7 +213,7 @@ def state_quotient(
             too large.
     """
     if type(digits) is not int or not 0 <= digits <= MAX_DIGITS:
-        raise StatementError(f"Digits are a whole number from 0 to {MAX_DIGITS}.")
+        raise StatementError(f"`digits` must be an integer from 0 to {MAX_DIGITS}.")
     statement = Quotient(
         inputs=(parent.dataset_id,),
         outputs=(child.dataset_id,),

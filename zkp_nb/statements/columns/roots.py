@@ -156,7 +156,7 @@ class Root(OneColumn):
 def state_root(parent: BoundTable, child: BoundTable, column: str, into: str, digits: int) -> OneColumn:
     """States that a column of the child is the square root of the parent's, rounded. Raises as `checked`."""
     if type(digits) is not int or not 0 <= digits <= MAX_DIGITS:
-        raise StatementError(f"Digits are a whole number from 0 to {MAX_DIGITS}.")
+        raise StatementError(f"`digits` must be an integer from 0 to {MAX_DIGITS}.")
     statement = Root(
         inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into, digits=digits
     )

@@ -78,9 +78,9 @@ class Scaled(DocumentModel):
     def _divides(self) -> Scaled:
         multiply, add, divide = (exact_number(each) for each in (self.multiply, self.add, self.divide))
         if divide <= 0 or multiply == 0:
-            raise StatementError("Factors of a column are not 0, and divisors are above 0.")
+            raise StatementError("The factor is 0, or the divisor is not positive.")
         if self.rule == "remainder" and not (multiply == 1 and add == 0 == self.digits):
-            raise StatementError("A remainder is that of the column itself.")
+            raise StatementError("A remainder cannot be combined with a factor, an offset or digits.")
         return self
 
     def __str__(self) -> str:
@@ -311,13 +311,13 @@ def check_exact(column: SourceColumn, digits: int | None = None) -> None:
     name = column.name
     if column.type.kind == "float64":
         raise StatementError(
-            f"Column {name!r} of `{column.source.record.name}` holds floats without a last digit, which are not "
-            "scaled, divided or rounded exactly.",
+            f"Column {name!r} of `{column.source.record.name}` holds floats that are not exact decimals "
+            "and cannot be scaled, divided or rounded exactly.",
             todo=column.how_exact(digits),
         )
     if column.type.kind not in ("int", "decimal"):
         raise StatementError(
-            f"Column {name!r} is {column.type.describe()}, and is not scaled, divided or rounded.",
+            f"Column {name!r} is {column.type.describe()}, and cannot be scaled, divided or rounded.",
             todo="Name a column of numbers.",
         )
 
@@ -381,7 +381,7 @@ def scaled_column(
     if rule not in (*_WORDS, "remainder"):
         raise StatementError(f"There is no rule {rule!r}.", todo=f"Known are {', '.join(_WORDS)}.")
     if type(digits) is not int or not -MAX_DIGITS <= digits <= MAX_DIGITS:
-        raise StatementError(f"Digits are a whole number from -{MAX_DIGITS} to {MAX_DIGITS}.")
+        raise StatementError(f"`digits` must be an integer from -{MAX_DIGITS} to {MAX_DIGITS}.")
     return Scaled(
         column=column,
         into=into or column,

@@ -78,9 +78,11 @@ class PartOfTime(OneColumn):
     @model_validator(mode="after")
     def _counts(self) -> Self:
         if self.first and self.part != "weekday":
-            raise StatementError(f"The first {self.part} is 0.")
+            raise StatementError(
+                f"Only weekdays can be numbered from another start than 0, not the {self.part}."
+            )
         if len(self.witnesses) != 1:
-            raise StatementError("A part of a time has one table of units.")
+            raise StatementError("The statement about a part of a time needs exactly one witness table.")
         return self
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
@@ -146,7 +148,7 @@ class PartOfTime(OneColumn):
     def _passed(self, builder: Builder) -> Expr:
         columns = builder.table(self.witnesses[0]).columns
         if len(columns) != 1 or columns[0].nullable:
-            raise StatementError("The hidden table of the statement has one column, the units that passed.")
+            raise StatementError("The witness table must have one column, the elapsed units.")
         return builder.column(columns[0])
 
     def _each(self, ours: SourceColumn) -> int:
@@ -171,7 +173,7 @@ def column_with(part: TimePart | MonthStart, source: Source, name: str) -> Sourc
         raise StatementError(f"Column {name!r} is {column.type.describe()}, which has no {part}.")
     if column.type.zone not in (None, "UTC"):
         raise StatementError(
-            f"Column {name!r} has the zone {column.type.zone}, whose clocks no proof knows.",
+            f"Column {name!r} has the zone {column.type.zone}, whose UTC offsets proofs do not support.",
             todo="Commit the local times: dt.tz_localize(None).",
         )
     return column

@@ -41,7 +41,7 @@ def distinct(source: Source, names: Sequence[str]) -> list[SourceColumn]:
         StatementError: none, one that does not exist, or one twice.
     """
     if not names or len(set(names)) != len(names):
-        raise StatementError("A statement about columns names at least one, and each of them once.")
+        raise StatementError("No column is named, or a column is named twice.")
     return [source.column(name) for name in names]
 
 
@@ -66,7 +66,7 @@ def check_squares(column: SourceColumn) -> None:
     bits = column.type.bits or 1
     if column.type.kind == "duration" or 2 * bits + column.source.extent.rows.bit_length() >= SUM_BITS:
         raise StatementError(
-            f"Column {column.name!r} is {column.type.describe()}, of which squares are not added up.",
+            f"Column {column.name!r} is {column.type.describe()}, for which no sum of squares can be proven.",
             todo="Convert it to a number of at most 64 bits.",
         )
 

@@ -139,7 +139,7 @@ class Difference:
         far = np.abs(near)
         if largest >= _ROUGH or (self.bits > MAX_WIDTH and far.max() >= 2.0**63):
             raise StatementError(
-                "What is compared differs by more than 64 bits somewhere.",
+                "In some row, the difference of the compared values exceeds 64 bits.",
                 todo="Compare smaller numbers, or such with fewer digits.",
             )
         return Signed(total, np.where(far < _EXACT, total.view(np.int64) < 0, near < 0))
@@ -170,7 +170,7 @@ def difference(source: Source, left: Formula, right: Formula) -> Difference:
     """
     names = dict.fromkeys([*references(left), *references(right)])
     if not names:
-        raise StatementError("A comparison names at least one column.")
+        raise StatementError("The comparison names no column.")
     columns = tuple(source.column(name) for name in names)
     if isinstance(left, Reference) and isinstance(right, Reference):
         sides = [source.column(each.name) for each in (left, right)]
@@ -190,7 +190,7 @@ def difference(source: Source, left: Formula, right: Formula) -> Difference:
     )
     if 1 << found.bits + 2 >= FIELD_MODULUS:
         raise StatementError(
-            "What is compared can differ by numbers too large for a proof.",
+            "The difference of the compared values can be too large for a proof.",
             todo="Declare smaller widths or scales for the columns, or compare in several steps.",
         )
     return found

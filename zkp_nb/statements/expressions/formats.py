@@ -200,7 +200,7 @@ class Rule(NamedTuple):
         """
         kinds = {type(read_format(each)) for each in self.formats}
         if len(kinds) != 1:
-            raise StatementError("A column is read as numbers or as dates, in one format at least.")
+            raise StatementError("No format is given, or number and date formats are mixed.")
         return kinds == {DateFormat}
 
     @property
@@ -238,7 +238,9 @@ class Rule(NamedTuple):
         for number, (text, cell) in enumerate(self._values(type_), 1):
             # Also where the column cannot hold one of them.
             if found.setdefault(text, cell) != cell:
-                raise StatementError(f"The text {text!r} would mean two things.", todo="Name fewer formats.")
+                raise StatementError(
+                    f"The text {text!r} is ambiguous in these formats.", todo="Name fewer formats."
+                )
             if number > MAX_LISTED:
                 raise StatementError(
                     f"More than {MAX_LISTED:,} texts can be written like this between {self.low} and {self.high}.",
@@ -255,7 +257,9 @@ class Rule(NamedTuple):
                 unit = _SECONDS * UNITS[type_.unit or "us"]
                 yield from ((text, hours * unit) for text, hours in each.written(low, high))
             elif each.hours:
-                raise StatementError("A date has no hours.", todo="Read it as a time.")
+                raise StatementError(
+                    "The format has hours, but the column holds dates.", todo="Read it as a time."
+                )
             else:
                 yield from ((text, hours // _HOURS) for text, hours in each.written(low, high))
 
@@ -263,7 +267,7 @@ class Rule(NamedTuple):
         read: Callable[[object], Any] = partial(value_of, type_=_DATE) if self.dated else exact_number
         low, high = map(read, (self.low, self.high))
         if low > high:
-            raise StatementError("The bounds of what a column says are in the wrong order.")
+            raise StatementError("The bounds of the parsed values are in the wrong order.")
         return low, high
 
 

@@ -245,7 +245,9 @@ class Col:
         """The column is one of the constants."""
         given = tuple(values)
         if not given:
-            raise StatementError("Membership needs at least one constant.")
+            raise StatementError(
+                "The list of values is empty: a membership test needs at least one constant."
+            )
         return IsIn(op="in", column=self._name(), values=given)
 
     def between(self, low: object, high: object) -> And:

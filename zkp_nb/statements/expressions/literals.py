@@ -96,7 +96,7 @@ def number_literal(value: object) -> Literal:
         document = literal(value, _ANY_NUMBER)
     except TableError:
         raise StatementError(
-            "A factor, a divisor or a bound is no finite number.", todo="Give one."
+            "A factor, a divisor or a bound is not a finite number.", todo="Give one."
         ) from None
     exact_number(document)
     return document
@@ -112,7 +112,7 @@ def exact_number(document: object) -> Fraction:
     try:
         return Fraction(repr(value) if isinstance(value, float) else str(value))
     except ValueError:
-        raise StatementError("A factor, a divisor or a bound is no finite number.") from None
+        raise StatementError("A factor, a divisor or a bound is not a finite number.") from None
 
 
 def _read(document: object, type_: ColumnType) -> Any:

@@ -113,7 +113,7 @@ def _type_of(moment: object) -> ColumnType:
         known = moment if isinstance(moment, datetime) else datetime.fromisoformat(str(moment))
     except ValueError:
         raise StatementError(
-            f"{str(moment)[:40]!r} is no time.", todo="Write one as in '2024-12-31 18:00'."
+            f"{str(moment)[:40]!r} is not a valid time.", todo="Write one as in '2024-12-31 18:00'."
         ) from None
     return ColumnType.timestamp("us", "UTC" if known.tzinfo else None)
 
@@ -122,7 +122,7 @@ def numeric(column: SourceColumn) -> SourceColumn:
     """The column, if one can calculate with it; else a StatementError."""
     if column.type.kind not in ("int", "decimal", "bool", "timestamp", "duration") or column.type.wide:
         raise StatementError(
-            f"Column {column.name!r} is {column.type.describe()}, with which formulas do not calculate.",
+            f"Column {column.name!r} is {column.type.describe()}, which formulas cannot use.",
             todo="Use columns of whole or decimal numbers, or of times; declare scales for floats.",
         )
     return column

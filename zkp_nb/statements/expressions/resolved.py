@@ -206,7 +206,8 @@ def check_size(predicates: Sequence[Predicate]) -> None:
         count += 1
         if count > MAX_TERMS:
             raise StatementError(
-                f"A predicate has at most {MAX_TERMS} terms.", todo="Filter in several steps."
+                f"The predicate is too long: it may have at most {MAX_TERMS} terms.",
+                todo="Filter in several steps.",
             )
         match waiting.pop():
             case And(terms=terms) | Or(terms=terms):

@@ -183,7 +183,9 @@ def key_members(by: Sequence[SourceColumn], key: Sequence[Any]) -> Members:
     for value, column in zip(key, by, strict=True):
         if value is None:
             if not column.nullable:
-                raise StatementError(f"Column {column.name!r} has no nulls by its record.")
+                raise StatementError(
+                    f"Column {column.name!r} is not nullable, but the statement names a null in it."
+                )
             found.append(None)
             continue
         member = member_of(value, column)

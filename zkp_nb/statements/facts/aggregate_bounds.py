@@ -56,7 +56,7 @@ class Within(Statement):
         if exact_number(self.low) > exact_number(self.high):
             raise StatementError("The bounds are in the wrong order.")
         if len(self.witnesses) != 1:
-            raise StatementError("The statement names one table that was committed for it.")
+            raise StatementError("The statement needs exactly one witness table.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -88,7 +88,7 @@ class Within(Statement):
         source, hidden = builder.table(self.inputs[0]), builder.table(self.witnesses[0])
         column, low, high = self.bounds(source)
         if hidden.extent.rows != 1 or len(hidden.columns) != 1 or hidden.columns[0].nullable:
-            raise StatementError("The table that was committed for the statement has one value.")
+            raise StatementError("The witness table must hold exactly one value.")
         (total,) = hidden.columns
         if total.type != _HIDDEN:
             raise StatementError("The value that was committed for the statement is of another type.")

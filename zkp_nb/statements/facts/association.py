@@ -119,7 +119,7 @@ class Association(Fact):
         checked = list(combinations(columns, 2))
         if [(each.x, each.y) for each in self.pairs] != [(x.name, y.name) for x, y in checked]:
             raise StatementError(
-                "A statement about pairs of columns names each pair once, in the columns' order."
+                "The statement does not name each pair of columns once, in the columns' order."
             )
         cells = {column: builder.value(column) for column in columns}
         powers = _powers(builder.challenge("fact/alpha"), builder.constant(1))
@@ -175,7 +175,7 @@ class Covariances(Association):
     def check(self, pair: Pair, rows: int) -> None:
         super().check(pair, rows)
         if pair.count <= self.ddof:
-            raise StatementError("A covariance needs more rows than its divisor takes away.")
+            raise StatementError("There are too few rows: a covariance needs more rows than `ddof`.")
 
 
 @register
@@ -217,7 +217,7 @@ def state_covariances(subject: BoundTable, names: Sequence[str], ddof: int) -> C
         StatementError: a column is no number, or there are too many.
     """
     if ddof not in (0, 1):
-        raise StatementError("ddof is 1 for a sample and 0 for a population.")
+        raise StatementError("ddof must be 1 for a sample or 0 for a population.")
     pairs = pairs_of(subject, names, least=1 + ddof)
     return Covariances(inputs=(subject.dataset_id,), columns=tuple(names), pairs=pairs, ddof=ddof)
 
@@ -238,12 +238,12 @@ def pairs_of(subject: BoundTable, names: Sequence[str], least: int) -> tuple[Pai
     """
     columns = distinct(source_of(subject), names)
     if len(columns) < 2:
-        raise StatementError("Two columns or more go together.", todo='Name them: correlation("x", "y").')
+        raise StatementError("Fewer than two columns are given.", todo='Name them: correlation("x", "y").')
     for column in columns:
         check_squares(column)
     if len(columns) + sum(column.nullable for column in columns) > MAX_COLUMNS:
         raise StatementError(
-            f"One proof holds {MAX_COLUMNS} columns, those that may be null counted twice.",
+            f"There are too many columns. One proof holds {MAX_COLUMNS} columns; nullable ones count twice.",
             todo="Claim fewer columns at a time.",
         )
     return tuple(_pair(x, y, least) for x, y in combinations(columns, 2))

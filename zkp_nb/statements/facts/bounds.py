@@ -35,7 +35,9 @@ class Between(Statement):
     @model_validator(mode="after")
     def _bounded(self) -> Between:
         if self.low is None and self.high is None:
-            raise StatementError("A bound has at least one side.", todo="Give a least or a greatest value.")
+            raise StatementError(
+                "Neither a lower nor an upper bound is given.", todo="Give a least or a greatest value."
+            )
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:

@@ -69,7 +69,7 @@ class Dependency(Statement):
         """
         ours = distinct(builder.table(self.inputs[0]), (*self.columns, *self.dependents))
         if len(self.witnesses) != 1:
-            raise StatementError("A functional dependency is shown by one table of keys.")
+            raise StatementError("A functional dependency needs exactly one witness table of keys.")
         theirs, size = builder.table(self.witnesses[0]).columns, len(self.columns)
         if len(theirs) != len(ours) or any(column.nullable for column in theirs[:size]):
             raise StatementError("The table of keys does not have the columns that its statement needs.")
@@ -103,7 +103,10 @@ def state_dependency(subject: BoundTable, names: Sequence[str], dependents: Sequ
     key = columns[: len(names)]
     there = active(key)
     if not dependents or not names:
-        raise StatementError("A dependency names columns on both sides.", todo='Write determines("a", "b").')
+        raise StatementError(
+            "A dependency needs columns on both sides, and one side is empty.",
+            todo='Write determines("a", "b").',
+        )
     if not there.any():
         raise StatementFalse(f"Each row of `{subject.name}` has a null in {listed(names)}.")
     (keys,), (whole,) = hash_rows([key]), hash_rows([columns])

@@ -117,7 +117,7 @@ class ValueCounts(Fact):
             raise StatementError("The counts of the statement do not add up to the rows of its table.")
         if self.nulls and not column.nullable:
             raise StatementError(
-                f"Column {column.name!r} has no nulls by its record, and the statement counts some."
+                f"Column {column.name!r} is not nullable, but the statement counts nulls in it."
             )
         entries: list[Entry] = [
             ((each.count,), slots([column], [member if isinstance(member, tuple) else (member,)]))
@@ -154,7 +154,7 @@ class Histogram(Fact):
     @model_validator(mode="after")
     def _each_counted(self) -> Self:
         if len(self.counts) != len(self.edges) - 1:
-            raise StatementError("A histogram has a count for each of its bins.")
+            raise StatementError("The histogram does not have exactly one count for each of its bins.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -198,7 +198,7 @@ class Histogram(Fact):
         x, null = builder.value(column)
         if self.nulls and not column.nullable:
             raise StatementError(
-                f"Column {column.name!r} has no nulls by its record, and the statement counts some."
+                f"Column {column.name!r} is not nullable, but the statement counts nulls in it."
             )
         return x, builder.negated(null), self.bins(column)
 
@@ -253,7 +253,7 @@ def cuts_of(column: SourceColumn, edges: Sequence[object]) -> list[int]:
     except TableError as error:
         raise StatementError(error.what, why=error.why, todo=error.todo) from None
     if any(first > second for first, second in pairwise(cuts)) or len(set(map(repr, edges))) != len(edges):
-        raise StatementError("The edges of a histogram ascend.")
+        raise StatementError("The edges of the histogram are not in strictly ascending order.")
     return cuts
 
 
@@ -380,7 +380,7 @@ def values_in(frame: Any, column: SourceColumn) -> list[object] | None:
     """
     if column.type.kind == "nested":
         raise StatementError(
-            f"Column {column.name!r} holds lists or records, and no statement names these.",
+            f"Column {column.name!r} holds lists or records, which a statement cannot name.",
             todo="Make a column of what is to be named first.",
         )
     try:
@@ -407,7 +407,7 @@ def state_histogram(subject: BoundTable, name: str, edges: Sequence[object]) -> 
     column = source_of(subject).column(name)
     interval(column)
     if not 2 <= len(edges) <= MAX_LISTED:
-        raise StatementError(f"A histogram has 2 to {MAX_LISTED:,} edges.", todo="Name them.")
+        raise StatementError(f"A histogram must have 2 to {MAX_LISTED:,} edges.", todo="Name them.")
     documents = tuple(document_of(edge, column) for edge in edges)
     cuts = cuts_of(column, documents)
     present = present_of(column)

@@ -131,7 +131,9 @@ def matched(
         StatementError: they are not as many, or one does not exist.
     """
     if len(names) != len(key):
-        raise StatementError("A key has as many columns as what is looked up in it.")
+        raise StatementError(
+            "The foreign key and the key that it refers to have different numbers of columns."
+        )
     return distinct(source, names), distinct(other, key)
 
 

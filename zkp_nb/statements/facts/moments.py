@@ -187,7 +187,7 @@ def check_cubes(column: SourceColumn) -> None:
     bits, rows = column.type.bits or 1, column.source.extent.rows
     if column.type.kind == "duration" or 3 * bits + rows.bit_length() >= SUM_BITS:
         raise StatementError(
-            f"Column {column.name!r} is {column.type.describe()}, of which cubes are not added up.",
+            f"Column {column.name!r} is {column.type.describe()}, for which no sum of cubes can be proven.",
             todo="Convert it to a number of at most 64 bits.",
         )
 
@@ -220,7 +220,7 @@ def state_shape(cls: type[S], subject: BoundTable, names: Sequence[str], bias: b
         check_cubes(column)
     if len(columns) + sum(column.nullable for column in columns) > MAX_COLUMNS:
         raise StatementError(
-            f"One proof holds {MAX_COLUMNS} columns, those that may be null counted twice.",
+            f"There are too many columns. One proof holds {MAX_COLUMNS} columns; nullable ones count twice.",
             todo="Claim fewer columns at a time.",
         )
     return cls(

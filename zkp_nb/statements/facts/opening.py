@@ -66,7 +66,9 @@ class Opening(Fact):
         source, columns = self.columns_of(builder, self.columns)
         numbers = [each.row for each in self.rows]
         if sorted(set(numbers)) != numbers or numbers[-1] >= source.extent.rows:
-            raise StatementError("The statement names each row once, in order, and none beyond the last.")
+            raise StatementError(
+                "The statement's row numbers are repeated, out of order or beyond the last row."
+            )
         family = builder.family()
         row = builder.fingerprint(columns, family.alpha)
         (place,) = builder.powers_after(columns, family.alpha, 1)
@@ -92,7 +94,9 @@ def state_opening(subject: BoundTable, rows: Sequence[int], names: Sequence[str]
     columns = distinct(source, names or source.names)
     count = source.extent.rows
     if any(isinstance(row, bool) or not isinstance(row, int | np.integer) for row in rows):
-        raise StatementError("Rows are named by their numbers, from 0.", todo="Write opening([0, 17]).")
+        raise StatementError(
+            "Rows must be given by their integer positions, from 0.", todo="Write opening([0, 17])."
+        )
     beyond = [row for row in rows if not -count <= row < count]
     if beyond:
         raise StatementError(
@@ -100,7 +104,9 @@ def state_opening(subject: BoundTable, rows: Sequence[int], names: Sequence[str]
         )
     numbers = sorted({int(row) % count for row in rows})
     if not 1 <= len(numbers) <= MAX_LISTED:
-        raise StatementError(f"One statement shows 1 to {MAX_LISTED:,} rows.", todo="Show them in steps.")
+        raise StatementError(
+            f"One statement can show only 1 to {MAX_LISTED:,} rows.", todo="Show them in steps."
+        )
     values = [_values(subject, column, numbers) for column in columns]
     statement = Opening(
         inputs=(subject.dataset_id,),

@@ -47,7 +47,7 @@ class Sorted(Fact):
     @model_validator(mode="after")
     def _paired(self) -> Self:
         if len(self.columns) != len(self.descending):
-            raise StatementError("An order says of each of its columns which way it goes.")
+            raise StatementError("The number of sort directions differs from the number of columns.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:

@@ -191,7 +191,7 @@ class _Places:
         for member, shift in zip(members, self._shifts, strict=True):
             if member is None:
                 raise StatementError(
-                    "The absence of a row is stated of values that are not null.",
+                    "The row has a null, and absence can be proven only for values that are not null.",
                     todo="Claim not_null, or leave the column out.",
                 )
             total += member[0] << shift
@@ -281,11 +281,14 @@ def state_rows(cls: type[R], subject: BoundTable, given: Sequence[Mapping[str, o
     source = source_of(subject)
     if not given or any(set(row) != set(given[0]) for row in given):
         raise StatementError(
-            "Each row names a value of the same columns, one at least.", todo='Write {"id": 17}.'
+            "No row is given, or the rows do not all name the same columns.", todo='Write {"id": 17}.'
         )
     most = MAX_LISTED if cls is Contains else MAX_ABSENT
     if len(given) > most:
-        raise StatementError(f"One statement names at most {most:,} rows.", todo="Claim them in steps.")
+        raise StatementError(
+            f"There are too many rows: one statement names at most {most:,} rows.",
+            todo="Claim them in steps.",
+        )
     columns = distinct(source, tuple(given[0]))
     rows = tuple(
         Row(values=tuple(_document(row[column.name], column) for column in columns)) for row in given

@@ -143,7 +143,7 @@ class Quantiles(Fact):
             builder.count(source, null, source.extent.rows - self.count)
         elif self.count != source.extent.rows:
             raise StatementError(
-                f"Column {column.name!r} has no nulls by its record, and the statement counts some."
+                f"Column {column.name!r} is not nullable, but the statement counts nulls in it."
             )
         lowest, at_low, at_high = sides(
             builder,
@@ -183,7 +183,9 @@ def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], me
     column = source_of(subject).column(name)
     interval(column)
     if not shares or method not in ("linear", "nearest-rank"):
-        raise StatementError('Quantiles take shares between 0 and 1, and method "linear" or "nearest-rank".')
+        raise StatementError(
+            'Quantiles need at least one share between 0 and 1, and method "linear" or "nearest-rank".'
+        )
     cells = some_values(column)
     cells = cells.astype(np.uint8) if data_of(column).type.kind == "bool" else cells
     points = [Point(p=share_text(share), lower=None, upper=None) for share in dict.fromkeys(shares)]
@@ -209,7 +211,7 @@ def share_text(share: object) -> str:
     except InvalidOperation:
         text = ""
     if not re.fullmatch(SHARE, text):
-        raise StatementError("A share is a decimal number between 0 and 1.", todo="Write 0.25.")
+        raise StatementError("A share must be a decimal number between 0 and 1.", todo="Write 0.25.")
     return text
 
 

@@ -222,7 +222,7 @@ class Variances(Fact):
         column = source.column(each.column)
         check_squares(column)
         if each.count <= self.ddof:
-            raise StatementError("A variance needs more values than its divisor takes away.")
+            raise StatementError("There are too few values: a variance needs more values than `ddof`.")
         total, squares = number_cell(each.sum, column.type), square_cell(each.squares, column)
         if each.variance(0) < 0:
             # Sums are proven modulo r: cells that are no numbers have such squares.
@@ -268,9 +268,7 @@ def counted(source: Source, column: SourceColumn, count: int, cells: list[Cell],
         cells.append(column.null)
         totals.append(nulls)
     elif nulls:
-        raise StatementError(
-            f"Column {column.name!r} has no nulls by its record, and the statement counts some."
-        )
+        raise StatementError(f"Column {column.name!r} is not nullable, but the statement counts nulls in it.")
 
 
 # -- results from the data ------------------------------------------------------------------------
@@ -307,7 +305,7 @@ def state_variances(
 ) -> Variances:
     """Computes and states variances or standard deviations. Raises StatementError for columns without one."""
     if ddof not in (0, 1):
-        raise StatementError("ddof is 1 for a sample and 0 for a population.")
+        raise StatementError("ddof must be 1 for a sample or 0 for a population.")
     columns = _numeric(subject, names)
     spreads = []
     for column in columns:

@@ -47,7 +47,7 @@ class ColumnTypes(Statement):
     @model_validator(mode="after")
     def _bounded(self) -> Self:
         if not 0 < len(self.columns) + len(self.null_flags) <= MAX_COLUMNS or self.witnesses:
-            raise StatementError(f"A type proof covers 1 to {MAX_COLUMNS} columns of one table.")
+            raise StatementError(f"A type proof must cover 1 to {MAX_COLUMNS} columns of one table.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:

@@ -134,7 +134,7 @@ def state_weighted(subject: BoundTable, weight: str, names: Sequence[str]) -> We
         check_squares(column)
     if sum(1 + column.nullable for column in {by, *columns}) > MAX_COLUMNS:
         raise StatementError(
-            f"One proof holds {MAX_COLUMNS} columns, those that may be null counted twice.",
+            f"There are too many columns. One proof holds {MAX_COLUMNS} columns; nullable ones count twice.",
             todo="Claim fewer columns at a time.",
         )
     return WeightedMeans(

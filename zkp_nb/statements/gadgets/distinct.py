@@ -74,7 +74,7 @@ class Key:
         self.narrow = len(columns) == 1 or sum(widths) <= MAX_WIDTH
         if not self.narrow and len(columns) != 2:
             raise ProgramTooLarge(
-                "A key of more than two columns has at most 64 bits in one proof.", todo=SMALLER_KEY
+                "A key of more than two columns may have at most 64 bits in one proof.", todo=SMALLER_KEY
             )
         shifts = [sum(widths[at + 1 :]) if self.narrow else 0 for at in range(len(columns))]
         parts = ["head" if column.type.is_hashed else "value" for column in columns]

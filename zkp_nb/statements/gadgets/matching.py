@@ -79,7 +79,7 @@ def marked_keys(
     if len(columns) != len(keys) + more or any(each.nullable for each in (*key, side)):
         raise StatementError("The table of keys does not have the columns that its statement needs.")
     if side.type != ColumnType("bool"):
-        raise StatementError("The mark in a table of keys is true or false.")
+        raise StatementError("The marker column in the table of keys is not boolean.")
     return key, rest, side
 
 

@@ -77,7 +77,8 @@ def answered(
         asked = questions(tree)
         if len(asked) > MAX_QUESTIONS:
             raise StatementError(
-                f"A predicate asks at most {MAX_QUESTIONS} questions.", todo="Filter in several steps."
+                f"The predicate has too many conditions: the limit is {MAX_QUESTIONS}.",
+                todo="Filter in several steps.",
             )
         if witness.extent != source.extent or [(c.type, c.nullable) for c in witness.columns] != [
             (ColumnType("bool"), False)

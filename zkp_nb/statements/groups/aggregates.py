@@ -62,11 +62,15 @@ class Aggregate(DocumentModel):
     def _quotients_alone(self) -> Self:
         if self.digits is None:
             if self.function == "var":
-                raise StatementError("A variance is rounded to digits that its statement names.")
+                raise StatementError(
+                    "The statement does not name the digits to which the variance is rounded."
+                )
         elif self.function not in ROUNDED:
-            raise StatementError("Of totals only means, medians and variances are rounded.")
+            raise StatementError(
+                "Digits are given for an aggregate that is not rounded; only means, medians and variances are."
+            )
         if (self.share is None) != (self.function != "quantile") or self.share == "0.5":
-            raise StatementError("A quantile has a share, and other totals have none.")
+            raise StatementError("A quantile needs a share other than 0.5, and other aggregates take none.")
         return self
 
     @property
@@ -107,7 +111,9 @@ def check_aggregate(aggregate: AggregateColumns) -> None:
     """Refuses columns that do not have that total, or cannot hold it."""
     function, column, total, digits, _ = aggregate
     if (column is None) != (function == "size"):
-        raise StatementError("A sum, count, mean or extreme is one of a column.")
+        raise StatementError(
+            "A sum, count, mean or extreme needs a column, and the number of rows takes none."
+        )
     if column is not None and function in EXTREMES:
         check_extreme(column, total)
         return
@@ -115,7 +121,7 @@ def check_aggregate(aggregate: AggregateColumns) -> None:
     if total.nullable or not (of_times or total.type.kind in ("int", "decimal", "duration")):
         raise StatementError(
             f"Column {total.name!r} of the output is {total.type.describe()}{' with nulls' if total.nullable else ''}, "
-            "which no exact total is.",
+            "which cannot hold an exact aggregate.",
             why="" if function in ("count", "size") else "Floats that were added up or divided are rounded.",
             todo=f"Round the sums to the digits of the column: g[{total.name!r}].round({column.type.scale or 0})."
             if function == "sum" and column is not None
@@ -142,7 +148,7 @@ def check_aggregate(aggregate: AggregateColumns) -> None:
                 f"Column {column.name!r} has nulls, so that its mean is claimed by sum and count."
             )
     if function in ("count", "size") and total.unit != 1:
-        raise StatementError(f"Column {total.name!r} counts something, and is no whole number.")
+        raise StatementError(f"Column {total.name!r} holds counts, but is not an integer column.")
 
 
 def units_of(column: SourceColumn, total: SourceColumn) -> tuple[int, ...]:

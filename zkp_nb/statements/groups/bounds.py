@@ -32,7 +32,7 @@ def check_extreme(column: SourceColumn, total: SourceColumn) -> None:
     common_units([column, total])
     if total.nullable:
         raise StatementError(
-            f"Column {total.name!r} of the output may be null, and an extreme is a value.",
+            f"Column {total.name!r} of the output is nullable, but a minimum or maximum must not be null.",
             why="A group whose values are all null has none.",
             todo="Drop the nulls in a step before.",
         )

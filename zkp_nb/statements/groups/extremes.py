@@ -164,7 +164,9 @@ class GroupExtremes(Fact):
                 raise StatementError("The statement names a group without values.")
             least, greatest, count = group.minima[at], group.maxima[at], group.counts[at]
             if not (least is None) == (greatest is None) == (count == 0):
-                raise StatementError("A group has a least and a greatest value where it has values.")
+                raise StatementError(
+                    "A group must have a minimum and a maximum if it has values, and neither otherwise."
+                )
             if count:
                 first, last = cell_of(least, column), cell_of(greatest, column)
                 if first > last:

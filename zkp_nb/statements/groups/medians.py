@@ -90,7 +90,7 @@ def _of_group(share: Fraction) -> Sequence[str]:
 
 
 def _strange() -> StatementError:
-    return StatementError("A table of this statement's own does not have the columns that it needs.")
+    return StatementError("A witness table of the statement does not have the columns that it needs.")
 
 
 def check_median(column: SourceColumn, total: SourceColumn, digits: int | None) -> None:

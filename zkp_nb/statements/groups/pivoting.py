@@ -88,7 +88,9 @@ class Pivot(Statement):
     @model_validator(mode="after")
     def _formed(self) -> Pivot:
         if (self.column is None) != (self.function == "size") or len(self.witnesses) != 1:
-            raise StatementError("A pivot table adds up a column, or counts rows, by one hidden table.")
+            raise StatementError(
+                "A pivot table must sum a column or count rows, and needs exactly one witness table."
+            )
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -179,11 +181,11 @@ class _Sides:
             raise StatementError("A value is named twice.")
         if hidden.extent != source.extent or len(self.hidden) != len(self.totals):
             raise StatementError(
-                "The hidden table of the statement has not the rows and columns that it needs."
+                "The witness table of the statement does not have the rows and columns that it needs."
             )
         for column in self.hidden:
             if column.nullable or column.type != _hidden_type(self.function, self.column):
-                raise StatementError("The hidden table of the statement has columns of another type.")
+                raise StatementError("The witness table of the statement has columns of another type.")
 
     def amount(self, builder: Builder) -> Expr:
         """What a row adds to its column."""
@@ -212,12 +214,12 @@ def pivot_units(function: Function, column: SourceColumn | None, total: SourceCo
     if total.nullable or total.type.kind not in ("int", "decimal"):
         raise StatementError(
             f"Column {total.name!r} of the output is {total.type.describe()}"
-            f"{' with nulls' if total.nullable else ''}, which no exact total is.",
+            f"{' with nulls' if total.nullable else ''}, which cannot hold an exact aggregate.",
             todo="Pivot with fill_value=0, and round the sums to the digits of the column.",
         )
     if function != "sum" or column is None:
         if total.unit != 1:
-            raise StatementError(f"Column {total.name!r} counts something, and is no whole number.")
+            raise StatementError(f"Column {total.name!r} holds counts, but is not an integer column.")
         return 1, 1
     check_numeric(column)
     if column.type.kind == "bool":
@@ -248,7 +250,7 @@ def state_pivot(
     values = source.column(across)
     pairs = list(names.items()) if names is not None else read_names(values, output, "", by)
     if not 1 <= len(pairs) <= MAX_MEMBERS:
-        raise StatementError(f"A pivot table has 1 to {MAX_MEMBERS} columns besides its key.")
+        raise StatementError(f"A pivot table must have 1 to {MAX_MEMBERS} columns besides its key.")
     cells = tuple(Across(value=document_of(value, values), into=into) for value, into in pairs)
     measured = None if column is None else source.column(column)
     totals = [output.column(each.into) for each in cells]

@@ -119,14 +119,14 @@ class GroupTable(Statement):
     @model_validator(mode="after")
     def _empty_adds_up(self) -> Self:
         if self.empty and any(each.function not in ADDED for each in self.aggregates):
-            raise StatementError("Of groups without rows only sums and numbers are known.")
+            raise StatementError("With empty groups, only sums and counts can be proven.")
         return self
 
     @model_validator(mode="after")
     def _halved(self) -> Self:
         if len(self.witnesses) != (2 if self._medians else 0) + bool(self._variances):
             raise StatementError(
-                "Medians of groups have two tables of their own, variances one, and no other total has any."
+                "The number of witness tables is wrong: medians need two, variances one, and other aggregates none."
             )
         return self
 
@@ -413,7 +413,9 @@ def _share(share: Fraction) -> str:
     """A share as statements write it."""
     text = f"{float(share):.3f}".rstrip("0")
     if Fraction(text) != share or not 0 < share < 1:
-        raise StatementError("The share of a quantile lies between 0 and 1, and has three digits at most.")
+        raise StatementError(
+            "The share of a quantile must lie between 0 and 1, and have three digits at most."
+        )
     return text
 
 

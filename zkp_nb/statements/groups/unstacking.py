@@ -194,7 +194,7 @@ def state_unstack(
     label, held = source.column(across), source.column(value)
     pairs = list(names.items()) if names is not None else read_names(label, output, "", by)
     if not 1 <= len(pairs) <= MAX_CELLS:
-        raise StatementError(f"A table is made wide by 1 to {MAX_CELLS} columns besides its key.")
+        raise StatementError(f"An unstacked table must have 1 to {MAX_CELLS} columns besides its key.")
     cells = tuple(Across(value=document_of(each, label), into=into) for each, into in pairs)
     theirs, ours = (distinct(side, by) for side in (source, output))
     for column in (*theirs, label, held):

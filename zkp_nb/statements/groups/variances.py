@@ -64,7 +64,7 @@ def check_variance(column: SourceColumn, total: SourceColumn, digits: int) -> Ro
     """
     if "duration" in (column.type.kind, total.type.kind):
         raise StatementError(
-            "The variance of durations is no duration.", todo="Take their seconds(...) before."
+            "The variance of a duration column cannot be proven.", todo="Take their seconds(...) before."
         )
     if digits > MAX_DIGITS:
         raise StatementError(
@@ -115,7 +115,7 @@ class MomentColumns(NamedTuple):
             or any(each.nullable for each in table.columns)
             or [each.type for each in found] != [ColumnType.integer(), *[_HIDDEN] * 3]
         ):
-            raise StatementError("A table of this statement's own does not have the columns that it needs.")
+            raise StatementError("A witness table of the statement does not have the columns that it needs.")
         return cls(*found)
 
     @property

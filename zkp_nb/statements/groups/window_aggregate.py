@@ -51,7 +51,7 @@ class WithTotals(Statement):
     @model_validator(mode="after")
     def _of_groups(self) -> Self:
         if not self.witnesses:
-            raise StatementError("Totals beside rows have a table of groups.")
+            raise StatementError("The window aggregate lacks its witness table of groups.")
         self._groups()  # refuses witnesses that it does not have
         return self
 
@@ -90,7 +90,7 @@ class WithTotals(Statement):
         )
         names = [each.name for each in self.aggregates]
         if set(names) & set(self.by):
-            raise StatementError("A key column holds no totals.")
+            raise StatementError("A column is named both as a group key and as an aggregate.")
         equations = Equations(builder, source, output)
         equations.carried(names)
         equations.close()

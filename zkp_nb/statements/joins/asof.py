@@ -82,7 +82,7 @@ class AsofJoin(Join):
     @model_validator(mode="after")
     def _one_witness(self) -> Self:
         if len(self.witnesses) not in (0, 2):
-            raise StatementError("An as-of join has two hidden tables.")
+            raise StatementError("The as-of join does not have its two witness tables.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -169,7 +169,7 @@ class AsofJoin(Join):
         if line.keys:
             key, before = Key(line.keys), Key(line.keys_before)
             if not key.narrow:
-                raise ProgramTooLarge("The key of an as-of join has at most 64 bits.", todo=SMALLER_KEY)
+                raise ProgramTooLarge("The key of an as-of join may have at most 64 bits.", todo=SMALLER_KEY)
             less = [(-factor, cell) for factor, cell in before.terms]
             higher, width = builder.operand("higher", [*key.terms, *less]) - 1, max(width, key.width)
         up = higher + same * (later - higher)
@@ -230,7 +230,7 @@ class _Line:
 
     def __init__(self, join: AsofJoin, builder: Builder) -> None:
         if len(join.witnesses) != 2:
-            raise StatementError("An as-of join has two hidden tables.")
+            raise StatementError("The as-of join does not have its two witness tables.")
         self.tables = tables = JoinTables(join, builder)
         self.way, self.apart = (-1 if join.forward else 1), int(not join.exact)
         self.reach = reach_of(join.tolerance, tables.right_key[-1], self.apart)
@@ -248,7 +248,7 @@ class _Line:
         self.source = self.side.source
         each = builder.table(join.witnesses[1])
         if each.extent != tables.output.extent or [one.type for one in each.columns] != [NUMBER] * 2:
-            raise StatementError("The hidden table of an as-of join does not number the rows of its output.")
+            raise StatementError("The witness table of an as-of join does not number the rows of its output.")
         self.turn, self.nth = each.columns
         times = [tables.output_key[-1], tables.right_key[-1]]
         now, before = [*self.keys, *self.rest], [*self.keys_before, *self.rest_before]
@@ -259,7 +259,7 @@ class _Line:
             or self.time.type not in {each.type for each in times}
         ):
             raise StatementError(
-                "The turns of an as-of join do not have the columns that its statement needs."
+                "The breakpoints of an as-of join do not have the columns that its statement needs."
             )
         low, self.forever = moments_of(times, self.way, self.apart)
         self.width = (self.forever - low).bit_length()
@@ -320,7 +320,7 @@ def lengths(column: SourceColumn) -> SourceColumn:
         return replace(column, type=ColumnType("duration", unit=column.type.unit))
     if not column.type.numeric:
         raise StatementError(
-            f"Column {column.name!r} is {column.type.describe()}, of which an as-of join proves no tolerance.",
+            f"Column {column.name!r} is {column.type.describe()}, for which an as-of join cannot prove a tolerance.",
             todo="Commit the times as whole or decimal numbers, or as timestamps.",
         )
     return column

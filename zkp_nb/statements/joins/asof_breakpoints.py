@@ -101,7 +101,7 @@ def moments_of(columns: Sequence[SourceColumn], way: int, apart: int) -> tuple[i
     low, high = min(low for low, _ in bounds), max(high for _, high in bounds)
     if {*common_units(columns)} != {1} or not -(2**63) <= low <= high < 2**63:
         raise StatementError(
-            f"Column {columns[-1].name!r} is {columns[-1].type.describe()}, by which no as-of join is proven.",
+            f"Column {columns[-1].name!r} is {columns[-1].type.describe()}, on which an as-of join cannot be proven.",
             todo="Commit the times of both tables with the same unit.",
         )
     first, last = (low, high) if way == 1 else (-high, -low)

@@ -81,7 +81,7 @@ class JoinTables:
             raise StatementError("The statement does not say of each column of its output where it is from.")
         from_left = {each.column: each.name for each in join.left}
         if len(join.on) != len(join.right_on) or not set(join.on) <= set(from_left):
-            raise StatementError("The output of a join holds the key columns of its left table.")
+            raise StatementError("The output of the join lacks the key columns of its left table.")
         self.left_key, self.right_key = distinct(left, join.on), distinct(right, join.right_on)
         self.output_key = [self.output.column(from_left[name]) for name in join.on]
         self.left = [left.column(each.column) for each in join.left]
@@ -124,13 +124,13 @@ class Join(Statement):
     @model_validator(mode="after")
     def _pairs(self) -> Self:
         if len(self.on) != len(self.right_on):
-            raise StatementError("A join has as many key columns in one table as in the other.")
+            raise StatementError("The two tables of the join have different numbers of key columns.")
         return self
 
     @model_validator(mode="after")
     def _one_witness(self) -> Self:
         if len(self.witnesses) > 1:
-            raise StatementError("A join has one table of keys at most.")
+            raise StatementError("The join has more than one witness table of keys.")
         return self
 
     def compares(self, exact: Container[str]) -> Collection[str]:

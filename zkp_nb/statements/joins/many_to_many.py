@@ -57,7 +57,7 @@ class ManyJoin(Join):
     @model_validator(mode="after")
     def _one_witness(self) -> Self:
         if len(self.witnesses) not in (0, 3):
-            raise StatementError("A join of many to many has three hidden tables.")
+            raise StatementError("The many-to-many join does not have its three witness tables.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -77,7 +77,7 @@ class ManyJoin(Join):
     def _keys(self, builder: Builder, tables: JoinTables) -> tuple[list[SourceColumn], list[SourceColumn]]:
         """The table of keys, and its mark where it has one."""
         if len(self.witnesses) != 3:
-            raise StatementError("A join of many to many has three hidden tables.")
+            raise StatementError("The many-to-many join does not have its three witness tables.")
         columns, n_keys = builder.table(self.witnesses[0]).columns, len(tables.left_key)
         if len(columns) > n_keys:
             keys, _, side = marked_keys(builder, self.witnesses[0], tables.left_key)
@@ -94,7 +94,7 @@ class ManyJoin(Join):
             or any(each.nullable for each in table.columns)
             or [each.type for each in table.columns] != [NUMBER, *[ColumnType("bool")] * marks]
         ):
-            raise StatementError("A hidden table of the join does not number the rows that it is to number.")
+            raise StatementError("A witness table of the join does not number the rows of its table.")
         return list(table.columns)
 
     def _named(self, builder: Builder, tables: JoinTables) -> tuple[SourceColumn, SourceColumn, Expr]:

@@ -68,7 +68,7 @@ class _KeepingJoin(Join):
     @model_validator(mode="after")
     def _one_witness(self) -> Self:
         if len(self.witnesses) not in (0, 1 if self.keeps_left else 2):
-            raise StatementError(f"A {self.called} join does not have that many hidden tables.")
+            raise StatementError(f"A {self.called} join has the wrong number of witness tables.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -130,7 +130,7 @@ class _KeepingJoin(Join):
             or column.type != ColumnType("bool")
         ):
             raise StatementError(
-                "The hidden table of the join does not say of each left row whether it has a match."
+                "The witness table of the join does not say of each left row whether it has a match."
             )
         return column
 

@@ -54,7 +54,7 @@ class Keyed(Statement):
     def _complete(self) -> Self:
         if len(self.on) != len(self.other_on) or len(self.witnesses) != 1:
             raise StatementError(
-                "A statement about two keys names as many columns of both, and one table of keys."
+                "The two keys have different numbers of columns, or there is not exactly one witness table of keys."
             )
         return self
 

@@ -147,7 +147,7 @@ class Confusion(Contingency):
             label, predicted = columns
             raise StatementError(
                 f"Column {label.name!r} is {label.type.describe()} and {predicted.name!r} is "
-                f"{predicted.type.describe()}: a prediction is one of the labels.",
+                f"{predicted.type.describe()}: labels and predictions must have the same type.",
                 todo="Convert one of them in its frame to the type of the other.",
             )
 
@@ -161,7 +161,9 @@ class ChiSquared(Contingency):
     @model_validator(mode="after")
     def _several(self) -> Self:
         if not self.freedom:
-            raise StatementError("A test of independence takes two values of each column at least.")
+            raise StatementError(
+                "A column has fewer than two distinct values, so independence cannot be tested."
+            )
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:

@@ -91,7 +91,9 @@ class Regression(Fact):
     def _complete(self) -> Self:
         columns = len(self.on) + 1
         if len(self.sums) != columns or len(self.products) != columns * (columns + 1) // 2:
-            raise StatementError("A regression has a sum for each column, and one for each two of them.")
+            raise StatementError(
+                "The regression does not have one sum for each column and one for each pair of columns."
+            )
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:

@@ -72,7 +72,7 @@ class Auc(Fact):
     @model_validator(mode="after")
     def _ranked(self) -> Self:
         if len(self.witnesses) != 1:
-            raise StatementError("A statement about ranks has a table of them.")
+            raise StatementError("The statement needs exactly one witness table of ranks.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -113,7 +113,7 @@ class Auc(Fact):
         source, held = builder.table(self.inputs[0]), builder.table(self.witnesses[0])
         aligned(source, held)
         if held.names != (_RANK, _POSITIVE) or held.column(_POSITIVE).nullable:
-            raise StatementError("The hidden table of the statement has ranks, and which rows are positive.")
+            raise StatementError("The witness table must hold the ranks and mark the positive rows.")
         return source, held.column(_RANK), held.column(_POSITIVE)
 
     def _told(self, builder: Builder) -> None:

@@ -78,7 +78,7 @@ class TTest(Fact):
     @model_validator(mode="after")
     def _compared(self) -> Self:
         if None in (key for each in self.groups for key in each.key):
-            raise StatementError("Rows without a key are no group of a t-test.")
+            raise StatementError("A group of the t-test has a null key.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:

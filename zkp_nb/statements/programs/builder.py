@@ -93,8 +93,8 @@ class Builder(Draft):
                 raise StatementError(f"The record of dataset {dataset[:12]} is missing.")
             if any(each.record.srs_id != record.srs_id for each in self._known.values()):
                 raise StatementError(
-                    "The tables are committed under different set-ups.",
-                    todo="Commit all of them again under one set-up.",
+                    "The tables are committed under different setups.",
+                    todo="Commit all of them again under one setup.",
                 )
             table = None if self._tables is None else self._tables[dataset]
             self._known[dataset] = Source(dataset, record, table, self.usage)

@@ -114,7 +114,7 @@ def packed(empty: Builder, tasks: Sequence[Task], limb_bits: Sequence[int] = (LI
         tried += alone.builder.n_terms * len(packs)
         if tried > MAX_TRIED:
             raise StatementError(
-                "So many claims about such wide tables take too long to put together.",
+                "There are too many claims about wide tables to pack into one receipt.",
                 todo="Claim them in several steps.",
             )
         best: tuple[int, int, Pack] | None = None

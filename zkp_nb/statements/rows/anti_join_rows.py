@@ -84,13 +84,13 @@ class RowsWithout(Statement):
         names = builder.table(self.inputs[0]).names
         table = builder.table(dataset)
         if sorted(table.names) != sorted(names):
-            raise StatementError("Tables that are compared by whole rows have the same columns.")
+            raise StatementError("Tables that are compared by whole rows must have the same columns.")
         return [table.column(name) for name in names]
 
     def _rows(self, builder: Builder) -> list[SourceColumn]:
         """The table of rows."""
         if len(self.witnesses) > 1:
-            raise StatementError("That rows are absent is shown by one table of rows.")
+            raise StatementError("The statement about absent rows has more than one witness table.")
         rows = list(builder.table(self.witnesses[0]).columns)
         if [each.name for each in rows] != list(builder.table(self.inputs[0]).names):
             raise StatementError("The table of rows does not have the columns that its statement needs.")

@@ -54,11 +54,11 @@ class Balance(Statement):
     @model_validator(mode="after")
     def _several(self) -> Self:
         if not 1 <= len(self.inputs) <= MAX_PARTS or self.outputs or self.witnesses:
-            raise StatementError("A statement of kind 'class-balance' does not name that many datasets.")
+            raise StatementError("A statement of kind 'class-balance' names the wrong number of datasets.")
         if any(len(each.counts) != len(self.inputs) or not any(each.counts) for each in self.classes):
-            raise StatementError("A class is counted in each of the tables, and occurs in one of them.")
+            raise StatementError("A class lacks a count for one of the tables, or occurs in none of them.")
         if not all(map(any, zip(*(each.counts for each in self.classes), strict=True))):
-            raise StatementError("A table whose classes are counted has rows.")
+            raise StatementError("The class counts of a table are all 0.")
         if len({_shown(each.value) for each in self.classes}) != len(self.classes):
             raise StatementError("A statement about classes names one of them twice.")
         return self
@@ -99,7 +99,7 @@ def _shown(value: object) -> str:
 def state_balance(parts: Sequence[BoundTable], name: str, values: Iterable[object] | None) -> Balance:
     """Counts and states the classes of each part; Raises as `state_value_counts`."""
     if not 1 <= len(parts) <= MAX_PARTS:
-        raise StatementError(f"Classes are counted in 1 to {MAX_PARTS} tables.")
+        raise StatementError(f"Classes can be counted only in 1 to {MAX_PARTS} tables.")
     known = None if values is None else list(values)
     found: dict[Any, list[int]] = {}
     nulls = [0] * len(parts)

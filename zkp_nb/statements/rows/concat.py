@@ -74,7 +74,7 @@ class FromSeveral(Statement):
     @model_validator(mode="after")
     def _several(self) -> Self:
         if not 2 <= len(self.inputs) <= MAX_TABLES or len(self.outputs) != 1 or self.witnesses:
-            raise StatementError(f"A statement of kind {self.kind!r} does not name that many datasets.")
+            raise StatementError(f"A statement of kind {self.kind!r} names the wrong number of datasets.")
         return self
 
 
@@ -166,7 +166,7 @@ def check_number(parents: Sequence[BoundTable]) -> None:
     """Refuses more tables, or fewer, than one proof puts together."""
     if not 2 <= len(parents) <= MAX_TABLES:
         raise StatementError(
-            f"2 to {MAX_TABLES} tables are put together in one statement.", todo="Do it in several steps."
+            f"One statement can concatenate only 2 to {MAX_TABLES} tables.", todo="Do it in several steps."
         )
 
 

@@ -54,7 +54,7 @@ class DropDuplicates(Statement):
     def _keyed(self) -> Self:
         if self.subset is not None and self.key != self.subset:
             raise StatementError(
-                "Where a subset of columns makes rows the same, it is the key of the output."
+                "The subset of columns that identifies duplicates is not the key of the output."
             )
         return self
 
@@ -191,7 +191,8 @@ def state_drop_duplicates(parent: BoundTable, child: BoundTable, subset: Sequenc
     if subset:
         if any(_has_nulls(column) for column in distinct(output, subset)):
             raise StatementError(
-                "A column that makes rows the same holds nulls.", todo="Drop or fill them in a step before."
+                "A column of the subset that identifies duplicates holds nulls.",
+                todo="Drop or fill them in a step before.",
             )
         statement.programs(records)
         return statement

@@ -116,7 +116,7 @@ class Folds(RowsStatement):
         if len(keys) != len(self.key) or any(each.nullable for each in (*keys, number)):
             raise StatementError("The table of keys does not have the columns that its statement needs.")
         if number.type.kind != "int":
-            raise StatementError("The fold of a key is a whole number.")
+            raise StatementError("The column of fold numbers is not an integer column.")
         return keys, number
 
     def _distinct(self, builder: Builder) -> None:
@@ -146,7 +146,7 @@ def state_folds(
     """
     if not 2 <= len(folds) <= MAX_PARTS or len(outside) not in (0, len(folds)):
         raise StatementError(
-            f"There are 2 to {MAX_PARTS} folds, and as many sets of rows outside of them, or none."
+            f"There must be 2 to {MAX_PARTS} folds, and either one complement for each fold or none."
         )
     if [each.dataset_id for each in outside] == [each.dataset_id for each in folds[::-1]]:
         outside = ()  # Of two folds, each is what lies outside of the other.

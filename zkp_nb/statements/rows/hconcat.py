@@ -50,7 +50,7 @@ class SideBySide(FromSeveral):
     def _of_each(self) -> Self:
         if {each.input for each in self.columns} != {*range(len(self.inputs))}:
             raise StatementError(
-                "Each table that is put beside others gives a column, and no other table does."
+                "An input contributes no column to the output, or a column comes from a table that is not an input."
             )
         return self
 

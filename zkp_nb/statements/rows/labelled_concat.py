@@ -42,7 +42,7 @@ class Labelled(Several):
     @model_validator(mode="after")
     def _one_label_each(self) -> Self:
         if len(self.labels) != len(self.inputs):
-            raise StatementError("Each table that is put together has one label.")
+            raise StatementError("The number of labels differs from the number of concatenated tables.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -124,7 +124,7 @@ def state_labelled(
             )
         if end - start < COMMON and not named:
             raise StatementError(
-                f"Few rows hold one of the values of column {into!r}, which a proof would tell.",
+                f"Few rows hold one of the values of column {into!r}, which a proof would disclose.",
                 why=f"`{parent.name}` has {count_of(int(end - start), 'row')}.",
                 todo=f"Claim it where that may be known: labelled_concat(..., into={into!r}).",
             )

@@ -179,7 +179,9 @@ class _Sides:
         self.columns = [self.source.column(each.column) for each in statement.melted]
         self.members = [member_of(each.label, self.label) for each in statement.melted]
         if self.label is self.value or len(set(self.members)) != len(self.members):
-            raise StatementError("Each column that is made rows has a label of its own, beside its values.")
+            raise StatementError(
+                "The melted columns do not have distinct labels, or the label and the value column are the same."
+            )
         self.ids = [each for each in self.output.columns if each not in (self.label, self.value)]
         self.kept = [self.source.column(each.name) for each in self.ids]
         if tuple(each.name for each in self.ids) != statement.kept:
@@ -277,7 +279,9 @@ def state_long(parent: BoundTable, child: BoundTable) -> Melt:
                 return state_melt(parent, child, first, second)
             except StatementError:
                 return state_melt(parent, child, second, first)
-    raise StatementError(f"`{child.name}` is not `{parent.name}` made long, by its columns and rows.")
+    raise StatementError(
+        f"`{child.name}` is not `{parent.name}` melted: its columns or its number of rows do not match."
+    )
 
 
 def _mark(number: int) -> np.uint64:

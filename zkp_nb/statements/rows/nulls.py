@@ -190,7 +190,8 @@ def state_fill_nulls(parent: BoundTable, child: BoundTable, values: Mapping[str,
         theirs, ours = source.column(name), output.column(name)
         if theirs.type.kind in ("int", "decimal") and ours.type.kind == "float64":
             raise StatementError(
-                f"Column {name!r} is {theirs.type.describe()} in `{parent.name}`, and filled it is no exact decimal.",
+                f"Column {name!r} is {theirs.type.describe()} in `{parent.name}`, and is not an exact "
+                "decimal once filled.",
                 why="What stands in place of its nulls has too many digits.",
                 todo=f"Round that number in the frame and in the claim: round(df[{name!r}].mean(), 2) for instance.",
             )

@@ -43,7 +43,7 @@ def sample_rows(rows: int, size: int, seed: str) -> list[int]:
     """
     encoded = seed.encode("utf-8", "surrogatepass")
     if not 1 <= len(encoded) <= MAX_SEED or b"\x00" in encoded:
-        raise StatementError(f"A seed is a text of 1 to {MAX_SEED} bytes.")
+        raise StatementError(f"The seed must be a string of 1 to {MAX_SEED} bytes, without NUL characters.")
     if not 1 <= size <= rows:
         raise StatementError(f"A sample of {size:,} rows cannot be taken from {count_of(rows, 'row')}.")
     limit, chosen, taken = 2**64 // rows * rows, set[int](), 0

@@ -66,11 +66,11 @@ class Stratified(RowsStatement):
     def tasks(self, builder: Builder) -> Sequence[Task]:
         left = rests(len(self.outputs))
         if len(self.witnesses) != left + 1:
-            raise StatementError("A stratified split names one table of classes.")
+            raise StatementError("A stratified split needs exactly one witness table of classes.")
         (parent,) = self.inputs
         names = column_names(builder, parent, self.outputs, self.columns)
         if self.label not in names:
-            raise StatementError("The parts of a stratified split hold the column of classes.")
+            raise StatementError("The parts of the stratified split lack the class column.")
         rows = [builder.table(each).extent.rows for each in self.outputs]
         if sum(rows) != builder.table(parent).extent.rows:
             raise StatementError("The parts of the split do not have as many rows as its table.")
@@ -151,7 +151,7 @@ def state_stratified(
     """
     text = share_text(tolerance)
     if not 2 <= len(parts) <= MAX_PARTS:
-        raise StatementError(f"A stratified split has 2 to {MAX_PARTS} parts.")
+        raise StatementError(f"A stratified split must have 2 to {MAX_PARTS} parts.")
     columns = split_columns(parent, parts)
     classes, table = _class_table(parent, parts, label)
     rows = [part.table.n_rows for part in parts]

@@ -224,7 +224,9 @@ def split_columns(parent: BoundTable, parts: Sequence[BoundTable]) -> tuple[str,
 def state_split(parent: BoundTable, parts: Sequence[BoundTable]) -> Split:
     """States that each row of the parent is in exactly one of the parts; raises as `split_columns`."""
     if not 2 <= len(parts) <= MAX_SPLIT:
-        raise StatementError(f"A split has 2 to {MAX_SPLIT} parts.", todo="Claim folds, which may be more.")
+        raise StatementError(
+            f"A split must have 2 to {MAX_SPLIT} parts.", todo="Claim folds, which may be more."
+        )
     columns = split_columns(parent, parts)
     return Split(
         inputs=(parent.dataset_id,), outputs=tuple(part.dataset_id for part in parts), columns=columns

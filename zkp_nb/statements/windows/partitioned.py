@@ -66,11 +66,13 @@ class InGroups(Statement):
     @model_validator(mode="after")
     def _complete(self) -> Self:
         if len(self.witnesses) != 1:
-            raise StatementError("The statement names one table of keys.")
+            raise StatementError("The statement needs exactly one witness table of keys.")
         if (self.column is None) != (self.function == "running-count"):
-            raise StatementError("Rows are counted without a column, and nothing else is.")
+            raise StatementError(
+                "A running count takes no column, and every other window function needs one."
+            )
         if self.into in self.by:
-            raise StatementError("The key stays as it is.")
+            raise StatementError("The output column cannot be one of the group keys.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -191,9 +193,11 @@ class InGroups(Statement):
                 whole(theirs)
                 common_units([ours, theirs], source.extent.rows)
             elif ours.type.kind not in ("int", "decimal") or ours.unit != 1:
-                raise StatementError(f"Column {ours.name!r} counts rows, and is no whole number.")
+                raise StatementError(f"Column {ours.name!r} holds row counts, but is not an integer column.")
         if not ours.nullable and self.function in ("lag", "lead", "difference"):
-            raise StatementError(f"Column {ours.name!r} has no nulls, where a group has no other row.")
+            raise StatementError(
+                f"Column {ours.name!r} is not nullable, but the first or last row of each group must be null."
+            )
         return theirs, ours
 
     def wrong(self, source: Source, output: Source) -> Mask:

@@ -132,10 +132,10 @@ class _Sides:
         self.theirs, self.ours = source.column(statement.column), output.column(statement.into)
         (self.before, *others) = hidden.columns
         if statement.into in statement.by:
-            raise StatementError("The key stays as it is.")
+            raise StatementError("The output column cannot be one of the group keys.")
         if others or self.before.nullable or hidden.extent != output.extent:
             raise StatementError(
-                "The hidden table of the statement has not the rows and columns that it needs."
+                "The witness table of the statement does not have the rows and columns that it needs."
             )
         if len({*common_units([self.ours, self.theirs, self.before])}) > 1:
             raise StatementError(

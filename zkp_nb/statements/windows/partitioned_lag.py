@@ -61,16 +61,18 @@ class PlaceLag(OneColumn):
         theirs, ours = source.column(self.column), output.column(self.into)
         common_units([ours, theirs])
         if not ours.nullable:
-            raise StatementError(f"Column {ours.name!r} has no nulls, where a group has no such row.")
+            raise StatementError(
+                f"Column {ours.name!r} is not nullable, but rows with no row to shift from must be null."
+            )
         if self.into in (*self.by, self.place):
-            raise StatementError("The key and the places stay as they are.")
+            raise StatementError("The output column cannot be a group key or the position column.")
         return theirs, ours
 
     def _keys(self, output: Source) -> list[SourceColumn]:
         """Key columns, and last the places."""
         columns = distinct(output, [*self.by, self.place])
         if columns[-1].type.kind != "int":
-            raise StatementError(f"Column {self.place!r} counts nothing.")
+            raise StatementError(f"The position column {self.place!r} is not an integer column.")
         return columns
 
     def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:

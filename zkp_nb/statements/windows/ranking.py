@@ -44,7 +44,7 @@ _EQUAL: Final[dict[Method, str]] = {
     "dense": "have one rank, and the next value has the next",
 }
 
-_STRANGE: Final = "A table of this statement's own does not have the columns that it needs."
+_STRANGE: Final = "A witness table of the statement does not have the columns that it needs."
 
 
 class _Path(NamedTuple):
@@ -112,10 +112,10 @@ class Rank(Statement):
     def _complete(self) -> Self:
         if len(self.witnesses) != (2 if self.method == "first" else len(self.by) > 0):
             raise StatementError(
-                "Ranks have a table of starts for each key, and one of next rows for `first`."
+                "The number of witness tables is wrong: ranks need two with method `first`, otherwise one if grouped."
             )
         if len(set(self.by)) != len(self.by) or self.into in self.by:
-            raise StatementError("A key has each of its columns once, and stays as it is.")
+            raise StatementError("A group key is named twice, or is also the output column.")
         return self
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -326,7 +326,7 @@ class Rank(Statement):
         if len(first) != 1 + (self.method == "first") or any(each.nullable for each in table.columns):
             raise StatementError(_STRANGE)
         if not self.by and table.extent.rows != 1:
-            raise StatementError("Where all rows are ranked together, there is one path.")
+            raise StatementError("The witness table of an ungrouped ranking must have exactly one row.")
         return _Starts(keys, first)
 
     def wrong(self, source: Source, output: Source, order: Order) -> Mask:

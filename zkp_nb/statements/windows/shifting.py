@@ -49,7 +49,7 @@ class Shift(OneColumn):
     @model_validator(mode="after")
     def _shifts(self) -> Self:
         if self.periods == 0:
-            raise StatementError("A column is shifted by one row or more.")
+            raise StatementError("A shift by 0 rows cannot be proven.")
         return self
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
@@ -71,7 +71,7 @@ class Shift(OneColumn):
             )
         if not ours.nullable:
             raise StatementError(
-                f"Column {ours.name!r} has no nulls, where there is no row to take a value from."
+                f"Column {ours.name!r} is not nullable, but rows with no row to take a value from must be null."
             )
         if self.difference:
             whole(theirs)
@@ -135,7 +135,7 @@ class RunningSum(OneColumn):
     @model_validator(mode="after")
     def _of_a_window(self) -> Self:
         if self.window is None and self.whole:
-            raise StatementError("Only sums of a window can lack rows.")
+            raise StatementError("Complete windows are required, but no window size is given.")
         return self
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
@@ -155,7 +155,7 @@ class RunningSum(OneColumn):
         whole(ours, nulls=True)
         if self.whole and not ours.nullable:
             raise StatementError(
-                f"Column {ours.name!r} has no nulls, where there are too few rows for a sum."
+                f"Column {ours.name!r} is not nullable, but the sums of incomplete windows must be null."
             )
         common_units([ours, theirs], source.extent.rows)
         if self.window is not None and self.window > source.extent.rows:
@@ -313,7 +313,9 @@ def state_shift(
     Raises as `checked`.
     """
     if type(periods) is not int or abs(periods) > MAX_PERIODS:
-        raise StatementError("A column is shifted by a whole number of rows.")
+        raise StatementError(
+            f"`periods` must be a whole number of rows, at most {MAX_PERIODS:,} in either direction."
+        )
     statement = Shift(
         inputs=(parent.dataset_id,),
         outputs=(child.dataset_id,),
@@ -340,7 +342,7 @@ def state_running_sum(
 ) -> OneColumn:
     """States that a column of the child adds up one of the parent. Raises as `checked`."""
     if window is not None and (type(window) is not int or not 1 <= window <= MAX_PERIODS):
-        raise StatementError("A window is a whole number of rows, one at least.")
+        raise StatementError(f"`window` must be a whole number of rows from 1 to {MAX_PERIODS:,}.")
     statement = RunningSum(
         inputs=(parent.dataset_id,),
         outputs=(child.dataset_id,),
