@@ -194,7 +194,7 @@ def test_what_is_not_claimed() -> None:
 def test_floats_without_a_last_digit_are_rounded_first() -> None:
     frame = pd.DataFrame({"n": [1, 2], "x": [1 / 3, 2 / 7]})
     parent = committed(frame, "in")
-    with pytest.raises(StatementError, match="'x' of `in` holds floats without a last digit") as caught:
+    with pytest.raises(StatementError, match="'x' of `in` holds floats that are not exact") as caught:
         Case(claims.rounded(digits=2), committed(frame.round(2), "out", [parent], aligned=False))
     assert 'scales={"x": 7}' in caught.value.todo
     with pytest.raises(StatementError, match="'y' of `out` holds floats") as caught:
