@@ -7,7 +7,7 @@
     receipt.save("adults.zkp")
     zkp.verify("adults.zkp")
 
-Names are loaded when they are first used: whoever only verifies pays for nothing else.
+Names are imported lazily, so a program that only verifies loads nothing else.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Every error a user can cause: one base class, three sentences.
+"""The errors that a user can cause, under one base class.
 
 An error says what happened, why, and what to do next. Library errors are translated at the
 boundary where they enter; a traceback from a dependency is a bug of ours. No message may carry

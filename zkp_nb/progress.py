@@ -1,10 +1,9 @@
-"""Progress of long work: one protocol, and a bar for whoever is watching.
+"""Progress reporting for long operations: one protocol, and a progress bar.
 
-Work reports `(stage, done, total)` a few times a second at most; a bar appears only where the work
-has lasted over half a second and somebody can see it: in a notebook as HTML, which needs no widget
-and leaves nothing behind in the saved file; in a terminal as a line that vanishes when done; nowhere
-else. Whatever the callback raises stops the work: Ctrl-C, or the notebook's interrupt button, arrives
-here as `KeyboardInterrupt`.
+An operation reports `(stage, done, total)` at most a few times a second. A bar appears only after half a
+second, and only where it can be seen: in a notebook as HTML, which needs no widget and leaves nothing in the
+saved file, or in a terminal as a line that is cleared at the end. An exception from the callback stops the
+operation: Ctrl-C, or the notebook's interrupt button, arrives here as `KeyboardInterrupt`.
 """
 
 from __future__ import annotations

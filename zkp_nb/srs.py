@@ -1,6 +1,6 @@
-"""Set-ups: how large they are, where they are kept, and which one is in use.
+"""Trusted setups (SRS): their sizes, where they are stored, and which one is in use.
 
-How far each is to be trusted is another question: see `zkp_nb.verification.trust`.
+See `zkp_nb.verification.trust` for how far each can be trusted.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What `zkp bench` measures: one case for each kind of statement, on made-up data from a fixed seed.
+"""The cases of `zkp bench`: one for each kind of statement, on synthetic data from a fixed seed.
 
 A new statement adds one entry to `CASES`, under the name of its claim; a test counts the kinds.
 """

@@ -1,13 +1,13 @@
 """`zkp bench`: what each statement costs on this machine, measured in a process of its own.
 
-`commit` is of the parent table, reading the frame included. `prove` is the user's whole call: reading the frame
-again, the check that the claim holds, witnesses, tables that are committed for the proof alone, the proofs, their
-verification and the ledger. `types` is what the first statement about these columns takes in addition, for the
-proofs of their types; it is not part of `prove`, but verifying those proofs is.
+`commit` is the time to commit the parent table, including reading the frame. `prove` is the user's whole
+call: reading the frame again, checking that the claim holds, computing witnesses, committing witness tables,
+proving, verifying and appending to the ledger. `types` is the extra time that the first statement about these
+columns spends on type proofs; it is not part of `prove`, but verifying those proofs is.
 
-A line's peak memory is the resident size of its process, with the table in it; `base`
-is what the process held before the first commitment, so the difference is the work's. The set-up is made
-beforehand and loaded, and is no part of any time.
+A case's peak memory is the resident size of its process, including the table. `base` is the size before the
+first commitment, so the difference is what the work needs. The trusted setup is generated and loaded
+beforehand, and is not timed.
 """
 
 from __future__ import annotations

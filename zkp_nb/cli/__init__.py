@@ -1,7 +1,7 @@
 """`zkp` on the command line.
 
-Exit codes: 0 all is well; 1 something was refused or cannot be done, with a sentence on stderr; 2 the command
-was called wrongly; 130 it was stopped. A traceback is a bug.
+Exit codes: 0 success; 1 something was rejected or failed, with a message on stderr; 2 usage error; 130
+interrupted. A traceback is a bug.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""`zkp ceremony`: a set-up that several people make together, so that none of them could forge."""
+"""`zkp ceremony`: a multi-party trusted setup, so that no single contributor can forge proofs."""
 
 from __future__ import annotations
 

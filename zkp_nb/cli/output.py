@@ -1,4 +1,4 @@
-"""What the commands share: options, and lines on a terminal."""
+"""Options and terminal output shared by the commands."""
 
 from __future__ import annotations
 

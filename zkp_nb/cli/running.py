@@ -1,4 +1,4 @@
-"""`zkp run`: a script whose every step is proven, and what is said of it."""
+"""`zkp run`: runs a script, proves each of its steps, and reports the result."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How many rows hold a value. Strings are committed as hashes, so a value is looked for by its cell."""
+"""Counts the rows that hold a value. Strings are committed as hashes, so a value is looked up by its cell."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The gate in front of the log: nothing is appended that has not been decided here."""
+"""The disclosure check in front of the log: nothing is appended without passing through here."""
 
 from __future__ import annotations
 

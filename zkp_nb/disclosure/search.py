@@ -1,4 +1,4 @@
-"""The search for how a table came to be, limited to statements that the screen lets through."""
+"""The search for how a table was derived, limited to statements that the disclosure screen allows."""
 
 from __future__ import annotations
 

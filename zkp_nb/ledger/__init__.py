@@ -1,7 +1,7 @@
-"""The ledger: what was committed and proven, in a log that can only grow.
+"""The ledger: an append-only log of what was committed and proven.
 
-`Ledger` is the log, `KnownLogs` what a reader remembers of logs, `ReceiptFile` one entry with all that an
-offline verifier needs. The ledger knows nothing of how a proof is made; it is given a function that
+`Ledger` is the log, `KnownLogs` is what a reader remembers about logs, and `ReceiptFile` is one entry with
+everything that an offline verifier needs. The ledger knows nothing about proofs; it is given a function that
 verifies one. Nothing here needs the compiled core.
 """
 

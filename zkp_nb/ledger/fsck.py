@@ -1,4 +1,6 @@
-"""A full check of a stored log, from its leaves up, that believes nothing else in the file."""
+"""A full consistency check of a stored log. It recomputes from the leaves and trusts nothing else in the
+file.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Requests to a server that are tried again, and answers as documents or sentences."""
+"""HTTP requests with retries. A response becomes a document or an error message."""
 
 from __future__ import annotations
 

@@ -1,9 +1,8 @@
 """What a reader remembers of logs: which keys they trust, and the last checkpoint they saw of each.
 
-Memory is what makes a log honest: a signature alone does not stop its owner from signing two different
-histories. Whoever comes back asks for a proof that the log still begins with what they saw before.
-A key is known because its owner's own log made it, because the reader said so, or because it was met
-first (trust on first use); a receipt never makes its own key known.
+A signature alone does not stop a log's owner from signing two different histories. So a returning reader asks
+for a consistency proof from the last checkpoint that they saw. A key is known if the reader's own log
+generated it, if the reader added it, or by trust on first use; a receipt never makes its own key known.
 """
 
 from __future__ import annotations

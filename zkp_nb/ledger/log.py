@@ -1,4 +1,4 @@
-"""The log: verify, append, sign; prove that an entry is in it and that it only ever grew.
+"""The log: verifies, appends and signs entries, and produces inclusion and consistency proofs.
 
 The rules, kept in whichever store:
 - a proof entry is verified before it is appended, by a function that the caller brings;

@@ -1,8 +1,8 @@
 """What a log holds: dataset records and entries, as canonical JSON.
 
-Every document here has exactly one byte form, RFC 8785, so that its hash is its name: a dataset's
-id is the SHA-256 of its record, a leaf of the log is the bytes of its entry. The ledger reads of a
-statement only which datasets it names; what it claims is the business of whoever verifies it.
+Every document has exactly one serialization (RFC 8785), so its hash identifies it: a dataset's id is the
+SHA-256 of its record, and a leaf of the log is the bytes of its entry. The ledger reads only which datasets a
+statement names; what it claims is left to the verifier.
 """
 
 from __future__ import annotations

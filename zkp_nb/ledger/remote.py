@@ -1,9 +1,8 @@
-"""The ledger of a server, with the methods of `Ledger`, for readers who do not take its word.
+"""A client for a server's ledger, with the methods of `Ledger`. It does not trust the server.
 
-Every signed checkpoint that is seen must continue the last one that is remembered (`KnownLogs`), the
-server at an address must go on showing the same log, a receipt is verified before it is handed on, and an
-append counts only when the entry is shown to be in the log. What a list of entries holds is the server's
-word; its receipts are not.
+Every signed checkpoint must be consistent with the last one remembered (`KnownLogs`), an address must keep
+serving the same log, a receipt is verified before it is returned, and an append succeeds only with an
+inclusion proof. Listings of entries are not verified; receipts are.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A log in the tables of a database, whichever it is: `LogReader` and `LogWriter` over one transaction."""
+"""`LogReader` and `LogWriter` over one transaction of any SQL database."""
 
 from __future__ import annotations
 

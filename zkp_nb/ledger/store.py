@@ -1,4 +1,4 @@
-"""What a log needs of a database, so that SQLite and PostgreSQL can both hold one.
+"""The storage interface of a log, implemented for SQLite and PostgreSQL.
 
 A store keeps rows and gives transactions; hashing, signing and every rule of a log are in
 `zkp_nb.ledger.log`, once for all stores.

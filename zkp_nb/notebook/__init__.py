@@ -1,6 +1,6 @@
-"""The notebook's side: magics, the `df.zkp` accessors, cards.
+"""The notebook integration: magics, the `df.zkp` accessors and cards.
 
-Knows the project and nothing of cryptography. `%load_ext zkp_nb` comes here.
+It uses the project and contains no cryptography. `%load_ext zkp_nb` loads it.
 """
 
 from __future__ import annotations

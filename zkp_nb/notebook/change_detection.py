@@ -1,9 +1,9 @@
-"""Whether a frame is still what it was when it was last hashed, without reading it.
+"""Detects whether a frame has changed since it was last hashed, without reading its data.
 
-pandas 3 copies what is shared before it writes (Copy-on-Write), and polars always has. So while a shallow copy is
-held, a frame with the same labels, whose columns and index lie in the same memory as then, has not been written to.
-What writes past that (`series.array[0] = 1`, a numpy array that a frame was made of without copying) is looked for by
-its traces; where nothing can be said, the frame is hashed again.
+pandas 3 copies shared data before writing (Copy-on-Write), as polars always has. So while a shallow copy is
+held, a frame has not been modified if its labels are the same and its columns and index are at the same
+addresses. Writes that bypass this (`series.array[0] = 1`, or a numpy array that backs a frame without a copy)
+are detected by their traces; when in doubt, the frame is hashed again.
 
 This only saves time between cells. Before a receipt is handed out for a frame, the frame is always hashed.
 """

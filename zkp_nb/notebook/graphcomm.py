@@ -1,8 +1,8 @@
 """The graph for the Jupyter extension's side panel, through a comm that `%load_ext zkp_nb` opens.
 
-The kernel speaks first, at each change, so that the graph grows during a long cell as well: how many frames are
-proven, asserted, pending, and the picture while somebody looks. A page that was loaded later finds the
-comm by the name of its target. Outside of a kernel this costs nothing.
+The kernel pushes an update at each change, so the graph also grows during a long cell: the numbers of proven,
+asserted and pending frames, and the graph itself while the panel is shown. A page that loads later finds the
+comm by its target name. Outside a kernel this costs nothing.
 
     kernel to page: {"counts": {state: number}}, while it is shown with "graph" (`graph_json`) or the
                     "trouble" with it; {"receipt": entry} with the bytes of the `.zkp` file

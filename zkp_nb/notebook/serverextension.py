@@ -1,9 +1,9 @@
-"""The part that runs in the Jupyter server: it checks receipts for the extension in the browser.
+"""The Jupyter server extension: it verifies receipts for the extension in the browser.
 
-Switched on by the wheel's own configuration. `POST zkp/verify` takes the bytes of a receipt and answers with
-`zkp_nb.notebook.views.receiptview`. Who may ask, and the protection against requests forged by another page, are
-those of Jupyter's own handlers. Nothing is read but the body, nothing is written, nothing is fetched. The verifier is
-loaded with the first question, in a thread of its own.
+The wheel's own configuration enables it. `POST zkp/verify` takes the bytes of a receipt and responds with
+`zkp_nb.notebook.views.receiptview`. Authentication and CSRF protection are those of Jupyter's own handlers.
+It reads only the request body, and writes and fetches nothing. The verifier is loaded on the first request,
+in its own thread.
 """
 
 # Jupyter's and tornado's decorators carry no types.

@@ -1,7 +1,7 @@
 """What runs in the page: the package's own verifier in plain Python, in a browser.
 
-The page has no libraries for data and none for OpenSSL. A verifier needs neither: the former are never read, and
-signatures are checked by another library.
+The page has neither data libraries nor OpenSSL. A verifier needs neither: the data libraries are never
+loaded, and another library checks signatures.
 """
 
 from __future__ import annotations

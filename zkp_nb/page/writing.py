@@ -1,4 +1,4 @@
-"""Puts the page together."""
+"""Assembles the page."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""The tables that a project committed: known again by their content, committed where they are new, and kept at hand.
+"""A project's committed tables: recognized by their content, committed if they are new, and cached.
 
-What must not be lost is written first: the opening before the record that it opens.
+What must not be lost is written first: the opening is stored before its dataset record.
 """
 
 from __future__ import annotations

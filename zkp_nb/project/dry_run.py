@@ -1,4 +1,4 @@
-"""The parts of a dry run: a throwaway vault and ledger, and a prover that only keeps the places of its results.
+"""The parts of a dry run: a throwaway vault and ledger, and a prover that returns placeholders.
 
 Everything else is the code of a real run, so that both disclose the same.
 """

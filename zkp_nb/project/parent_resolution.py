@@ -1,7 +1,7 @@
-"""Which committed tables a frame may have come from, where nobody names them.
+"""Finds the committed tables that a frame may derive from, when the user names none.
 
-The code of a notebook says it best. Where there is none that says it, every table at hand may be a parent, but for
-those that came from the frame itself: a table has the rows of its sorted copy, and yet is not made of it.
+The notebook's code is the best evidence. Without it, every loaded table is a candidate, except those derived
+from the frame itself: a table has the same rows as its sorted copy, but does not derive from it.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""Making a set-up together: one file that goes from hand to hand (specification: ceremonies).
+"""A multi-party trusted setup: one file that is passed between contributors (specification: ceremonies).
 
     begin("loans.powers", "Ada, Lender Ltd")     # Ada sends the file to Bo
     contribute("loans.powers", "Bo, Auditors")   # Bo sends it back, or on to others
     use("loans.powers")                          # whoever commits and proves does this once
 
-Proofs under it convince each of them, as none of them could forge without all others.
+Proofs under this setup convince every contributor, because forging needs the secrets of all of them.
 """
 
 from __future__ import annotations

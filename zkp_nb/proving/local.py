@@ -1,4 +1,4 @@
-"""The prover of this process: the native engine under the set-up in use."""
+"""The in-process prover: the native engine with the trusted setup in use."""
 
 from __future__ import annotations
 

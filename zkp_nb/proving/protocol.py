@@ -1,4 +1,4 @@
-"""What a prover is asked for, whoever it is and wherever it runs."""
+"""The interface of a prover, local or remote."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The prover on a server: it is sent the rows, and its proofs are verified here before they are believed.
+"""The remote prover: the rows are sent to a server, and its proofs are verified locally before use.
 
-Uploads go on where they were cut off, events go on after the last one seen, and a job that nobody waits for
-any more is cancelled. The commitments of a table are the server's word: who must not trust it commits locally.
+Interrupted uploads and event streams are resumed, and a job that nobody waits for any more is cancelled.
+Commitments computed by the server are not checked: commit locally if the server must not be trusted.
 """
 
 from __future__ import annotations

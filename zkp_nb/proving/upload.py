@@ -1,4 +1,4 @@
-"""A table's way to a server: announced by length and digest, sent in pieces, gone on with where it was cut off.
+"""Resumable upload of a table to a server: announced by length and digest, then sent in chunks.
 
 The protocol is tus 1.0 (tus.io) with its checksum extension.
 """

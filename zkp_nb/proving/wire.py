@@ -1,4 +1,4 @@
-"""Tables on their way to a remote prover: their cells, exactly, as an Arrow IPC stream.
+"""The wire format of tables for a remote prover: their exact cells as an Arrow IPC stream.
 
 One field for each part of each column, named "3.value" by the column's number and the part's label: int64,
 uint64, bool, or 32 bytes of a field element. The types of the columns are not in the stream but in the

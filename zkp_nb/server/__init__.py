@@ -1,6 +1,6 @@
 """One node of a ledger: `create_app` is the application, `serve` runs it, `Settings` configures it.
 
-The names are looked up when they are used: the command line knows the server's commands without its libraries.
+Names are imported lazily, so the command line can list the server's commands without its libraries.
 """
 
 from __future__ import annotations

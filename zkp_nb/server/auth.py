@@ -1,7 +1,8 @@
-"""Who calls, and what they may do: JWTs, API keys, roles.
+"""Authentication and authorization: JWTs, API keys and roles.
 
-Roles count in a namespace; a node serves one. A JWT carries them in the claim `roles`, an object from
-namespace to names; an API key was made with them. No role includes another: a caller has those listed.
+Roles are scoped to a namespace; a node serves one. A JWT carries them in the claim `roles`, an object from
+namespace to role names; an API key gets them when it is created. No role implies another: a caller has
+exactly those listed.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Answers that never change, kept in memory: entries, tiles, receipts. Those asked for longest ago make room."""
+"""An in-memory LRU cache of immutable responses: entries, tiles and receipts."""
 
 from __future__ import annotations
 

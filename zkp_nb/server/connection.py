@@ -1,7 +1,7 @@
-"""A connection outside of a request: how long headers may take, an answer to what is not HTTP, and the end.
+"""Connection handling outside a request: the header timeout, the response to invalid HTTP, and closing.
 
-uvicorn limits neither the time of the first header nor says what it refuses in a form that a program reads;
-the envelope, which does both, begins where a request is complete.
+uvicorn neither limits the time for the first header nor reports its rejections in a machine-readable form.
+The envelope middleware does both, but only starts once a request is complete.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""What surrounds every request: its id, its time limit, its line in the log, its 500.
+"""Middleware around every request: request id, timeout, access log and the 500 response.
 
-A line in the log has the route's template, never the address as sent.
+The access log has the route's template, never the URL as sent.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What every operation shares: the caller's rights, a limited body, strong ETags, idempotency."""
+"""Shared by all operations: authorization, body size limits, strong ETags and idempotency."""
 
 from __future__ import annotations
 

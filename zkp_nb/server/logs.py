@@ -1,7 +1,7 @@
-"""The log of a node: one JSON object a line, and never what was sent.
+"""Logging for a node: one JSON object per line, never with request content.
 
-A failure is logged by the names of its class and of the places in the code, never by its message: messages may
-quote what was sent.
+An exception is logged by its class name and code locations, never by its message, which may quote the
+request.
 """
 
 from __future__ import annotations

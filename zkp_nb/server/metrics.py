@@ -1,6 +1,6 @@
 """Prometheus metrics of a node. Labels are routes, states and names of services: never a name, a key or a value.
 
-`zkp_nb.server.watch` sets what is asked of database and etcd. NaN stands for what could not be found out.
+`zkp_nb.server.watch` sets the metrics that come from the database and etcd. NaN means unknown.
 """
 
 from __future__ import annotations

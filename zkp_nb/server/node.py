@@ -1,7 +1,7 @@
 """The parts of one node, put together once: log, state, callers, quotas, metrics, threads.
 
-Database and verifier work in threads of their own, as many as the settings say and always the same ones:
-a connection to SQLite belongs to its thread.
+The database and the verifier run in their own fixed threads, as many as configured, because a SQLite
+connection belongs to its thread.
 """
 
 from __future__ import annotations

@@ -1,4 +1,6 @@
-"""Errors as RFC 9457 problem documents: one table of kinds, one way from any error to an answer."""
+"""Errors as RFC 9457 problem documents: one table of problem types, and one mapping from errors to
+responses.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""So many requests a minute for each caller, counted exactly over the last 60 seconds."""
+"""Rate limiting: requests per minute for each caller, counted exactly over the last 60 seconds."""
 
 from __future__ import annotations
 

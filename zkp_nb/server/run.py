@@ -1,4 +1,4 @@
-"""Running a node: uvicorn with TLS 1.3, JSON logs, a drain before the end, metrics on a port of their own."""
+"""Runs a node: uvicorn with TLS 1.3, JSON logs, draining before shutdown, and metrics on a separate port."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""Where the log of a node grows: entries that arrive at the same time go into one commit.
+"""The sequencer appends to a node's log. Concurrent entries share one commit (group commit).
 
-Making a commit durable takes the disk far longer than adding a leaf, so whatever arrives while one commit is
-under way shares the next one. And nothing is signed unless the log continues what this node has signed before:
-a log that was put back from an older copy would be a fork to everybody who saw the newer one.
+A durable commit takes far longer than adding a leaf, so entries that arrive during one commit share the next.
+Nothing is signed unless the log extends what this node signed before: a log restored from an older copy would
+be a fork for everybody who saw the newer one.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
-"""Spans of whatever is traced now: a request, or a job. Where nothing is, a span is a look at a variable.
+"""Spans within the current trace of a request or a job. Without a trace, a span costs one variable lookup.
 
-`zkp_nb.server.tracing` begins the traces, with libraries that only a node with `[monitoring] tracing_enabled` needs.
-Names and attributes are routes, states and ids that a node made itself: never a secret, a name or a value of users.
+`zkp_nb.server.tracing` starts the traces, with libraries that only a node with `[monitoring] tracing_enabled`
+needs. Names and attributes are routes, states and ids that the node generated: never a secret, or a user's
+name or value.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Where a node keeps things: a folder of its own, or what it shares with the other nodes of a cluster."""
+"""A node's storage: its own folder, or the storage shared with the other nodes of a cluster."""
 
 from __future__ import annotations
 

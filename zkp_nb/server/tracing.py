@@ -1,6 +1,7 @@
 """Traces by OpenTelemetry, sent to a collector by OTLP over HTTP, as the standard variables `OTEL_...` say.
 
-The provider is this node's own and no global one: the framework would write addresses and messages of errors into that.
+The tracer provider is private to the node, because the framework would write URLs and error messages to a
+global one.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""A look at all that a node depends on, every few seconds; what it finds becomes metrics.
+"""Checks a node's dependencies every few seconds, and publishes the results as metrics.
 
-So whoever asks for the metrics never waits for a database that does not answer. On the way the log is read again,
-a little at a time: where an entry is not what was signed, nothing more is signed until it is.
+A metrics request therefore never waits for an unresponsive database. The log is also re-read incrementally:
+while an entry differs from what was signed, nothing more is signed.
 """
 
 from __future__ import annotations

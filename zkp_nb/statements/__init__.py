@@ -1,6 +1,6 @@
 """Statements: what can be claimed about committed tables, as documents, sentences and programs.
 
-Names are loaded when they are first used: whoever checks a receipt needs its kinds of statements, and no claims.
+Names are imported lazily: verifying a receipt needs only its kinds of statements, and no claims.
 """
 
 from __future__ import annotations

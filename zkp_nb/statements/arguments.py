@@ -1,7 +1,7 @@
-"""What a user gives to a claim, held against its signature: a wrong argument ends in sentences, not in a traceback.
+"""Checks the arguments of a claim against its signature, so a wrong one gives a clear error and no traceback.
 
-Annotations are read as people mean them: a numpy integer is an `int`, an array or an index a `Sequence`. That is why no
-library checks them.
+Annotations are interpreted leniently: a numpy integer counts as an `int`, an array or an index as a
+`Sequence`. That is why no library is used for this.
 """
 
 from __future__ import annotations

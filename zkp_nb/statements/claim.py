@@ -1,4 +1,4 @@
-"""What a claim is, and how it finds what it is about."""
+"""The `Claim` type, and how a claim finds the tables that it is about."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Where each kind of statement is defined: whoever reads a receipt loads the modules of its kinds alone."""
+"""Maps each kind of statement to its module, so that reading a receipt imports only the kinds in it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How sentences write the names and texts of a table, whose maker may want a sentence to be misread."""
+"""Quotes a table's names and strings in sentences. The table's owner may have chosen them to mislead."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""What every statement has in common: its document, its sentence, its programs, its witness.
+"""The base class of statements: their document, sentence, programs and witness.
 
-A statement is a small public document. Who has it and the records of the datasets it names can derive
-its programs, and so can verify its proofs; who has the data as well can make them.
+A statement is a small public document. With it and the records of the datasets that it names, anybody can
+derive its programs and verify its proofs. Making the proofs also needs the data.
 """
 
 from __future__ import annotations

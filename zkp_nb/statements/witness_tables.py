@@ -1,4 +1,4 @@
-"""Hidden tables: what a statement needs beside the tables that it is about, committed for its proof alone."""
+"""Witness tables: auxiliary tables that a statement needs, committed only for its proof."""
 
 from __future__ import annotations
 

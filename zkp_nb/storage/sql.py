@@ -1,7 +1,7 @@
-"""What vault, ledger and node ask of a database, whichever it is.
+"""The database interface used by the vault, the ledger and the server.
 
-The SQL above it is written once, in words that SQLite and PostgreSQL read alike: parameters are `?`, a row that is
-there already is left alone by `ON CONFLICT DO NOTHING`, and no type of a column matters but text, blob and number.
+SQL is written once, in the subset common to SQLite and PostgreSQL: parameters are `?`, existing rows are kept
+with `ON CONFLICT DO NOTHING`, and the only column types that matter are text, blob and number.
 """
 
 from __future__ import annotations

@@ -1,4 +1,5 @@
-"""SQLite as vault and ledger use it: private files, durable commits, several processes, plain sentences.
+"""SQLite for the vault and the ledger: private files, durable commits, several processes, and readable
+errors.
 
 One place opens connections and one place translates `sqlite3` errors. A commit that returned is on
 disk; a process killed at any moment leaves the last commit intact.

@@ -1,7 +1,7 @@
-"""Columns of numbers that are at hand from an earlier reading of the same data.
+"""A cache of numeric columns from an earlier read of the same data.
 
-A frame is read again for every claim about it. Comparing its numbers with those at hand takes a fraction of the time
-of a copy, and no memory.
+A frame is read again for every claim about it. Comparing its numbers with the cached ones takes a fraction of
+the time of a copy, and no memory.
 """
 
 from __future__ import annotations

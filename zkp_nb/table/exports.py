@@ -1,4 +1,4 @@
-"""Tables of libraries that hand over Arrow: queries of DuckDB or Ibis, datasets of Hugging Face, streams."""
+"""Tables from libraries that export Arrow: DuckDB or Ibis queries, Hugging Face datasets, and streams."""
 
 from __future__ import annotations
 

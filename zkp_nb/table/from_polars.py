@@ -1,4 +1,6 @@
-"""polars DataFrames to Arrow columns, through the PyCapsule interface where polars exports a type truly."""
+"""polars DataFrames to Arrow columns, through the PyCapsule interface for the types that polars exports
+faithfully.
+"""
 
 from __future__ import annotations
 

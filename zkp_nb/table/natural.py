@@ -1,4 +1,4 @@
-"""The natural form of a column, which depends on its values alone, and the way from there to a declared type.
+"""The natural form of a column, which depends only on its values, and its conversion to a declared type.
 
 Natural: whole numbers are `int64` (else `uint64`, else a 128-bit `decimal(0)`); numbers that are exact
 decimals are `decimal` of the smallest scale that holds them all; other floats are `float64`; times are in

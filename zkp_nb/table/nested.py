@@ -1,4 +1,5 @@
-"""Columns of lists and records, such as tokens, messages and images: each value is hashed with all that it holds.
+"""Columns of lists and records, such as tokens, messages and images: each value is hashed with all its
+contents.
 
 Equal values have equal hashes, whatever types a library keeps them in; the encoding is specified in docs/tables.md.
 """

@@ -1,7 +1,7 @@
-"""Floats as the nearest decimals of a few digits: for numbers that were calculated, and have no last digit.
+"""Rounds calculated floats, which are not exact decimals, to the nearest decimal with a few digits.
 
-Cells are exact, and so are the sums and quotients that proofs speak of; a float that was divided or added up is not.
-The type of a column says that it is rounded (docs/tables.md).
+Cells are exact, and so are the sums and quotients in proofs; a float that results from division or addition
+is not. A column's type records that it is rounded (docs/tables.md).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Canonical tables: typed columns of cells, and the digest by which a session knows its data again."""
+"""Canonical tables: typed columns of cells, and the digest by which a session recognizes its data."""
 
 from __future__ import annotations
 

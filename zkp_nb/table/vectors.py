@@ -1,7 +1,7 @@
-"""Long vectors at the speed of memory: sorting, matching, adding up and hashing, in the native module.
+"""Fast operations on long vectors, in the native module: sorting, matching, summing and hashing.
 
-Keys are words of 64 bits; cells are as in `Part`. The module is asked for where it is used: who only verifies
-does without it.
+Keys are 64-bit words; cells are as in `Part`. The native module is imported on use, so verifying does not
+need it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Where a user's files are, and how they are written: whole or not at all."""
+"""The locations of a user's files, and atomic writes."""
 
 from __future__ import annotations
 

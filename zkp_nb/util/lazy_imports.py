@@ -1,7 +1,7 @@
-"""The libraries for data, read when something of them is first used: checking a receipt uses nothing of them.
+"""Lazy imports of the data libraries, which verifying a receipt never uses.
 
-Modules of this package import them as usual. While they are read themselves they use nothing of numpy and pyarrow, so
-that whoever only verifies neither waits for these libraries nor needs them.
+Modules of this package import them as usual, but use nothing from numpy or pyarrow at import time. So a
+program that only verifies neither waits for these libraries nor needs them installed.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The vault: what only the owner of data has. See `Vault`."""
+"""The vault: the secrets that only the data owner has. See `Vault`."""
 
 from __future__ import annotations
 

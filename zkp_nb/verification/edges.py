@@ -1,6 +1,6 @@
-"""What receipts say of tables, put in order: from where nothing is said of an origin to what came from there.
+"""The edges that receipts assert between tables, in topological order from sources to derived tables.
 
-Tables are known by their ids alone. Whoever writes a receipt chooses the names in it.
+Tables are identified only by their ids, because the author of a receipt chooses the names in it.
 """
 
 from __future__ import annotations

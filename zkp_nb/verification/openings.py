@@ -1,8 +1,8 @@
-"""Openings: how somebody who was given a table knows that it is the one that a receipt speaks of.
+"""Openings: how the recipient of a table checks that it is the table that a receipt is about.
 
-A commitment shows nothing of its table, not even to those who have it. Its opening does: the seed of its
-randomness, and a short proof, so that nobody needs the set-up's bases to commit the table again
-(docs/specification/openings.md).
+A commitment reveals nothing about its table, even to somebody who has the table. The opening links the two:
+it holds the blinding seed, and a short proof, so that the recipient does not need the bases of the trusted
+setup to recompute the commitment (docs/specification/openings.md).
 """
 
 from __future__ import annotations

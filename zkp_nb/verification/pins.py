@@ -1,7 +1,8 @@
 """Pins: ids that the reader of a receipt knew beforehand, by the name of their table.
 
-A name is its owner's word, and anybody can commit another table under it. A sample, for one, is random only if its
-parent was fixed before the seed was known: the reader notes the parent's id then, and pins it later.
+A name is only its owner's assertion: anybody can commit another table under it. For example, a sample is
+random only if its parent was fixed before the seed was known; the reader notes the parent's id at that time,
+and pins it later.
 """
 
 from __future__ import annotations

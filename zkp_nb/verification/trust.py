@@ -1,8 +1,9 @@
-"""Whom a reader trusts with a set-up: whoever has its secret could forge.
+"""Which trusted setups a reader accepts. Anybody who has a setup's secret can forge proofs.
 
-The secret of a set-up that comes from a ceremony is a product of what each contributor drew and forgot. Unless all of
-them worked together nobody has it, so it is enough to know one. A verification key names them and proves what each
-did (specification: ceremonies); whom of them the reader knows is on the reader's own list, and never in a receipt.
+The secret of a setup from a ceremony is the product of secrets that each contributor drew and discarded.
+Nobody has it unless all contributors collude, so trusting one of them is enough. A verification key names the
+contributors and proves each contribution (specification: ceremonies). Which of them the reader trusts is in
+the reader's own list, never in a receipt.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Python scripts, followed like notebooks: `zkp run pipeline.py`."""
+"""Tracks Python scripts like notebooks: `zkp run pipeline.py`."""
 
 from __future__ import annotations
 

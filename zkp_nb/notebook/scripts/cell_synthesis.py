@@ -1,7 +1,8 @@
-"""The statements that a script ran, as cells of a notebook.
+"""Turns the statements that a script ran into notebook cells.
 
-A function's variables get names that nothing else has at that time, and a call stands as what the function returned:
-`adults = clean(loans)` becomes the lines of `clean` that ran, and last `adults = ` what it returned.
+A function's variables are renamed to names that are unused at that time, and calls are inlined: `adults =
+clean(loans)` becomes the lines of `clean` that ran, followed by an assignment of its return value to
+`adults`.
 """
 
 from __future__ import annotations

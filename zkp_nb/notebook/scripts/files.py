@@ -1,4 +1,4 @@
-"""Calls by which pandas and polars read tables from files and write them there."""
+"""The pandas and polars calls that read tables from files and write them to files."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Runs a script as `python pipeline.py` does, or a module as `python -m package.module`.
 
-It is the module `__main__`, and its folder, or the working directory, is first on the path.
+It runs as the module `__main__`, with its folder, or the working directory, first on `sys.path`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What runs: a file or a function, with the names of its variables in the notebook that a script becomes."""
+"""A running file or function, and the names that its variables get in the synthesized notebook."""
 
 from __future__ import annotations
 

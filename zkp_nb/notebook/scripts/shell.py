@@ -1,4 +1,6 @@
-"""What tracking asks of IPython's shell, for a script: its variables, its history, and a word when something ran."""
+"""The part of IPython's shell that tracking needs, for a script: its variables, its history and execution
+events.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The files of a script: which statement stands on a line, and which call ends at a place."""
+"""The source files of a script: finds the statement on a line, and the call that ends at a position."""
 
 from __future__ import annotations
 

@@ -1,8 +1,9 @@
-"""Watches a script while it runs, and has every statement looked at as if it were a cell of a notebook.
+"""Traces a running script, and passes each statement to tracking as if it were a notebook cell.
 
-Python's own tracing tells which line comes next, also inside of functions, and changes nothing in the script. Functions
-in other folders than the script's are not looked into: what they do counts as one step. Neither are functions that a
-library calls with a frame, as `apply` does with each group, other threads, and turns of a loop after the first ones.
+Python's tracing hook reports each line, also inside functions, without modifying the script. Functions
+outside the script's folder are not traced: a call to one counts as one step. Also not traced are functions
+that a library calls with a frame (as `apply` does for each group), other threads, and loop iterations after
+the first few.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What an administrator and an auditor do: API keys, the audit log."""
+"""Operations for administrators and auditors: API keys and the audit log."""
 
 from __future__ import annotations
 

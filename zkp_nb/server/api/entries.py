@@ -1,4 +1,4 @@
-"""Entries, and what is asked about them: datasets, proofs, receipts, verification keys."""
+"""Entries and related resources: datasets, proofs, receipts and verification keys."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What machines ask about the node: is it alive, is it ready, who leads, how much."""
+"""Endpoints for monitoring: liveness, readiness, leadership and metrics."""
 
 from __future__ import annotations
 

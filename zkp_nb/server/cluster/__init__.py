@@ -1,5 +1,6 @@
-"""What several nodes share: tables in PostgreSQL, and in etcd who is there and what was signed last.
+"""State shared by the nodes of a cluster: tables in PostgreSQL; membership and the last checkpoint in etcd.
 
-`postgres` gives transactions, `log` the store of the log, `coordination` speaks to etcd, `mark` keeps the highest
-signed checkpoint there, `members` the nodes. All rules of a log, of jobs and of keys are the single node's.
+`postgres` provides transactions, `log` the log store, `coordination` the etcd client, `mark` the highest
+signed checkpoint in etcd, and `members` the list of nodes. The rules for the log, jobs and keys are the same
+as on a single node.
 """

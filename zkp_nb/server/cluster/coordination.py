@@ -1,4 +1,4 @@
-"""etcd, as far as a node needs it: read, write, write if nobody else has, and keys that vanish with their owner."""
+"""A minimal etcd client: get, put, compare-and-swap, and keys with a lease."""
 
 from __future__ import annotations
 

@@ -1,9 +1,11 @@
-"""The high-water mark: the newest checkpoint that anybody may have seen, kept in etcd and so apart from the log.
+"""The high-water mark: the newest checkpoint that anybody may have seen, kept in etcd, separately from the
+log.
 
-An entry is committed in PostgreSQL first, then the mark is raised to the new checkpoint, then PostgreSQL notes that so
-much is published, and only then is it shown. So a database that lost its newest entries, by a failover or a backup,
-cannot make this log a fork: what it lost was never shown, or else the mark says that it was, and nothing more is
-signed. And since readers ask the database alone, all nodes show the same, with etcd or without.
+An entry is first committed in PostgreSQL, then the mark is raised to the new checkpoint, then PostgreSQL
+records that size as published, and only then is the entry served. So a database that loses its newest
+entries, in a failover or a restore, cannot fork the log: either the lost entries were never served, or the
+mark shows that they were and nothing more is signed. Readers query only the database, so all nodes serve the
+same log, with or without etcd.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Who is there: each node keeps a key in etcd, which vanishes a few seconds after its node has."""
+"""Cluster membership: each node keeps a key in etcd, which expires a few seconds after the node stops."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""PostgreSQL as `zkp_nb.storage.sql.Database`: one pool of connections to whichever server may write now.
+"""PostgreSQL as `zkp_nb.storage.sql.Database`: one connection pool to the current primary.
 
-Failover is PostgreSQL's and its manager's. A commit returns once the synchronous standby has it; where that was not
-waited for, the commit counts as failed, and whoever asked repeats it.
+Failover is left to PostgreSQL and its manager. A commit returns once the synchronous standby has it; if that
+wait was cut short, the commit counts as failed and the caller retries.
 """
 
 from __future__ import annotations

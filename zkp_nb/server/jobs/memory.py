@@ -1,4 +1,4 @@
-"""How much memory a job may take, told before it begins: from what was measured of real jobs, rounded up.
+"""Estimates a job's peak memory before it starts, from measurements of real jobs, rounded up.
 
 `zkp bench` reports the peak of each statement; `tests/server/test_memory.py` compares with that of real jobs.
 """

@@ -1,8 +1,8 @@
-"""What a proving job is, and what keeps jobs.
+"""The model of a proving job, and the interface of a job store.
 
-A job waits until its tables are uploaded, is queued, runs on a worker, and ends: succeeded, failed or
-cancelled. At the end, whatever the end, the tables and the request with its seeds are deleted; what stays is
-what everybody may know: commitments or proofs.
+A job waits until its tables are uploaded, is queued, runs on a worker, and ends as succeeded, failed or
+cancelled. In every case the tables and the request with its seeds are then deleted; only public results
+remain: commitments or proofs.
 """
 
 from __future__ import annotations

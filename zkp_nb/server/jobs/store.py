@@ -1,4 +1,4 @@
-"""Jobs in a database, of a single node or of a cluster, and beside it what was uploaded for them."""
+"""The job store in the database of a single node or a cluster, together with the jobs' uploads."""
 
 from __future__ import annotations
 

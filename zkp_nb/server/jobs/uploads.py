@@ -1,4 +1,4 @@
-"""Where the data of unfinished jobs lie: the request with its seeds, and the tables as they were uploaded."""
+"""Storage for the data of unfinished jobs: the request with its seeds, and the uploaded tables."""
 
 from __future__ import annotations
 

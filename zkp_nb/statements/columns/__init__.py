@@ -1,1 +1,1 @@
-"""Statements about columns that were changed or calculated, each row by itself."""
+"""Statements about columns that were changed or calculated row by row."""

@@ -1,6 +1,6 @@
-"""Numbers without their sign: `df.error.abs()`.
+"""Absolute values: `df.error.abs()`.
 
-`|x|` is the only number that is not negative and has the square of `x`.
+`|x|` is the only non-negative number with the same square as `x`.
 """
 
 from __future__ import annotations

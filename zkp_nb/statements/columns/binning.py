@@ -1,7 +1,7 @@
 """Cutting a column into bins: each value becomes the label of its bin.
 
-The label gives away the bounds of its bin, by a product over the bins; that the value is at least the one and at most
-the other are two ranges, in a program each where they do not fit into one.
+A product over the bins derives the bin's bounds from the label. Two range checks show that the value lies
+between them, in one program each if they do not fit into one.
 """
 
 from __future__ import annotations

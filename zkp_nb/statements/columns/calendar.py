@@ -1,4 +1,4 @@
-"""Year, quarter, month and its start, day of the month and of the year, from the number of a day.
+"""Year, quarter, month, start of the month, day of the month and day of the year, from a day number.
 
 Days are counted from 1 March 1900, so that a leap day is the last one of four years, and months begin after multiples
 of 30.6 days, as in Neri and Schneider, Euclidean affine functions and their application to calendar algorithms, 2023.

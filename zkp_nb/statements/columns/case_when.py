@@ -1,6 +1,6 @@
-"""One value or another, as predicates choose: `np.where(df.x > 500, df.x, df.y)`, `df.loc[df.x > 500, "x"] = 0`.
+"""Conditional values: `np.where(df.x > 500, df.x, df.y)`, `df.loc[df.x > 500, "x"] = 0`.
 
-Exactly one of the cases weighs 1 in each row, and only its equations have to hold there.
+In each row exactly one case has weight 1, and only that case's equations must hold there.
 """
 
 from __future__ import annotations

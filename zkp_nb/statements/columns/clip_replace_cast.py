@@ -1,4 +1,5 @@
-"""Values rewritten row by row by a public rule: cut off at bounds, replaced by a dictionary, cast to another type.
+"""Values rewritten row by row by a public rule: clipped to bounds, replaced by a mapping, or cast to another
+type.
 
 All other columns are carried over. Each rewritten column is a task of its own; as many as fit share a program.
 """

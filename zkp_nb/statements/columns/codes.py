@@ -1,7 +1,7 @@
-"""Numbers in place of keys: `df.groupby("state").ngroup()`, `pd.factorize`, the codes of categories.
+"""Integer codes for keys: `df.groupby("state").ngroup()`, `pd.factorize`, the codes of categories.
 
-The different keys are a table that is committed for the proof alone. The number of a key is that of its row, so that
-each has one, and no two have the same. Which number a key has nobody sees.
+The distinct keys form a witness table. A key's code is its row number there, so each key has one code and no
+two share one. Which key has which code is not disclosed.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Row by row: columns selected, dropped, renamed, and calculated from others.
 
-All equations of a row are one: their left sides minus right sides are combined by powers of a
-challenge. What is linear in committed columns is one operand, so that selecting and renaming any number
-of columns takes 448 bytes; only the factors of products are operands of their own.
+All equations of a row are combined into one: their differences (left minus right) are weighted by powers of a
+challenge. The terms that are linear in committed columns form one operand, so selecting and renaming any
+number of columns takes 448 bytes; only the factors of products are separate operands.
 """
 
 from __future__ import annotations

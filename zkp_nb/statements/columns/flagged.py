@@ -1,4 +1,4 @@
-"""A column that says of each row whether a predicate holds: `df["late"] = df.landed > df.planned`."""
+"""A boolean column that holds the value of a predicate: `df["late"] = df.landed > df.planned`."""
 
 from __future__ import annotations
 

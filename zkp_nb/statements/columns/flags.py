@@ -1,4 +1,4 @@
-"""Flags found by the names of their columns, which are public and say of which values they are: `state_CA`."""
+"""Finds one-hot columns by their names, which are public and contain the value: `state_CA`."""
 
 from __future__ import annotations
 

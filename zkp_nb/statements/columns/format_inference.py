@@ -1,6 +1,7 @@
-"""In which formats texts are written, found out from some of them and what they mean.
+"""Infers the formats of strings from a sample of them and their parsed values.
 
-A rule is told to everybody, so its bounds are wider than the values: whole years, or numbers of as many digits.
+A parsing rule is public, so its bounds are wider than the values: whole years, or all numbers with as many
+digits.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What statements have in common that calculate one column of the output from one of the input."""
+"""The common part of statements that calculate one output column from one input column."""
 
 from __future__ import annotations
 

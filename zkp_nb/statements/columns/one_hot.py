@@ -1,8 +1,9 @@
 """One-hot columns: a column of few values as one flag for each value.
 
-Flags are taken in groups. In each group either all flags are 0, or the value is one of the group's and exactly its
-flag is 1: a product over the group's values. That the flags of all groups together are 1 where there is a value, and
-0 where there is none, is one more equation. So a value of one group cannot hide behind flags of another.
+Flags are checked in groups. In each group either all flags are 0, or the value is one of the group's and
+exactly its flag is 1: a product over the group's values. One more equation says that the flags of all groups
+sum to 1 where there is a value, and to 0 where there is none. So a value of one group cannot be given a flag
+of another.
 """
 
 from __future__ import annotations

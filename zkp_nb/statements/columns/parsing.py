@@ -1,8 +1,9 @@
-"""Texts read as numbers and dates: `pd.to_datetime(df.day)`, `df.price.str.replace("$", "").astype(float)`.
+"""Strings parsed as numbers and dates: `pd.to_datetime(df.day)`, `df.price.str.replace("$",
+"").astype(float)`.
 
-A cell of a text is a hash, and no proof can look into it. So a public rule says which texts there may be, and what each
-means; the prover commits to this list, shows that it is just that one, and looks each row up in it. Nobody sees which
-texts occur.
+A string is committed as a hash, which no proof can look into. So a public rule enumerates the possible
+strings and their values; the prover commits to this list, proves that it is the rule's list, and looks up
+each row in it. Which strings occur is not disclosed.
 """
 
 from __future__ import annotations

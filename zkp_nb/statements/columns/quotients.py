@@ -1,9 +1,10 @@
 """The quotient of two columns, rounded: `df["speed"] = (df.distance / df.hours).round(1)`.
 
-With cells `x`, `y`, and `z` of the rounded quotient, `A x / B y` is how often the rounded unit goes into the exact one,
-and `k z` how often into the other. So `2 A x - 2 B k z y` lies between `-B y` and `B y`. Its distances from both ends
-are shown not to be negative; their sum is `2 B y`, so that no divisor is below 0. That none is 0 is
-shown by its inverse, or by a range where 32 bits suffice, which takes less time.
+Let `x` and `y` be the cells of dividend and divisor, and `z` that of the rounded quotient. In units of the
+last kept digit, the exact quotient is `A x / B y` and the rounded one is `k z`. So `2 A x - 2 B k z y` lies
+between `-B y` and `B y`. Its distances from both ends are proven non-negative; their sum is `2 B y`, so no
+divisor is negative. That no divisor is 0 is proven by its inverse, or by a range check where 32 bits suffice,
+which is faster.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Square roots, rounded: `np.sqrt(df.area)`.
 
-A root `q`, in units of its last digit, is the nearest where the number lies between the squares of `q - 1/2` and
-`q + 1/2`; below 1/2 there is no square, and 0 is the nearest from 0 on.
+In units of its last digit, `q` is the nearest root if the number lies between the squares of `q - 1/2` and `q
++ 1/2`. For `q = 0` the lower bound is 0 instead.
 """
 
 from __future__ import annotations

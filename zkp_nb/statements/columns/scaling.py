@@ -1,8 +1,8 @@
 """Numbers scaled by public constants and rounded by a stated rule, row by row; remainders of a division.
 
-With `N` the exact value times a public divisor `T`, the rounded one is the integer `q` that leaves `N - T q` in a
-stated interval. Modulo r that is true of some q whatever the difference is, so q is proven to lie where the types
-allow it as well; `T` times that interval stays far below r.
+Let `N` be the exact value times a public divisor `T`. The rounded value is the integer `q` for which `N - T
+q` lies in a stated interval. Modulo r some q satisfies this for any difference, so q is also proven to lie in
+the range that the types allow; `T` times that range stays far below r.
 """
 
 from __future__ import annotations

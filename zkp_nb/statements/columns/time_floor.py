@@ -1,7 +1,7 @@
-"""Times cut off at the start of their week, day, hour, minute or second: `when.dt.floor("D")`, `when.dt.date`.
+"""Times floored to their week, day, hour, minute or second: `when.dt.floor("D")`, `when.dt.date`.
 
-What is cut off is less than a unit, and what is left is a whole number of units. Months differ in length, so that the
-start of one is a part of a time (`timeparts`).
+The part removed is less than one unit, and the result is a whole number of units. Months differ in length, so
+the start of a month is handled in `time_part`.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Parts of times: the hour, minute or second of a timestamp, the day of the week or of the year, and year, quarter,
 month and day; and the start of the month.
 
-A table that is committed for the proof alone has the units that passed at each time: what they leave of it is less than
-one. They are `length * q + part`, or days of the calendar (`calendardays`).
+A witness table holds the number of whole units elapsed at each time; the remainder is less than one unit.
+That number is `length * q + part`, or a day of the calendar (`calendar`).
 """
 
 from __future__ import annotations

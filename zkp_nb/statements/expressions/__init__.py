@@ -1,1 +1,1 @@
-"""What statements are written with: constants, formulas and predicates, and what they mean for cells."""
+"""The expressions of statements: constants, formulas and predicates, and their meaning for cells."""

@@ -1,4 +1,4 @@
-"""Columns that a statement names, and what it may do with them."""
+"""Resolves the columns that a statement names, and checks that their types allow the operation."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""What stands on the left of a comparison less what stands on the right, as one integer for each row.
+"""The left side of a comparison minus its right side, as one integer for each row.
 
-Comparisons of columns with each other, and of arithmetic, are questions about it (specification, *Predicates*).
+Comparisons between columns, and of arithmetic, are tests of this difference (specification, *Predicates*).
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
-"""How texts write numbers and dates: public formats, and every text that they have for the values between two bounds.
+"""Public formats of numbers and dates, and the enumeration of all their strings for values between two
+bounds.
 
-`${:,.2f}` is a number in braces, as Python writes it, with what stands around it; `%d.%m.%Y` is a date. Whoever
-verifies a proof makes the texts from this rule, so it takes no locale and no library for data.
+`${:,.2f}` is a number in Python's format syntax, with its prefix and suffix; `%d.%m.%Y` is a date. The
+verifier generates the strings from this rule, so it uses no locale and no data library.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Predicates and arithmetic over the columns of a row, as statements carry them.
 
-Both are small trees with one JSON form. People write them as text (`"age >= 18 and state == 'CA'"`,
-read by `reading`) or in Python (`col("age") >= 18`).
+Both are small trees with one JSON form. Users write them as text (`"age >= 18 and state == 'CA'"`, read by
+`parser`) or in Python (`col("age") >= 18`).
 
 A null satisfies no comparison, not even `!=`; a comparison is true or false, so that `not x >= 5` does
 hold for a null. This is what pandas does with missing numbers, `!=` excepted.

@@ -1,4 +1,4 @@
-"""Numbers as sentences write them: grouped digits, quotients and roots cut off where people stop reading."""
+"""Formats numbers for sentences: grouped digits, and quotients and roots truncated to a readable length."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Predicates and formulas from text, in the words of Python: `18 <= age < 65 and state in ["CA", "NY"]`.
+"""Parses predicates and formulas in Python syntax: `18 <= age < 65 and state in ["CA", "NY"]`.
 
-Names are columns, odd ones in backticks; `x is null` and `x is not null` ask for nulls; the methods
-`isin`, `between`, `isna` and `notna` of pandas are understood. Nothing is ever run.
+Names are columns, in backticks if they are not identifiers; `x is null` and `x is not null` test for nulls;
+the pandas methods `isin`, `between`, `isna` and `notna` are understood. Nothing is ever executed.
 """
 
 from __future__ import annotations

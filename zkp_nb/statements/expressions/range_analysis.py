@@ -1,11 +1,11 @@
-"""How far the numbers of calculated columns can go, as far as proofs tell.
+"""Range analysis: the bounds that proofs imply for the values of calculated columns.
 
-Equations are proven modulo r. A compiler sees one statement and the types of its columns, and refuses it where numbers
-of these types could come round. Entries of format version 1 do not prove that a calculated cell is of its type, so
-their numbers can grow from step to step until they pass r, and then a false sum has a proof. Whoever has all steps
-adds up here what they allow.
+Equations are proven modulo r. The compiler sees one statement and its column types, and rejects it if values
+of these types could overflow. Entries of format version 1 do not prove that a calculated cell is of its type,
+so their values can grow from step to step until they exceed r, and then a false sum has a proof. Given all
+steps, this module propagates the bounds through them.
 
-A column's numbers are those that the sentences speak of: half of 3 is 3/2, whatever cell stands for it.
+Bounds refer to the values that sentences state, not to cells: half of 3 is 3/2, whichever cell encodes it.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Predicates on the columns of a record: comparisons become atoms over integer cells.
 
-What the types alone decide (`x >= 300` of an 8-bit x) is decided here. What is left is a tree of atoms,
-each a question with a width known to everybody, joined by `All`, `Opposite` and `Complement`.
+Comparisons that the types alone decide (`x >= 300` for an 8-bit x) are folded here. What remains is a tree of
+atoms, each a test with a public bit width, joined by `All`, `Opposite` and `Complement`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What statements about single columns share: published values as cells, and the data at hand."""
+"""Shared by statements about single columns: published values as cells, and access to the prover's data."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Statements about one table as it is: sums, spreads, bounds, keys, form."""
+"""Statements about a single table: sums, dispersion, bounds, keys and schema."""

@@ -1,7 +1,7 @@
-"""Sums and means that are shown to lie between two bounds, and not shown themselves.
+"""Sums and means that are proven to lie between two bounds without being disclosed.
 
-The sum stands in a table of one row that is committed for the proof alone. The rows of the column and that one row add
-up to the same, and the one value lies within the bounds.
+The sum is held in a witness table of one row. The proof shows that the column sums to that value, and that
+the value lies within the bounds.
 """
 
 from __future__ import annotations

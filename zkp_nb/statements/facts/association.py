@@ -1,7 +1,8 @@
-"""How columns go together: covariances and Pearson correlations.
+"""Covariances and Pearson correlations of columns.
 
-Proven are the sums of x, y, x^2, y^2 and xy over the rows in which neither is null, and the number of these
-rows: exact numbers, from which everybody calculates the same quotient. One sum carries all of them.
+The proof covers the sums of x, y, x^2, y^2 and xy over the rows in which neither is null, and the number of
+these rows. They are exact, so every reader calculates the same quotient. One combined sum carries all of
+them.
 """
 
 from __future__ import annotations

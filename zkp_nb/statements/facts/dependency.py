@@ -1,8 +1,8 @@
 """Functional dependency: rows that agree in some columns agree in others.
 
-Shown by a table of keys, committed for the proof alone: each key once, with what stands beside it. As every row's
-key and dependent values are a row there, and no key is there twice, each key has one set of dependent values.
-Where no row shares its key with another, that alone is proven.
+A witness table holds each key once, with its dependent values. Every row's key and dependent values occur in
+it, and no key occurs twice, so each key has one set of dependent values. If all keys are distinct, only that
+is proven.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""How the values of a column are spread: counts of values, histograms, shares of rows.
+"""The distribution of a column: value counts, histograms and shares of rows.
 
-Counts are public lists. The rows are compared with the list as multisets (logUp), so that nothing but the
-list itself can be proven, and its order and distinctness are checked by whoever reads it.
+Counts are public lists. The rows are compared with the list as multisets (logUp), so only the true list can
+be proven. The verifier checks the list's order and distinctness directly.
 """
 
 from __future__ import annotations

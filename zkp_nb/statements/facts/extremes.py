@@ -1,4 +1,4 @@
-"""Least and greatest values of columns, nulls aside.
+"""Minima and maxima of columns, ignoring nulls.
 
 A published value is proven to be a bound, and to occur: one marked row holds it. Where both ends are published,
 the interval between them is narrow and known, and one proof has room for several columns.

@@ -1,4 +1,4 @@
-"""Skewness and kurtosis of columns, from exact sums of powers.
+"""Skewness and kurtosis of columns, from exact power sums.
 
 Proven are the sums of x, x^2, x^3 (and x^4) over the values that are not null, and their number; everybody calculates
 the same quotient from them. Definitions as in pandas and scipy: g1 = m3 / m2^(3/2) and g2 = m4 / m2^2 - 3 of the

@@ -1,4 +1,4 @@
-"""Opening of chosen rows or cells: their values, shown to everybody, are those that were committed in these places."""
+"""Opens chosen rows or cells: the published values are those committed at these positions."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""Sorted: no row comes before the one above it in the order of some columns.
+"""Sortedness: no row precedes the one above it in the order of some columns.
 
-A row is some numbers, the first of which counts most: of each column whether it is null, and its value. The prover says
-at which of them, the level, the next row goes up, and by how much. That the numbers up to there lead to those of the
-next row is compared under the rows' numbers; what is behind the level may be anything.
+A row is compared as a lexicographic tuple: for each column, its null flag and its value. The prover gives the
+position (the level) at which the next row is greater, and the difference. The tuple up to that level is
+compared with the next row's, keyed by row number; the rest is unconstrained.
 """
 
 from __future__ import annotations

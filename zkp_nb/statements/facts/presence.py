@@ -1,7 +1,7 @@
 """Whether a table has stated rows: membership and absence of public values.
 
-The rows of a list are there where some rows, one for each, are the list. They are absent where a number that rows
-with the same values have in common is another one on every row: the difference has an inverse.
+The listed rows are present if some rows of the table, one for each, equal the list. They are absent if a
+fingerprint of the values differs from theirs on every row: the difference has an inverse.
 """
 
 from __future__ import annotations

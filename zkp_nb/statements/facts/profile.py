@@ -1,4 +1,4 @@
-"""A profile of a table: what one looks at first, as several claims in one statement."""
+"""The profile of a table: its basic statistics, as several claims in one statement."""
 
 from __future__ import annotations
 

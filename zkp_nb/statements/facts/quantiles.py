@@ -1,8 +1,8 @@
-"""Quantiles of a column: the values of ranks among those that are not null.
+"""Quantiles of a column: the values at given ranks among the non-null values.
 
-One column of the prover's says of each row whether it is one of the lowest, and points out a row that holds the
-value; for a quantile between two ranks another one that holds the next. One range says that both sides keep to their
-values.
+One prover column says whether each row is among the lowest, and marks a row that holds the value; for a
+quantile between two ranks it marks another row that holds the next value. One range check shows that the rows
+on each side are bounded by these values.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Form: columns without nulls, and tables that conform to a schema.
+"""Schema conformance, and columns without nulls.
 
 `conforms` proves that the listed columns hold what their types and a schema allow. It cannot prove that a hash is the
 hash of a string, only that a string is one of a list of known ones.

@@ -1,1 +1,1 @@
-"""Pieces of programs that many statements share: bits of predicates, distinct keys, keys matched between tables."""
+"""Gadgets that many statements share: predicate bits, distinct keys, and keys matched between tables."""

@@ -1,4 +1,4 @@
-"""The bits of a predicate: one expression, known to be 0 or 1, for each question about a row.
+"""The bits of a predicate: one expression, constrained to be 0 or 1, for each test on a row.
 
 Ordered comparisons (specification, statements: comparisons): b(x-c) + (1-b)(c-1-x) lies in [0, 2^w), so
 b = 1 where x >= c and b = 0 where x < c. Membership: b prod(x - u_i) = 0, and prod(x - h_i) has an

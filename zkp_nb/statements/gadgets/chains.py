@@ -1,9 +1,9 @@
-"""Rows with the same key, in their order: chains that lead from each row to the one before it.
+"""Chains that link each row to the previous row with the same key.
 
-Each row with a key names a row further up with the same key, or the table of keys, which stands above all rows and has
-each key once. Nothing is named twice. So whoever goes up from a row comes to the key in the table, and there is one way
-to there for each key: it has all of the key's rows in their order. In the other direction rows name the next one, and
-the table of keys stands below.
+Each row with a key points to an earlier row with the same key, or to the table of keys, which precedes all
+rows and has each key once. Nothing is pointed to twice. So the pointers from any row lead to its key in the
+table, and each key has a single chain, which holds all of its rows in order. In the other direction each row
+points to the next one, and the table of keys follows all rows.
 """
 
 from __future__ import annotations

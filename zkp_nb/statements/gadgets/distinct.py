@@ -1,10 +1,10 @@
-"""Distinct keys: no two rows have the same.
+"""Distinct keys: no two rows have the same key.
 
-This needs no sorted copy. Each row is given a successor, f + 1 + gap with a gap that is not negative; one
-number more, beyond all that a key can be, is followed by whatever the prover says. Successors and values are the same
-multiset. A permutation whose every step but one goes up is a single path, so that all values differ. What is shown
-distinct may be any function of the key: where that differs, the key does. Text is told apart by the first 64 bits of
-its hash.
+This needs no sorted copy. Each value f is given a successor, f + 1 + gap, with a non-negative gap; one
+sentinel, greater than any key, has a successor that the prover chooses. Successors and values are the same
+multiset. A permutation in which every step but one increases is a single cycle, so all values differ. The
+values may be any function of the key: if they differ, so do the keys. Strings are distinguished by the first
+64 bits of their hash.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Equations between the rows of two tables that lie in the same places, combined into one operand.
+"""Row-wise equations between two aligned tables, combined into one operand.
 
-Each equation takes the next power of one challenge. What is linear in committed columns is part of the
-operand; what is not is added behind it.
+Each equation is weighted by the next power of one challenge. Terms that are linear in committed columns are
+part of the operand; the others are added to it afterwards.
 """
 
 from __future__ import annotations

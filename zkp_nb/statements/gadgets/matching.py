@@ -1,8 +1,8 @@
 """Which keys of one table another one has: the part of joins that is hard to prove.
 
-That a key occurs is a lookup. That it does not is shown by a table of keys, committed for the proof alone: each
-key once, with a mark of the side on which it stands. No key can stand on both, as no key is there twice.
-Rows with a null in their key match nothing.
+That a key occurs is a lookup. That it does not is proven by a witness table that holds each key once, marked
+with its side. No key can be on both sides, because no key occurs twice. Rows with a null in their key match
+nothing.
 """
 
 from __future__ import annotations

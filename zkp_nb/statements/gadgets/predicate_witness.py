@@ -1,7 +1,7 @@
-"""Answers to the questions of a predicate, as bits.
+"""The results of a predicate's tests, as bits.
 
-In one program where they fit. Where not, they are committed as a table of bits, a witness of the statement; some
-programs prove the bits, the last one what follows from them.
+They are computed in one program if they fit. Otherwise they are committed as a witness table of bits: some
+programs prove the bits, and the last one proves what follows from them.
 """
 
 from __future__ import annotations

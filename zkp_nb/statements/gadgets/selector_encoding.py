@@ -1,5 +1,5 @@
-"""One column of the prover's for what several bits would say of a row: on which of two sides it is, and which single
-rows are pointed out.
+"""One prover column that encodes several bits of a row: which of two sides it is on, and whether it is
+marked.
 
 Its cells are 0, 1, 2, 3: a row of the first side, of the second, the marked row of the second, the marked one
 of the first. Bits are polynomials in the cell: 2 c = c (3 - c) tells the sides apart.

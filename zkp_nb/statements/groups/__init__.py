@@ -1,1 +1,1 @@
-"""Statements about groups of rows: what is published of them, tables of groups, pivot tables."""
+"""Statements about groups of rows: published aggregates, grouped tables and pivot tables."""

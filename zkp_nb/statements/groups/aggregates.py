@@ -1,4 +1,4 @@
-"""One total of a group, as statements name it: which columns can hold it, how far it goes, what values are wrong."""
+"""One aggregate of a group: which column types can hold it, its range, and which values are wrong."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Least and greatest values of groups as columns of a committed table of groups.
+"""Minima and maxima of groups, as columns of a committed table of groups.
 
 Each row with a value is given the bound of its group, a row of the output; no value lies beyond its bound. One row of
 each group is marked, and its value is equal to it: so every bound is attained.

@@ -1,7 +1,7 @@
-"""Least and greatest values of groups of rows, as a published list.
+"""Minima and maxima of groups, as a published list.
 
-Each row is given the bound of its group: rows with their key and bound are those of the list, and one row of each
-group is marked. No value lies beyond its row's bound, and the marked ones are equal to it.
+Each row is assigned the bound of its group: every pair of key and bound is in the list, and one row of each
+group is marked. No value exceeds its row's bound, and the marked values equal it.
 """
 
 from __future__ import annotations

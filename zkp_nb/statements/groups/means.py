@@ -1,8 +1,9 @@
-"""Means of groups as columns of a committed table of groups, rounded: most means have no last digit.
+"""Means of groups, as columns of a committed table of groups. They are rounded, as most are not finite
+decimals.
 
-With `S` the sum of a group's `n` values and `z` its mean, in cells, it is a quotient as in `quotients`: the rest
-`2 A S - 2 B k z n` lies between `-B n` and `B n`. All `n` and `S` are told by one equation between what the rows of
-each key add up to, and what the output has for it.
+With `S` the sum of a group's `n` values and `z` its mean, in cells, this is a quotient as in `quotients`: the
+remainder `2 A S - 2 B k z n` lies between `-B n` and `B n`. One equation fixes all `n` and `S`, by comparing
+the sums over the rows of each key with the output's values for that key.
 """
 
 from __future__ import annotations

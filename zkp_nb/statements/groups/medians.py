@@ -1,10 +1,10 @@
 """Medians and other quantiles of groups as columns of a committed table of groups.
 
-A group's values lie on two sides, as many on the one as on the other; where their number is odd, one more on the
-lower. The greatest of the lower side is `low`, the least of the upper one `high`, and the median lies in the middle
-between both. Of another quantile the lower side has another share of the values, and it lies some part of the way from
-`low` to `high`, as pandas has it. Two tables that nobody sees hold them: one beside each group; the other one says of
-each row on which side it is, and which of the two bounds it there.
+A group's values are split into a lower and an upper side of equal size; with an odd count, the lower has one
+more. `low` is the maximum of the lower side, `high` the minimum of the upper side, and the median is their
+midpoint. For another quantile the lower side has another share of the values, and the result is interpolated
+between `low` and `high`, as in pandas. There are two witness tables: one holds `low` and `high` for each
+group; the other gives each row's side and the bound that applies to it.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
-"""Pivot tables: one row for each key, one column for each value of another column, totals where they meet.
+"""Pivot tables: one row for each key, one column for each value of another column, and aggregates in the
+cells.
 
-A table with the parent's rows and the pivot's columns is committed for the proof alone: in each row the amount stands
-in the column of the row's value, and the others are 0. Grouped by the key it is the pivot table.
+A witness table has the parent's rows and the pivot's columns: in each row the amount is in the column of the
+row's value, and the other columns are 0. Grouping it by the key gives the pivot table.
 """
 
 from __future__ import annotations

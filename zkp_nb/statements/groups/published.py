@@ -1,7 +1,8 @@
 """Groups of rows: their sizes, sums and means, as a published list or as a committed table.
 
-All totals of a group are one number, the count plus powers of a challenge times the sums, so that a group without
-rows, or one whose values add up to 0, cannot be passed over or invented: its count is not 0.
+All aggregates of a group are combined into one number: the count plus the sums weighted by powers of a
+challenge. So an empty group cannot be invented, and a group whose values sum to 0 cannot be omitted: a real
+group's count is not 0.
 """
 
 from __future__ import annotations

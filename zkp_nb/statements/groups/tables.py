@@ -1,7 +1,7 @@
 """Groups of rows as a committed table: one row for each key, with sums, counts, means, medians and extremes.
 
-Two things are proven: that no key is there twice, and that the totals of each key agree. Extremes and medians are
-matters of their own (`groupbounds`, `groupmedians`).
+Two things are proven: that no key occurs twice, and that the aggregates of each key agree. Extremes and
+medians are proven separately (`bounds`, `medians`).
 """
 
 from __future__ import annotations

@@ -1,8 +1,9 @@
-"""Long tables made wide: one row for each key, one column for each value of another column, null where there is none.
+"""Unstacking: one row for each key, one column for each value of another column, and null where there is no
+value.
 
-A row of the input counts for the cell that its key and its label name, and adds its value to it. All cells of a row of
-the output are one combination of its columns, so that one comparison is enough for any number of them. Nulls are 0 or
-1, so that no cell has the values of two rows.
+An input row counts toward the cell named by its key and label, and adds its value to it. All cells of an
+output row form one linear combination of its columns, so one comparison covers any number of them. Null flags
+are 0 or 1, so no cell can take the values of two rows.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Sample variances of groups as columns of a committed table of groups, rounded.
 
-Of `n` values with the sum `S`, and the sum `Q` of their squares, it is `(n Q - S^2) / (n (n - 1))`: a quotient as in
-`quotients`. `n`, `S` and `Q` stand in a table that nobody sees: what the rows of each key add up to is compared with
-them once, and all else is about the few rows of the output.
+For `n` values with sum `S` and sum of squares `Q`, the variance is `(n Q - S^2) / (n (n - 1))`: a quotient as
+in `quotients`. A witness table holds `n`, `S` and `Q`. They are compared once with the sums over the rows of
+each key; everything else concerns only the few rows of the output.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Totals of groups beside each of their rows: `groupby(...).transform(...)` of pandas, `.over(...)` of polars.
+"""Window aggregates: `groupby(...).transform(...)` in pandas, `.over(...)` in polars.
 
-The groups are a table that is committed for the proof alone, and proven as any grouped frame is. Each row has what
-that table holds for its key.
+The groups form a witness table, which is proven like any grouped frame. Each row then has that table's values
+for its key.
 """
 
 from __future__ import annotations

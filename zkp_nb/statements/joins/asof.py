@@ -1,9 +1,9 @@
-"""As-of joins: each row of the left table with the last row of the right one that is no later, or the next one.
+"""As-of joins: each left row with the last right row that is not later, or with the next one.
 
-A table that is committed for the proof has the *turns* at which another right row is the last one, or none is any
-more, key by key and as time runs. One line leads through all of them, and behind each through the rows of the output
-that have what it brought. On it time never goes back but where a greater key begins. Where the next row is looked for,
-time runs backwards.
+A witness table holds the breakpoints (*turns* in the code), by key and time, at which the matching right row
+changes or expires. One chain runs through all breakpoints, and after each through the output rows that carry
+its match. Along the chain, time decreases only where a greater key begins. For a forward join, time is
+reversed.
 """
 
 from __future__ import annotations

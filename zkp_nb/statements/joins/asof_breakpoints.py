@@ -1,4 +1,6 @@
-"""From when on another row of a table is the nearest in time, from the data."""
+"""Computes from the data the breakpoints of an as-of join: the times at which another row becomes the
+nearest.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """Joins: each row of the left table with the row of the right one that has its key.
 
-Right keys are proven distinct, so that a left row has one match at most. Where every left row has one, that and two
-comparisons of rows are all. Where not, a table committed for the proof holds every key once, those of the right
-table and those that it lacks, each with a mark.
+Right keys are proven distinct, so a left row has at most one match. If every left row has one, only that and
+two row comparisons are needed. Otherwise a witness table holds every key once, marked by whether the right
+table has it.
 """
 
 from __future__ import annotations

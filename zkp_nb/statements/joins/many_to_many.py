@@ -1,8 +1,8 @@
 """Joins in which keys repeat in both tables: every pair of a left and a right row with the same key.
 
-The right rows of each key are numbered from 0 on, and the last one is marked. Each row of the output has the number and
-the mark of its right row. For each left row there is one with the number 0, and for each without the mark one with the
-next number: so no pair is missing, and none is there twice.
+The right rows of each key are numbered from 0, and the last one is marked. Each output row carries the number
+and the mark of its right row. Each left row has an output row with number 0, and each unmarked output row has
+a successor with the next number. So no pair is missing, and none occurs twice.
 """
 
 from __future__ import annotations

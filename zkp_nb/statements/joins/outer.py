@@ -1,8 +1,9 @@
-"""Joins that keep rows of the table whose keys differ: right and full joins.
+"""Right and full joins, which keep the unmatched rows of the table with distinct keys.
 
-`customers.merge(orders, on="id", how="left")` has each order with its customer, and each customer without orders once,
-with nulls. The table in which keys repeat is the left one here, so that each of its rows has one match at most, as in
-every other join. How many matches a row of the right table has is counted: it stands alone where there are none.
+`customers.merge(orders, on="id", how="left")` has each order with its customer, and each customer without
+orders once, with nulls. Here the table with repeated keys is called the left one, so each of its rows has at
+most one match, as in every other join. The matches of each right row are counted; a row without any appears
+on its own.
 """
 
 from __future__ import annotations

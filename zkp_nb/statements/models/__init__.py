@@ -1,1 +1,1 @@
-"""Statements about how good a model is, and whether a difference is more than chance."""
+"""Statements about model evaluation and statistical significance."""

@@ -1,7 +1,7 @@
-"""How often values of two columns stand in one row: what a classifier got right, and whether two columns have to do
-with each other.
+"""Contingency tables of two columns: the confusion matrix of a classifier, and tests of independence.
 
-Both are counts of pairs, a public list like that of values of one column. What is shown is calculated from them.
+Both are counts of pairs, a public list like the value counts of one column. The reported figures are
+calculated from these counts.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""P-values: how likely a statistic at least as large is where there is no difference.
+"""P-values: the probability, under the null hypothesis, of a statistic at least as large.
 
-Decimal numbers of fixed precision, in which every step is rounded the same way everywhere; floats would have other last
-digits on other machines. Formulas are those of Abramowitz and Stegun, Handbook of Mathematical Functions, 1964.
+They use fixed-precision decimals, which round the same way everywhere; with floats the last digits would
+depend on the machine. The formulas are from Abramowitz and Stegun, Handbook of Mathematical Functions, 1964.
 """
 
 from __future__ import annotations

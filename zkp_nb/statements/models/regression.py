@@ -1,7 +1,8 @@
 """Linear regression: exact sums of products, from which everybody calculates the same coefficients.
 
-Two random combinations of all columns are multiplied row by row. What their products add up to is a polynomial whose
-coefficients are the sums of the products of any two columns, so that one proof tells them all, however many there are.
+Two random linear combinations of all columns are multiplied row by row. The sum of the products is a
+polynomial whose coefficients are the sums of products of every two columns, so one proof covers them all,
+however many there are.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""How far predictions of a number are off: mean error, RMSE, R2 and mean absolute error.
+"""Prediction errors of a regression: mean error, RMSE, R2 and mean absolute error.
 
-All but the last come of the sums that a correlation has. Numbers without their sign take a range: each error, or its
-negative, is not negative.
+All but the last follow from the sums of a correlation. Absolute values need a range check: each error, or its
+negation, is non-negative.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""The area under the ROC curve: how often a score is greater where something is the case than where it is not.
+"""The area under the ROC curve: how often a positive row has a greater score than a negative one.
 
-It comes of the ranks of all scores (Mann and Whitney, 1947): what those of the positive rows add up to, less what the
-least ranks would. The ranks are a table that nobody sees.
+It follows from the ranks of all scores (Mann and Whitney, 1947): the rank sum of the positive rows, minus the
+smallest possible rank sum. The ranks are a witness table.
 """
 
 from __future__ import annotations

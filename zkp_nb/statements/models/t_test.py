@@ -1,7 +1,7 @@
-"""Whether the means of two groups differ by more than chance: Welch's t-test, from exact sums.
+"""Welch's t-test of the means of two groups, from exact sums.
 
-Rows with a key and a value tally 1, their value and its square for the key, each with a power of a challenge of its
-own, so that no group can be passed over.
+Each row with a key and a value adds 1, its value and its square to that key, each weighted by its own power
+of a challenge, so no group can be omitted.
 """
 
 from __future__ import annotations

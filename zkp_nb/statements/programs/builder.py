@@ -1,12 +1,12 @@
 """The compiler from statements to programs.
 
-Whoever writes a statement says what it means; the builder adds what soundness needs: masks, boolean
-constraints, limbs, multiplicities, challenges, the grouping of fractions into helpers. What would be
-unsound cannot be written: a sum or a constraint without its table's mask, a weight that is not known
-to be 0 or 1, a helper in a denominator, cells of tables of different extent compared by position.
-The rules are specified in docs/specification/statements.md; two implementations agree to the bit.
+The author of a statement describes its meaning; the builder adds what soundness needs: masks, boolean
+constraints, limbs, multiplicities, challenges, and the grouping of fractions into helpers. Unsound
+constructions cannot be expressed: a sum or a constraint without its table's mask, a weight that is not known
+to be 0 or 1, a helper in a denominator, or a positional comparison of tables with different extents. The
+rules are specified in docs/specification/statements.md, so that two implementations agree bit for bit.
 
-The same run makes the witness, where the tables are at hand. The program never depends on it.
+When the tables are available, the same run computes the witness. The program never depends on it.
 """
 
 from __future__ import annotations

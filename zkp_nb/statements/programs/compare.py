@@ -1,7 +1,7 @@
-"""Whether claims about rows hold: rows as 64-bit keyed hashes.
+"""Checks whether claims about rows hold, by comparing 64-bit keyed hashes of the rows.
 
-These are the checks of an honest prover before it starts. They prove nothing; the key is random for
-each process, so that no data can be made to collide.
+An honest prover runs these checks before it starts. They prove nothing. The key is random for each process,
+so data cannot be crafted to collide.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
-"""What was said of a program so far, and the program that comes of it: the range table, the grouping of fractions into
-helpers, what a proof costs. `Builder` says it.
+"""A program under construction, filled in by `Builder`, and its completion: the range table, the grouping
+of fractions into helpers, and the cost of a proof.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Expressions of a program: immutable, interned, with their degree.
 
-Equal expressions are one object, so that a program does not depend on how often its author wrote
-something down. Constants are exact signed integers below r, reduced modulo r by whoever evaluates: of larger ones a
-proof would say what is true of their remainder.
+Equal expressions are one object, so a program does not depend on how often its author repeats an expression.
+Constants are exact signed integers with magnitude below r, reduced modulo r on evaluation; for larger ones a
+proof would only speak about their remainder.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Equations between multisets (logUp): the values on one side are those on the other, each as often.
+"""Multiset equations (logUp): both sides have the same values with the same multiplicities.
 
 Sum over the left of weight / (gamma + value) = the same over the right, at a random gamma.
 """

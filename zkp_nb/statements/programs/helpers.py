@@ -1,10 +1,10 @@
-"""How fractions fill helpers, and what a program costs to prove.
+"""The grouping of fractions into helper columns, and the cost model of proving.
 
-A helper costs a multi-scalar multiplication over all cells of the lanes that hold rows, unless its fractions only look
-up limbs, which have few different values; many fractions in one raise the degree of its constraint, and each column
-under it is evaluated on as many cosets. What is along the lanes costs the same for small tables as for large ones, in
-proportion to the highest degree. The estimate weighs one against the other. Only provers make it: a verifier is told
-what came of it.
+A helper costs an MSM over all cells of the lanes that hold rows, unless its fractions only look up limbs,
+which have few distinct values. Many fractions in one helper raise the degree of its constraint, and each
+column in that constraint is evaluated on as many cosets. The work along the lanes costs the same for small
+and large tables, in proportion to the highest degree. The estimate weighs these costs against each other.
+Only the prover computes it; the verifier is given the result.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""Which of the things that a statement says go into one program.
+"""Packs the tasks of a statement into programs.
 
-A statement is a list of tasks. A task joins the program in which it fits and saves most, so that they share
-operands, the table of ranges, helpers, and all that a proof costs by itself. Tasks of one program are
-proven together and say no less than apart: each family has challenges of its own, and every other challenge
-is drawn after all columns are fixed. Whoever proves looks for the cheapest way; an entry says which one was taken, and
-a verifier goes by that (specification, statements: packing).
+A statement is a list of tasks. A task joins the program in which it fits and saves most, because tasks in one
+program share operands, the range table, helpers, and the fixed cost of a proof. Proving tasks together is as
+sound as proving them separately: each family has its own challenges, and every other challenge is drawn after
+all columns are fixed. The prover searches for the cheapest packing, the entry records it, and the verifier
+follows that record (specification, statements: packing).
 """
 
 from __future__ import annotations

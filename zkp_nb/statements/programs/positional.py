@@ -1,9 +1,9 @@
-"""Rows that stand in places that everybody knows: the value of one is that of another.
+"""Equality of rows at publicly known positions.
 
-Sum over some rows of weight * value = the same over others, with a random weight for each place. The places are cut
-into blocks: a weight is a power of one challenge for its block, divided by another one and the number in the block. As
-blocks are alike, few different fractions are committed to, which costs a small part of what it takes to compare rows
-that may stand anywhere (`Family`).
+The sum of weight * value over some rows equals that over others, with a random weight for each position.
+Positions are cut into blocks: a weight is a power of one challenge for the block, over a denominator made of
+another challenge and the offset in the block. All blocks share these denominators, so few distinct fractions
+are committed, which is much cheaper than comparing rows at arbitrary positions (`Family`).
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Programs: what prover and verifier agree on, as plain data (docs/specification/programs.md).
 
-A program is derived from a statement and the records of the datasets it names, by everybody for
-themselves; it is never sent. It can be printed, compared and counted.
+Prover and verifier each derive the program from a statement and the records of the datasets that it names; it
+is never sent. It can be printed, compared and counted.
 """
 
 from __future__ import annotations

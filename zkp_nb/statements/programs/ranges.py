@@ -1,4 +1,4 @@
-"""Ranges: values cut into limbs, which are looked up in one table of all their values.
+"""Range checks: values are split into limbs, which are looked up in one table of all limb values.
 
 Specified in docs/specification/statements.md, *Ranges*. A `Ranges` is what one program looks up; the builder
 passes itself along, as limbs are aux columns of its program.

@@ -1,4 +1,4 @@
-"""The tables of a program: committed columns by name, with their types, checked against each other."""
+"""The tables of a program: committed columns by name, with their types, checked for compatibility."""
 
 from __future__ import annotations
 

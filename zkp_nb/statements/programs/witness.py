@@ -1,7 +1,7 @@
 """Witnesses: what the prover alone computes.
 
-Expressions are evaluated modulo 2^64. A value that is proven to lie in [0, 2^w), w <= 64, is right
-modulo 2^64; that it does lie there is checked before, by whoever states the claim.
+Expressions are evaluated modulo 2^64. That is exact for a value that is proven to lie in [0, 2^w), w <= 64;
+the code that states the claim checks beforehand that it does.
 """
 
 from __future__ import annotations

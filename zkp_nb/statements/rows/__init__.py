@@ -1,1 +1,1 @@
-"""Statements about which rows a table has: filters, splits, samples, tables put together."""
+"""Statements about which rows a table has: filters, splits, samples and concatenations."""

@@ -1,8 +1,8 @@
-"""Two tables: the rows of the one that are not rows of the other, compared whole.
+"""The rows of one table that are not rows of another, comparing whole rows.
 
-Where the second table holds rows of the first, which all differ, it and the output are a split of the first. Elsewhere
-a table of rows is committed for the proof alone: each different row of the second table and of the output once. That
-rows differ is shown by a column, or two, in which they all do.
+If the second table holds only rows of the first, and those are all distinct, it and the output are a split of
+the first. Otherwise a witness table holds each distinct row of the second table and of the output once. Rows
+are proven distinct by one or two columns in which they all differ.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Tables put together: the rows of several one after the other, and tables that grow at their end.
+"""Concatenated tables, and tables with appended rows.
 
-Order is part of the value of a row, where it is claimed: its number, counted on through the tables, joins
-its fingerprint. So tables of any depth compare, although their cells lie in different places.
+If order is claimed, the row number, counted across the tables, is part of a row's fingerprint. So tables of
+different depth can be compared, although their cells are at different positions.
 """
 
 from __future__ import annotations

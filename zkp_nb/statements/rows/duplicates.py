@@ -1,7 +1,8 @@
 """Duplicates dropped.
 
-The rows of the output, each as often as the prover counts and at least once, are those of the input: so both have the
-same different rows. That none is left twice is proven of a key: some columns in which no two rows of the output agree.
+The output rows, each with a multiplicity of at least 1 that the prover supplies, are the input rows, so both
+tables have the same distinct rows. That no duplicate remains is proven by a key: columns in which no two
+output rows agree.
 """
 
 from __future__ import annotations

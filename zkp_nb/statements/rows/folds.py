@@ -1,7 +1,7 @@
-"""Folds of cross-validation: each row in exactly one of them, what is trained on beside each, and no entity in two.
+"""Cross-validation folds: each row is in exactly one, each has its training rows, and no entity is in two.
 
-What `KFold` and `GroupKFold` of scikit-learn promise. That class shares are alike (`StratifiedKFold`) is a statement of
-its own, of the same parts.
+This is what scikit-learn's `KFold` and `GroupKFold` promise. Similar class shares (`StratifiedKFold`) are a
+separate statement about the same parts.
 """
 
 from __future__ import annotations

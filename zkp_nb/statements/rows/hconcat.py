@@ -1,5 +1,5 @@
-"""Tables with as many rows put side by side: `pd.concat([a, b], axis=1)`, `a.join(b)` of two without an index of their
-own, `a["x"] = b["x"]`.
+"""Horizontal concatenation of tables of equal length: `pd.concat([a, b], axis=1)`, `a.join(b)` with
+default indexes, `a["x"] = b["x"]`.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
-"""Tables put together, and a column that says where each row is from:
-`pd.concat([web.assign(source="web"), shop.assign(source="shop")])`.
+"""Concatenation with a column that labels each row's source: `pd.concat([web.assign(source="web"),
+shop.assign(source="shop")])`.
 """
 
 from __future__ import annotations

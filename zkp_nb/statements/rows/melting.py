@@ -1,8 +1,8 @@
-"""Wide tables made long: one row for each row and column, with the column's name and its value.
+"""Melting: one output row for each input row and column, with the column's name and its value.
 
-A column's name is a constant, so that a row of the output says itself which column it is of. In order, everybody knows
-in which place each row stands, and one proof compares all of them. In any order it has room for some columns; as labels
-differ, no row is of two proofs.
+A column's name is a constant, so each output row identifies its source column. If order is claimed, every
+row's position is public and one proof compares them all. Otherwise one proof covers a few columns; the labels
+differ, so no row belongs to two proofs.
 """
 
 from __future__ import annotations

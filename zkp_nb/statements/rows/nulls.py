@@ -1,4 +1,4 @@
-"""Nulls taken out: rows dropped that have one, or constants put in their place."""
+"""Null handling: dropping rows that have nulls, or filling nulls with constants."""
 
 from __future__ import annotations
 

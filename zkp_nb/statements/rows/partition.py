@@ -1,7 +1,7 @@
-"""Parts that are disjoint and complete, any number of them: what folds and stratified splits have in common.
+"""Partitions into any number of disjoint and complete parts, shared by folds and stratified splits.
 
-One proof has room for eight parts. Of more, the rows of those that are left are committed for the proof alone: the
-table is seven parts and these rows, which are seven further parts and what is left then, and so on.
+One proof covers eight parts. With more, the remaining rows form a witness table: the table is split into
+seven parts and this remainder, the remainder into seven more parts and a new remainder, and so on.
 """
 
 from __future__ import annotations

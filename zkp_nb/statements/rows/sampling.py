@@ -1,4 +1,4 @@
-"""Samples that a public seed draws: nobody picked the rows where nobody picked the seed."""
+"""Samples drawn from a public seed: if nobody chose the seed, nobody chose the rows."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A piece of a table: its rows from one place on to another, in their order, as `df.head(10)` takes them."""
+"""A contiguous slice of a table's rows, in order, as in `df.head(10)`."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Stratified splits: parts in which each class has about the share that it has in the whole.
 
-The classes are counted in a table that is committed for the proof alone: each label once, with its rows in each part.
-What everybody learns is the tolerance, and how many classes there are.
+The classes are counted in a witness table: each label once, with its row count in each part. The tolerance
+and the number of classes are disclosed.
 """
 
 from __future__ import annotations

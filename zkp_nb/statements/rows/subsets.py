@@ -1,4 +1,4 @@
-"""How the rows of one table are those of others: same rows, a selection of them, a split into parts."""
+"""Row relations between tables: same rows, a subset of the rows, and a split into parts."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Statements about values of other rows: lags, running totals, ranks."""
+"""Window functions: lags, running sums and ranks."""

@@ -1,6 +1,6 @@
-"""The greatest value so far, or the least: `cummax` and `cummin`.
+"""Running maximum and minimum: `cummax` and `cummin`.
 
-Each row has the greater one of its own value and of what the row before had.
+Each row's result is the greater of its own value and the previous row's result.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
-"""Values of other rows with the same key: `groupby(...)` followed by `shift`, `diff`, `ffill`, `cumsum` or `cumcount`.
+"""Window functions within groups: `groupby(...)` followed by `shift`, `diff`, `ffill`, `cumsum` or
+`cumcount`.
 
-What a row has to do with the one right before it with the same key goes along the chain of that key (`chains`).
+Each row is related to the previous row with the same key along that key's chain (`chains`).
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""The greatest value so far of the rows with the same key, or the least: `cummax` or `cummin` of `groupby(...)`.
+"""Running maximum and minimum within groups: `cummax` or `cummin` of `groupby(...)`.
 
-A table that is committed for the proof alone has beside each row what the row before it with the same key has: each row
-tells the next one, along the chain of the key (`chains`). It then has its own value or that one, whichever is further;
-the first row, which nobody tells anything, has its own.
+For each row, a witness table holds the result of the previous row with the same key, passed along the key's
+chain (`chains`). A row's result is the more extreme of that and its own value; for the first row of a key it
+is its own value.
 """
 
 from __future__ import annotations

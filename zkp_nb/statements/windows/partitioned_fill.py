@@ -1,7 +1,7 @@
-"""Nulls filled from other rows with the same key: what that takes beside the chains of `ingroups`.
+"""Filling nulls from other rows with the same key: what it needs in addition to the chains of `partitioned`.
 
-A row that has a value names the one before it, too, and takes nothing of it. So a row says of the one before whether it
-takes its value, and that row says the same.
+A row that has a value also points to the previous row, but takes nothing from it. So each row states whether
+it takes the previous row's value, and the previous row must state the same.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Values of rows some places before within the same key: `groupby(...).shift(7)`.
+"""Shifts by several rows within groups: `groupby(...).shift(7)`.
 
-A column of the table counts the rows of each key, which a step before has shown. So the row is found by its key and its
-number, however many rows lie between.
+A column of the table numbers the rows of each key, as proven by an earlier step. So the source row is looked
+up by key and number, however many rows lie between.
 """
 
 from __future__ import annotations

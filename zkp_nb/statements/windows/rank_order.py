@@ -1,4 +1,4 @@
-"""The order in which values are ranked, with what a proof of ranks says of each row; needs the data."""
+"""Computes from the data the ranking order, and the witness of a rank proof for each row."""
 
 from __future__ import annotations
 

@@ -1,9 +1,10 @@
-"""Ranks: the place of each value among all of a column, or among those of rows with the same key.
+"""Ranks of the values of a column, overall or among the rows with the same key.
 
-One row of each value leads, and steps on to the next value, which lies above by a number that is not negative: there
-the rank is greater by as many rows as have the leader's value. All rows are like one that leads. Where equal values are
-told apart by their rows, every row steps on to the next, which a table that nobody sees names. As steps only go up, and
-there is one start, or a table that has one for each key, those of a key are one path from its first value on.
+One row for each value is its leader, and links to the next greater value by a non-negative gap; there the
+rank is greater by the number of rows with the leader's value. Every row must match a leader. When ties are
+broken by row order, every row links to the next row, which a witness table names. Links only go up, and there
+is one start (with groups, a table with one start for each key), so the rows of a key form a single path from
+its first value.
 """
 
 from __future__ import annotations

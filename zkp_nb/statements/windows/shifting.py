@@ -1,7 +1,8 @@
-"""Values of other rows: shifted columns, differences, sums over the rows before, nulls filled from their neighbours.
+"""Window functions over a whole table: shifts, differences, running and rolling sums, and fills from
+neighbouring rows.
 
-Rows are compared together with their numbers, so a value of row m meets one of row m + k. A running sum is what the row
-before has and the row's own value; a rolling one is the difference of two running ones.
+Rows are compared together with their row numbers, so a value of row m meets one of row m + k. A running sum
+is the previous row's result plus the row's own value; a rolling sum is the difference of two running sums.
 """
 
 from __future__ import annotations

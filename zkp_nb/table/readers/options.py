@@ -1,4 +1,4 @@
-"""A data file with the options that say how to read it, and the state of one reading."""
+"""A data file with its reader options, and the state of one read."""
 
 from __future__ import annotations
 

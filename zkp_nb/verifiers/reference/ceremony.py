@@ -1,4 +1,4 @@
-"""Who made a set-up (ceremonies.md): the record in its verification key, checked in plain Python."""
+"""Checks the ceremony record in the verification key of a trusted setup (ceremonies.md), in plain Python."""
 
 from __future__ import annotations
 

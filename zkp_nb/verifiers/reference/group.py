@@ -1,7 +1,7 @@
-"""What the argument asks of a pairing group, and BN254 on py_ecc.
+"""The pairing group interface that the argument needs, and its BN254 implementation on py_ecc.
 
-The verifier is written over this small interface. The tests put a second group under the same
-checks, whose elements are discrete logarithms, so that an attack runs in milliseconds.
+The verifier uses only this small interface. The tests run the same checks on a second group, whose elements
+are discrete logarithms, so that an attack runs in milliseconds.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Full openings: whether somebody's cells are the committed ones (openings.md), in plain Python."""
+"""Full openings: checks that given cells are the committed ones (openings.md), in plain Python."""
 
 from __future__ import annotations
 

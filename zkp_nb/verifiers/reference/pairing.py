@@ -1,7 +1,8 @@
 """Whether a product of pairings is 1: the optimal ate pairing of BN254 (Vercauteren, 2008).
 
-That of py_ecc works in the field of degree 12 from end to end, and takes most of a second for each pair. Here the lines
-are found in the small field, once for each of the few points that a verification key has. The tests compare both.
+py_ecc's pairing works entirely in the degree-12 extension field, and takes most of a second for each pair.
+Here the line functions are computed in the small field, once for each of the few points of a verification
+key. The tests compare the two.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Programs: strict reading, and their expressions evaluated (programs.md)."""
+"""Programs: strict parsing, and evaluation of their expressions (programs.md)."""
 
 from __future__ import annotations
 
