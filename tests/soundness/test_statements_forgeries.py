@@ -296,7 +296,7 @@ def test_a_predicate_asks_a_bounded_number_of_questions() -> None:
     case = Case(claims.share("x > 1"), committed(frame()))
     document = case.statement.document() | {"witnesses": [bits.dataset_id]}
     members = {"op": "in", "column": "x", "values": list(range(10_000))}
-    with pytest.raises(StatementError, match="at most 100 questions"):
+    with pytest.raises(StatementError, match="too many conditions: the limit is 100"):
         read(
             with_value(document, ("parameters", "predicate"), members),
             case.records | {bits.dataset_id: bits.record},

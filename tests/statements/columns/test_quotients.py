@@ -132,7 +132,7 @@ def test_what_cannot_be_said() -> None:
         claims.quotient("km", "hours", into="speed", digits=1).state(child)
     with pytest.raises(StatementError, match="is text, and cannot be scaled, divided"):
         claims.quotient("name", "hours", into="speed", digits=1).state(child)
-    with pytest.raises(StatementError, match="whole number from 0"):
+    with pytest.raises(StatementError, match="integer from 0"):
         claims.quotient("km", "hours", into="speed", digits=-1).state(child)
     with pytest.raises(StatementError, match="more digits"):
         claims.quotient("km", "hours", into="speed", digits=0).state(child)
