@@ -1,10 +1,12 @@
 //! Batched square roots in the base field. As p = 3 mod 4, the root of a square x is x^((p+1)/4).
 
+#[cfg(target_arch = "x86_64")]
 use crate::modulus::{FqMod, Prime};
 use crate::{detect, Backend, Fq};
 use ark_ff::Field;
 
 /// (p + 1)/4, from the highest digit of four bits down.
+#[cfg(target_arch = "x86_64")]
 pub(crate) const EXPONENT: [u8; 64] = {
     let p = FqMod::WORDS;
     // The lowest word ends in 11 and does not overflow.
