@@ -24,7 +24,7 @@ STOPPED = 130
 @click.group(commands={command.name or "": command for command in (*commands, *server_commands)})
 @click.version_option(package_name="zkp-nb", message="zkp %(version)s")
 def cli() -> None:
-    """Zero-knowledge proofs about tables: commit, prove, and verify receipts offline."""
+    """Commit tables, prove statements about them in zero knowledge, and verify receipts offline."""
 
 
 def main(arguments: Sequence[str] | None = None) -> None:

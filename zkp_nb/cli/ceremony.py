@@ -10,16 +10,16 @@ from zkp_nb.cli.output import quiet_option, say
 
 _file = click.argument("file", type=click.Path(path_type=Path))
 _name = click.option(
-    "--name", required=True, help="Who you are; whoever gets a receipt can read it, and nothing proves it."
+    "--name", required=True, help="Your name as a contributor. It is public and not authenticated."
 )
 
 
 @click.group()
 def ceremony() -> None:
-    """Make a set-up together with those whom your proofs shall convince.
+    """Create a trusted setup together with others.
 
-    One file goes from hand to hand. Everybody adds a secret of their own and forgets it; to forge, all would have to
-    work together. So a proof convinces whoever took part.
+    The participants pass one file around. Each mixes in a random secret, which is then discarded. Forging a proof
+    would need all of these secrets, so a proof convinces everyone who took part.
     """
 
 
@@ -27,16 +27,20 @@ def ceremony() -> None:
 @_file
 @_name
 @click.option(
-    "--rows", type=click.IntRange(min=1), default=1_000_000, show_default=True, help="Of the largest table."
+    "--rows",
+    type=click.IntRange(min=1),
+    default=1_000_000,
+    show_default=True,
+    help="Rows of the largest table to support.",
 )
 @click.option(
     "--ptau",
     type=click.Path(path_type=Path),
-    help="Go on from the powers of tau in this file, as snarkjs writes them.",
+    help="Continue from this snarkjs powers-of-tau file.",
 )
 @quiet_option
 def begin(file: Path, name: str, rows: int, ptau: Path | None, quiet: bool) -> None:
-    """Begin a ceremony in FILE with a contribution of your own."""
+    """Start a ceremony in FILE with your contribution."""
     from zkp_nb.progress import progress_bar, stage
     from zkp_nb.proving import ceremony
 
@@ -51,7 +55,7 @@ def begin(file: Path, name: str, rows: int, ptau: Path | None, quiet: bool) -> N
 @_name
 @quiet_option
 def contribute(file: Path, name: str, quiet: bool) -> None:
-    """Add your secret to the ceremony in FILE."""
+    """Add your contribution to the ceremony in FILE."""
     from zkp_nb.progress import progress_bar, stage
     from zkp_nb.proving import ceremony
 
@@ -64,7 +68,7 @@ def contribute(file: Path, name: str, quiet: bool) -> None:
 @ceremony.command()
 @_file
 def show(file: Path) -> None:
-    """Check the ceremony in FILE, and list who took part."""
+    """Verify the ceremony in FILE and list its contributions."""
     from zkp_nb.proving import ceremony
     from zkp_nb.verification import trust
 
@@ -80,9 +84,10 @@ def show(file: Path) -> None:
 @click.argument("file", metavar="FILE|dev", type=click.Path(path_type=Path))
 @quiet_option
 def use(file: Path, quiet: bool) -> None:
-    """Commit and prove under the set-up in FILE from now on, or under your development set-up again.
+    """Use the trusted setup in FILE from now on.
 
-    What is committed already stays under its own set-up: commit it again to prove more about it.
+    Pass dev as FILE to return to the development setup. A committed table stays bound to its setup: commit it
+    again to prove statements about it under the new one.
     """
     from zkp_nb import srs
     from zkp_nb.progress import progress_bar, stage
@@ -99,11 +104,12 @@ def use(file: Path, quiet: bool) -> None:
 
 @ceremony.command()
 @click.argument("contribution", metavar="ID")
-@click.option("--name", required=True, help="What you call whoever made it.")
+@click.option("--name", required=True, help="Your name for the contributor.")
 def trust(contribution: str, name: str) -> None:
-    """Trust all set-ups with the contribution ID, which its maker told you.
+    """Trust every setup that includes the contribution ID.
 
-    You then believe that they forgot their secret. Your own contributions are trusted already.
+    Get the ID from the contributor directly. You rely on them to have discarded their secret. Your own
+    contributions are already trusted.
     """
     from zkp_nb.verification.trust import know
 

@@ -24,12 +24,17 @@ from zkp_nb.util.lazy_imports import defer_data_libraries
 
 @click.command()
 @click.option(
-    "-n", "--limit", type=click.IntRange(min=1), default=50, show_default=True, help="Newest entries shown."
+    "-n",
+    "--limit",
+    type=click.IntRange(min=1),
+    default=50,
+    show_default=True,
+    help="Number of entries to show.",
 )
-@click.option("--json", "as_json", is_flag=True, help="One JSON array on stdout.")
+@click.option("--json", "as_json", is_flag=True, help="Print a JSON array.")
 @project_option
 def log(limit: int, as_json: bool, folder: Path) -> None:
-    """Show the newest entries of the project's ledger, and the key by which others know it."""
+    """Show the ledger's public key and latest entries."""
     defer_data_libraries()
     from zkp_nb.project import is_project
 
@@ -53,14 +58,14 @@ def log(limit: int, as_json: bool, folder: Path) -> None:
 @click.option(
     "--rows",
     type=click.IntRange(min=1),
-    help="Make the set-up ready for tables like this.",
+    help="Prepare the setup for tables of this many rows.",
 )
 @quiet_option
 def srs(rows: int | None, quiet: bool) -> None:
-    """Show the set-up in use, or make the development set-up ahead of time.
+    """Show or prepare the trusted setup (SRS).
 
-    It is made by itself when first needed. Whoever makes a development set-up could forge under it; see
-    `zkp ceremony` for one that convinces others.
+    A development setup is generated on first use. Its owner can forge proofs, so use `zkp ceremony` to create a
+    setup that convinces others.
     """
     from zkp_nb.progress import progress_bar, stage
     from zkp_nb.srs import cache_folder, chosen, current_srs, table_depth
@@ -86,11 +91,12 @@ def srs(rows: int | None, quiet: bool) -> None:
 
 
 @click.command()
-@click.option(
-    "--out", type=data_file, help="Folder for receipts and ledger; by default one that is removed again."
-)
+@click.option("--out", type=data_file, help="Keep the receipts and the ledger in this folder.")
 def demo(out: Path | None) -> int:
-    """Show the whole way on 336,776 real flights: commit, prove, verify, and four forgeries refused."""
+    """Run an end-to-end demo on 336,776 flights.
+
+    It commits tables, proves and verifies statements, and shows that four forgeries are refused.
+    """
     from zkp_nb.cli.demo import run_demo
 
     return run_demo(out)
@@ -103,26 +109,28 @@ def demo(out: Path | None) -> int:
     multiple=True,
     default=(100_000,),
     show_default=True,
-    help="Rows of the table; may be repeated, to measure each statement at one size after the other.",
+    help="Table size in rows. May be repeated.",
 )
-@click.option("--statement", "only", multiple=True, metavar="NAME", help="Only this line; may be repeated.")
+@click.option(
+    "--statement", "only", multiple=True, metavar="NAME", help="Measure only this statement. May be repeated."
+)
 @click.option(
     "--kernels",
     metavar="PATH",
-    help="ifma, avx512, avx2 or portable; by default the fastest that the processor has.",
+    help="The backend: ifma, avx512, avx2 or portable. Default: the fastest supported one.",
 )
 @click.option(
     "--runs",
     type=click.IntRange(min=1),
     default=1,
     show_default=True,
-    help="How often each line is measured; the fastest run counts.",
+    help="Runs per measurement. The fastest is reported.",
 )
-@click.option("--json", "as_json", is_flag=True, help="One JSON object a line.")
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per line.")
 def bench(rows: Sequence[int], only: Sequence[str], kernels: str | None, runs: int, as_json: bool) -> int:
-    """Measure each statement: commit, prove and verify time, proof bytes, peak memory.
+    """Measure time, proof size and memory for each statement.
 
-    Every line is measured in a process of its own, so that its peak memory is its own.
+    Each measurement runs in a separate process, so that its peak memory is not affected by the others.
     """
     from zkp_nb.benchmark.measure import run_bench
 

@@ -19,16 +19,20 @@ if TYPE_CHECKING:
 
 @click.command()
 @click.argument("file", type=data_file)
-@click.option("--name", help="What the record calls it; by default the file's name.")
+@click.option("--name", help="The dataset's public name. Default: the file's name.")
 @click.option(
     "--scale",
     "scales",
     multiple=True,
     metavar="COLUMN=DIGITS",
-    help="So many digits after the point; floats without a last one are rounded.",
+    help="Commit a column with this many decimal places, rounding floats. May be repeated.",
 )
 @click.option(
-    "--width", "widths", multiple=True, metavar="COLUMN=BITS", help="A column of numbers of so many bits."
+    "--width",
+    "widths",
+    multiple=True,
+    metavar="COLUMN=BITS",
+    help="Declare a numeric column as 8, 16, 32 or 64 bits wide. May be repeated.",
 )
 @file_options
 @project_option
@@ -42,7 +46,10 @@ def commit(
     folder: Path,
     quiet: bool,
 ) -> None:
-    """Commit the table in FILE (CSV, Excel, JSON lines, Parquet, Arrow), log its record, and list its columns."""
+    """Commit the table in FILE and list its column types.
+
+    FILE can be CSV, Excel, JSON lines, Parquet or Arrow. The table's name, columns and row count are logged.
+    """
     from zkp_nb.notebook.code.claimtext import read_scales, read_widths
     from zkp_nb.progress import progress_bar
     from zkp_nb.table import ColumnType
@@ -64,15 +71,18 @@ def commit(
 @click.command("open")
 @click.argument("file", type=data_file)
 @click.option(
-    "--out", type=data_file, help="Where the opening goes; by default FILE's name with .opening, here."
+    "--out",
+    type=data_file,
+    help="The output file. Default: FILE's name with .opening, in the working directory.",
 )
 @file_options
 @project_option
 @quiet_option
 def open_(file: Path, out: Path | None, reading: FileOptions, folder: Path, quiet: bool) -> None:
-    """Write what lets whoever is given FILE, a committed table, see that it is the committed one.
+    """Write the opening of the committed table in FILE.
 
-    They check with zkp verify RECEIPT --table FILE --opening OPENING. Give it to nobody who may not see the table.
+    With the opening, a recipient can check that their copy is the committed table:
+    zkp verify RECEIPT --table FILE --opening OPENING. Give it only to people who may see the table.
     """
     from zkp_nb.progress import progress_bar
     from zkp_nb.table.readers.legacy import read_as_first_release

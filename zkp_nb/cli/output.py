@@ -23,7 +23,7 @@ project_option = click.option(
     show_default=True,
     help="Folder with the vault and the ledger.",
 )
-quiet_option = click.option("-q", "--quiet", is_flag=True, help="No progress bar.")
+quiet_option = click.option("-q", "--quiet", is_flag=True, help="Show no progress bar.")
 
 
 def say(line: str, *, err: bool = False) -> None:

@@ -21,17 +21,30 @@ if TYPE_CHECKING:
 @click.command()
 @click.argument("children", nargs=-1, required=True, metavar="CHILD_FILE...", type=data_file)
 @click.option(
-    "--from", "parents", multiple=True, type=data_file, metavar="PARENT_FILE", help="What it came from."
+    "--from",
+    "parents",
+    multiple=True,
+    type=data_file,
+    metavar="PARENT_FILE",
+    help="A parent table. May be repeated.",
 )
 @click.option(
-    "--claim", "wanted", multiple=True, metavar="CLAIM", help="""Such as 'mean("x")'; may be repeated."""
+    "--claim",
+    "wanted",
+    multiple=True,
+    metavar="CLAIM",
+    help="""A claim, such as 'mean("x")'. May be repeated.""",
 )
 @click.option("--where", metavar="PREDICATE", help="""Short for --claim 'filter("PREDICATE")'.""")
 @click.option(
-    "--out", type=data_file, help="Where the receipt goes; by default CHILD_FILE's name with .zkp, here."
+    "--out",
+    type=data_file,
+    help="The receipt's path. Default: CHILD_FILE's name with .zkp, in the working directory.",
 )
 @file_options
-@click.option("--dry-run", is_flag=True, help="Log and save nothing; show what the receipt would disclose.")
+@click.option(
+    "--dry-run", is_flag=True, help="Show what the receipt would disclose. Nothing is logged or saved."
+)
 @project_option
 @quiet_option
 def prove(
@@ -45,10 +58,10 @@ def prove(
     folder: Path,
     quiet: bool,
 ) -> None:
-    """Prove how a table came from another, or what is true of it.
+    """Prove how a table was derived, or claims about it.
 
-    Without a claim the strongest statement that holds between CHILD_FILE and PARENT_FILE is found; where none
-    does, the change is logged as asserted. Several files are proven to be a split of PARENT_FILE.
+    Without a claim, the strongest statement that holds between CHILD_FILE and PARENT_FILE is proven. If none
+    holds, the change is logged as asserted. Several child files are proven to be a split of PARENT_FILE.
     """
     from zkp_nb.notebook.code.claimtext import read_claim
     from zkp_nb.progress import progress_bar

@@ -26,17 +26,17 @@ _OPTIONS: Final = {
         "Read a column as text, int, decimal, float, bool, date, timestamp or duration; "
         "a date may have a format, day=date:%d/%m/%Y. May be repeated.",
     ),
-    "delimiter": ("CHAR", "Between fields: comma, semicolon, tab, bar, space, or a character."),
+    "delimiter": ("CHAR", "The field delimiter: comma, semicolon, tab, bar, space, or a character."),
     "decimal": ("point|comma", "The decimal separator."),
     "thousands": ("CHAR", "The thousands separator: comma, point, space, apostrophe or none."),
-    "encoding": ("NAME", "Of a text file, such as cp1250 or shift_jis."),
-    "quote": ("CHAR", "What encloses fields: double, apostrophe or none."),
-    "sheet": ("NAME", "Of a workbook: its name, or its number from 1."),
-    "skip_rows": ("N", "Rows above the header."),
-    "header_rows": ("N", "0 if there is no header, 2 if a row of units follows the names."),
-    "skip_footer": ("N", "Rows below the data, such as totals."),
-    "blank_rows": ("skip|keep", "Rows without any value are skipped, or kept as nulls."),
-    "short_rows": ("refuse|pad", "Lines with too few fields are refused, or padded with nulls."),
+    "encoding": ("NAME", "The encoding of a text file, such as cp1250 or shift_jis."),
+    "quote": ("CHAR", "The quote character: double, apostrophe or none."),
+    "sheet": ("NAME", "The workbook sheet to read, by name or by number (from 1)."),
+    "skip_rows": ("N", "Number of rows to skip above the header."),
+    "header_rows": ("N", "Number of header rows: 0 for none, 2 if a row of units follows the names."),
+    "skip_footer": ("N", "Number of rows to skip at the end, such as totals."),
+    "blank_rows": ("skip|keep", "Skip blank rows, or keep them as nulls."),
+    "short_rows": ("refuse|pad", "Refuse rows with too few fields, or pad them with nulls."),
 }
 _COUNTS: Final = ("skip_rows", "header_rows", "skip_footer")
 

@@ -25,9 +25,10 @@ from zkp_nb.errors import ZkpError
 )
 @project_option
 def reveal(receipt: Path, out: Path | None, revealed: Path | None, folder: Path) -> None:
-    """Show the source code of an asserted step, of which the log has only a shape and a salted hash.
+    """Show or check the source code of an asserted step.
 
-    The owner reads it from the project's vault. A reader checks it with --check, and needs no project.
+    The ledger holds only the code's shape and a salted hash. The owner reads the source from the project's vault.
+    A reader checks it with --check, which needs no project.
     """
     from zkp_nb.disclosure.source import RevealedSource
     from zkp_nb.project import is_project

@@ -26,11 +26,11 @@ _MOST_TABLES: Final = 10
 @click.command(context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
 @click.argument("script", metavar="SCRIPT")
 @click.argument("arguments", nargs=-1, type=click.UNPROCESSED, metavar="[ARGUMENTS]...")
-@click.option("-m", "module", is_flag=True, help="SCRIPT is the name of a module, as for python -m.")
-@click.option("--out", type=data_file, help="Folder for the receipts; by default they lie beside the tables.")
-@click.option("--json", "as_json", is_flag=True, help="One JSON object, in the last line on stdout.")
+@click.option("-m", "module", is_flag=True, help="Treat SCRIPT as a module name, like python -m.")
+@click.option("--out", type=data_file, help="Folder for the receipts. Default: next to the tables.")
+@click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON on the last line of stdout.")
 @project_option
-@click.option("-q", "--quiet", is_flag=True, help="No progress bar and no summary.")
+@click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no summary.")
 def run(
     script: str,
     arguments: Sequence[str],
@@ -40,9 +40,10 @@ def run(
     folder: Path,
     quiet: bool,
 ) -> int:
-    """Run a Python script, prove every step from the tables that it reads to those that it writes, and save receipts.
+    """Run a Python script and prove its steps.
 
-    SCRIPT runs as python SCRIPT ARGUMENTS would, and ends with the same exit code.
+    Receipts are saved for each table that the script writes. SCRIPT runs as with python SCRIPT ARGUMENTS, and its
+    exit code is passed on.
     """
     from zkp_nb.notebook.scripts import run as run_script
 

@@ -57,7 +57,7 @@ _verifier = click.option(
     type=click.Choice(["auto", "native", "reference", "both"]),
     default="auto",
     show_default=True,
-    help="Compiled, plain Python, or both; auto is the compiled one where it is installed.",
+    help="native is compiled, and reference is pure Python. auto uses native if it is installed.",
 )
 
 
@@ -67,12 +67,12 @@ _ledger_keys = click.option(
     multiple=True,
     metavar="VKEY",
     callback=_read_keys,
-    help="Key of a log that you know, as zkp log prints it; receipts of others are refused.",
+    help="A log key that you trust, from zkp log. Unknown logs are then refused. May be repeated.",
 )
 
 
 _allow_asserted = click.option(
-    "--allow-asserted", is_flag=True, help="Do not fail for a change that is only asserted."
+    "--allow-asserted", is_flag=True, help="Accept asserted steps, which have no proof."
 )
 
 
@@ -81,13 +81,16 @@ _allow_asserted = click.option(
 @_verifier
 @_ledger_keys
 @click.option(
-    "--table", type=data_file, metavar="FILE", help="A table that you were given: is it the one spoken of?"
+    "--table",
+    type=data_file,
+    metavar="FILE",
+    help="Also check that the receipt is about the table in this file.",
 )
 @click.option(
     "--opening",
     type=data_file,
     metavar="FILE",
-    help="The .opening file that came with it; by default FILE.opening.",
+    help="The opening of --table. Default: its path with .opening appended.",
 )
 @file_options
 @click.option(
@@ -96,10 +99,10 @@ _allow_asserted = click.option(
     multiple=True,
     metavar="NAME=ID",
     callback=_read_pins,
-    help="The table of this name must have this id, which you noted earlier; may be repeated.",
+    help="Require the table called NAME to have this id. May be repeated.",
 )
 @_allow_asserted
-@click.option("--json", "as_json", is_flag=True, help="One JSON array on stdout.")
+@click.option("--json", "as_json", is_flag=True, help="Print a JSON array.")
 def verify(
     paths: Sequence[Path],
     verifier: Verifier,
@@ -111,10 +114,10 @@ def verify(
     allow_asserted: bool,
     as_json: bool,
 ) -> int:
-    """Check receipts, or folders of them, offline and without the data.
+    """Verify receipts offline, without the data.
 
-    Exit code 0 only where every receipt verifies. One that is only asserted holds no proof: it fails, unless
-    --allow-asserted is given.
+    PATH is a receipt or a folder of receipts. The exit code is 0 only if all of them verify. An asserted receipt
+    has no proof, and fails unless you pass --allow-asserted.
     """
     defer_data_libraries()
     from zkp_nb.provenance.reading import receipt_files
@@ -150,11 +153,14 @@ def verify(
 
 @click.command()
 @click.argument("receipts", nargs=-1, metavar="[PATH]...", type=data_file)
-@click.option("--out", type=data_file, default=Path("check-receipts.html"), show_default=True)
+@click.option(
+    "--out", type=data_file, default=Path("check-receipts.html"), show_default=True, help="The output file."
+)
 def page(receipts: Sequence[Path], out: Path) -> None:
-    """Write a page that checks receipts in any browser, offline and with nothing installed.
+    """Write an HTML page that verifies receipts offline.
 
-    It checks those that are dropped on it, and the receipts in PATH, files or folders, as soon as it is opened.
+    The page verifies receipts that are dropped onto it. Receipts in PATH, a file or a folder, are embedded and
+    verified when the page opens.
     """
     from zkp_nb.page.writing import write_page
     from zkp_nb.provenance.reading import receipt_files
@@ -176,18 +182,18 @@ def page(receipts: Sequence[Path], out: Path) -> None:
 
 @click.command()
 @click.argument("receipts", nargs=-1, required=True, metavar="PATH...", type=data_file)
-@click.option("--to", "table", metavar="TABLE", help="Ask about this table, by its name or id.")
+@click.option("--to", "table", metavar="TABLE", help="The table to ask about, by name or id.")
 @click.option(
     "--from",
     "sources",
     multiple=True,
     metavar="TABLE",
-    help="Whether it came from this one, and nothing else; may be repeated.",
+    help="An allowed source of the --to table. Repeat it for each source.",
 )
 @_verifier
 @_ledger_keys
 @_allow_asserted
-@click.option("--json", "as_json", is_flag=True, help="One JSON object on stdout.")
+@click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
 def trace(
     receipts: Sequence[Path],
     table: str | None,
@@ -197,10 +203,10 @@ def trace(
     allow_asserted: bool,
     as_json: bool,
 ) -> int:
-    """Say where tables came from, by all their receipts together. PATH is a receipt, or a folder of them.
+    """Report where tables came from, using many receipts.
 
-    Exit code 0 only where every receipt verifies and all that is said is proven; with --to, where that table came from
-    those that --from names, by proven steps alone.
+    PATH is a receipt or a folder of receipts. The exit code is 0 only if every receipt verifies and every step is
+    proven. With --to, it is 0 only if that table came from the --from tables alone, by proven steps.
     """
     if sources and table is None:
         raise click.UsageError("--from asks where a table came from; name that one with --to.")

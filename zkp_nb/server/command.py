@@ -24,7 +24,7 @@ _config = click.option(
 @click.command()
 @_config
 def serve(config: Path | None) -> None:
-    """Run a ledger node until it is told to stop (SIGTERM or Ctrl-C)."""
+    """Run a ledger node until SIGTERM or Ctrl-C."""
     from zkp_nb import server
 
     server.serve(server.Settings.load(config))
@@ -34,7 +34,10 @@ def serve(config: Path | None) -> None:
 @click.argument("folder", type=click.Path(path_type=Path))
 @_config
 def backup(folder: Path, config: Path | None) -> None:
-    """Copy a single node's log, its signing key and API keys to a new FOLDER; the node may run."""
+    """Back up a single node to a new FOLDER.
+
+    This copies the log, the signing key, the API keys and the audit log. The node may keep running.
+    """
     from zkp_nb import server
 
     settings = server.Settings.load(config)
@@ -52,18 +55,23 @@ def backup(folder: Path, config: Path | None) -> None:
 
 @click.group()
 def keys() -> None:
-    """API keys of a ledger node."""
+    """Manage the API keys of a ledger node."""
 
 
 @keys.command()
 @click.argument("label")
 @click.option(
-    "--role", "roles", multiple=True, required=True, type=click.Choice(_ROLES), help="May be repeated."
+    "--role",
+    "roles",
+    multiple=True,
+    required=True,
+    type=click.Choice(_ROLES),
+    help="A role to grant. May be repeated.",
 )
-@click.option("--expires", metavar="TIME", help="Like 2027-01-31T00:00:00Z; by default never.")
+@click.option("--expires", metavar="TIME", help="Expiry time, such as 2027-01-31T00:00:00Z. Default: never.")
 @_config
 def create(label: str, roles: Sequence[Any], expires: str | None, config: Path | None) -> None:
-    """Make a key and print it, once."""
+    """Create a key and print it. It cannot be shown again."""
     from zkp_nb.ledger.records import check_time
     from zkp_nb.server.auth import new_api_key
 
@@ -80,7 +88,7 @@ def create(label: str, roles: Sequence[Any], expires: str | None, config: Path |
 @click.argument("key_id")
 @_config
 def revoke(key_id: str, config: Path | None) -> None:
-    """Revoke a key, at once and for good."""
+    """Revoke a key immediately and permanently."""
     with _state(config) as (state, _):
         done = state.revoke_key(key_id)
         if done:
@@ -93,7 +101,7 @@ def revoke(key_id: str, config: Path | None) -> None:
 @keys.command("list")
 @_config
 def list_(config: Path | None) -> None:
-    """List all keys, revoked ones included."""
+    """List all keys, including revoked ones."""
     with _state(config) as (state, _):
         found = state.api_keys()
     for key in found:
