@@ -150,7 +150,9 @@ def test_a_receipt_that_takes_all_memory(receipt: Receipt, monkeypatch: pytest.M
         raise MemoryError
 
     monkeypatch.setattr("zkp_nb.verification.verdict.verify_all", verify_all)
-    assert verify(receipt.to_bytes()).checks[-1] == Check("proof", False, MALFORMED)
+    assert verify(receipt.to_bytes()).checks[-1] == Check(
+        "proof", False, "There is not enough memory to check it."
+    )
 
 
 def test_on_a_bare_machine(receipt: Receipt, tmp_path: Path) -> None:

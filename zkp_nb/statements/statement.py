@@ -367,11 +367,11 @@ class LayoutCacheKey:
         self.source = source
 
     @cached_property
-    def _key(self) -> tuple[bytes | str, ...]:
+    def _key(self) -> tuple[bytes, ...]:
         text, shapes = self.source.statement.canonical(), []
         for number, (dataset, record) in enumerate(self.source.records.items()):
             text = text.replace(dataset.encode(), b"%d" % number)
-            shapes.append(record.model_dump_json(include=_SHAPE))
+            shapes.append(canonical_json(record.model_dump(mode="json", include=_SHAPE)))
         return text, *shapes
 
     def __eq__(self, other: object) -> bool:
