@@ -19,7 +19,7 @@ _BATCH = 256
 
 @dataclass(frozen=True)
 class CheckReport:
-    """What was found right.
+    """The result of a successful check.
 
     Attributes:
         size: number of entries.
@@ -65,14 +65,15 @@ def check_log(reader: LogReader, key: VerifierKey) -> CheckReport:
 def check_entries(reader: LogReader, start: int) -> int:
     """Compare the next few entries with the hashes of the tree that are stored for them.
 
-    The signed root is made of those hashes, so once `start` has gone through the log, all of it was compared.
+    The signed root is computed from those hashes, so the whole log has been compared once `start` has passed
+    through it.
 
     Args:
         reader: the log.
         start: the first entry to look at.
 
     Returns:
-        Where to go on: `start` at the end of the log.
+        The index at which to continue; `start` at the end of the log.
 
     Raises:
         LedgerInconsistent: something stored is not what was signed.
@@ -156,7 +157,7 @@ class _CheckpointWalk:
         self._next = next(self._waiting, None)
 
     def finish(self, size: int) -> None:
-        """The last checkpoint must be of the whole log, and every one must have been met."""
+        """Checks that the last checkpoint covers the whole log, and that every checkpoint was visited."""
         if self._next is not None:
             raise LedgerInconsistent(
                 f"A checkpoint was signed for {self._next[0]} entries; the ledger has {size}.",

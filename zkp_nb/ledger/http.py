@@ -30,7 +30,7 @@ _REFUSALS: Final[Mapping[str, type[ZkpError]]] = {
 
 
 class Refused(LedgerError):
-    """The server refuses a request; `slug` is the kind of problem that it names."""
+    """The server rejected a request; `slug` is the problem type that it gave."""
 
     def __init__(self, what: str, slug: str, *, why: str = "", todo: str = "") -> None:
         super().__init__(what, why=why, todo=todo)
@@ -38,7 +38,7 @@ class Refused(LedgerError):
 
 
 class Unreachable(LedgerError):
-    """The server could not be reached for as long as the caller waited."""
+    """The server could not be reached before the timeout."""
 
 
 class _Again(Exception):
@@ -78,7 +78,7 @@ class Http:
         self._client.close()
 
     def json(self, path: str, *, missing: bool = False, **request: Any) -> dict[str, Any]:
-        """The JSON object at `path`; with `missing`, an empty one where there is nothing."""
+        """The JSON object at `path`; with `missing`, an empty object on 404."""
         data, _ = self.answer(path, missing=missing, **request)
         if not data and missing:
             return {}
@@ -114,13 +114,13 @@ class Http:
         waiting: Callable[[], None] | None = None,
         **request: Any,
     ) -> tuple[bytes, httpx.Headers]:
-        """Content and headers of the answer. Every request here must be safe to repeat.
+        """The body and headers of the response. Every request here must be safe to retry.
 
         Args:
-            path, method: what to ask for.
-            missing: whether an empty answer stands for 404.
-            patience: seconds for which to try again, where it is not that of the connection.
-            waiting: called before each pause; what it raises ends the waiting.
+            path, method: the request.
+            missing: whether a 404 gives an empty response instead of an error.
+            patience: seconds to keep retrying, if different from the connection's.
+            waiting: called before each pause; an exception from it ends the retries.
             request: further arguments of the HTTP library.
 
         Raises:
@@ -179,7 +179,7 @@ def _is_untrusted(error: BaseException | None) -> bool:
 
 
 def _go_on_with_trace(request: httpx.Request) -> None:
-    """Name the caller's span (W3C Trace Context), where the program uses OpenTelemetry: the server goes on from it."""
+    """Propagates the caller's span to the server (W3C Trace Context), if the program uses OpenTelemetry."""
     if "opentelemetry.trace" in sys.modules:
         from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
@@ -187,7 +187,7 @@ def _go_on_with_trace(request: httpx.Request) -> None:
 
 
 def _wait(state: RetryCallState) -> float:
-    """As long as the server says; else twice as long each time, to 5 seconds."""
+    """The retry delay: what the server asks for, or else exponential backoff up to 5 seconds."""
     error = state.outcome.exception() if state.outcome is not None else None
     after = error.after if isinstance(error, _Again) else None
     return after if after is not None else min(5.0, 0.1 * 2.0**state.attempt_number)
@@ -198,7 +198,7 @@ def _seconds(text: str) -> float | None:
 
 
 def _refusal(status: int, data: bytes) -> ZkpError:
-    """What a problem document says, as an error of this package."""
+    """Converts a problem document to an error of this package."""
     try:
         document = from_json(data)
     except ValueError:
@@ -236,7 +236,7 @@ def safe_url(url: str) -> str:
 
 
 def nonsense() -> LedgerError:
-    """The error of an answer that no server of ours gives."""
+    """The error for a response that no ledger server would give."""
     return LedgerError(
         "The server's answer is not one of a ledger.",
         todo="Check the address, and that both run the same version.",

@@ -28,7 +28,7 @@ def local_name(public: bytes) -> str:
 
 
 def check_local_name(key: VerifierKey) -> None:
-    """Refuse a key that goes under the name of another key's embedded log.
+    """Rejects a key that uses the name of another key's embedded log.
 
     Raises:
         NoteError: the name begins like an embedded log's and is not this key's.
@@ -38,7 +38,8 @@ def check_local_name(key: VerifierKey) -> None:
 
 
 def create_signer(ledger: Path) -> Signer:
-    """Make a key from the system's randomness and write it beside the ledger file, for the owner alone.
+    """Generates a key from the system's randomness and writes it beside the ledger file, readable only by its
+    owner.
 
     Raises:
         OSError: it cannot be written.
@@ -78,7 +79,7 @@ def load_signer(ledger: Path, key: VerifierKey) -> Signer:
 
 
 def read_signer(path: Path) -> Signer:
-    """The private key in a file, under the name of its own.
+    """The private key in a file, named after its own public key.
 
     Raises:
         LedgerError: there is none, or it cannot be read.

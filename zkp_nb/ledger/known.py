@@ -40,7 +40,7 @@ Head = tuple[str, Checkpoint]
 
 
 class LogView(Protocol):
-    """A log as a reader sees it, local or far away; `zkp_nb.ledger.Ledger` is one."""
+    """A reader's view of a local or remote log; `zkp_nb.ledger.Ledger` is one."""
 
     @property
     def key(self) -> str:
@@ -50,7 +50,7 @@ class LogView(Protocol):
         """Its newest signed checkpoint."""
 
     def consistency(self, old: int, new: int | None = None) -> Sequence[bytes]:
-        """Proof that its first `old` entries begin its first `new`."""
+        """Proof that its first `old` entries are a prefix of its first `new`."""
 
 
 class KnownLogs:
@@ -61,7 +61,7 @@ class KnownLogs:
 
     @classmethod
     def open(cls, path: str | Path | None = None, *, busy_timeout: float = BUSY_TIMEOUT) -> KnownLogs:
-        """Open the list, or begin one.
+        """Open the list, or create it.
 
         Args:
             path: the file; None for the user's own, `logs.sqlite` in `$ZKP_NB_DATA` or the data folder of this system.
@@ -76,10 +76,10 @@ class KnownLogs:
 
     @classmethod
     def kept(cls) -> KnownLogs:
-        """The user's own list, kept open in this process, for whoever verifies one receipt after another.
+        """The user's own list, kept open in this process for verifying many receipts.
 
-        Nobody closes it. A file that was moved, replaced or written over is opened again; what it holds is read anew
-        each time.
+        It is never closed. It is reopened if the file was moved, replaced or overwritten, and its content is
+        read afresh each time.
 
         Raises:
             LedgerError: as `open`.
@@ -100,7 +100,7 @@ class KnownLogs:
         self._database.close()
 
     def knows(self, vkey: str) -> bool:
-        """Whether the reader knows this very key under its name."""
+        """Whether the reader knows exactly this key under its name."""
         with self._database.reading() as connection:
             row = connection.execute("SELECT 1 FROM logs WHERE vkey = ?", (vkey,)).fetchone()
         return row is not None
@@ -123,7 +123,7 @@ class KnownLogs:
             self._trust(connection, key)
 
     def observe(self, log: LogView) -> Checkpoint:
-        """Look at a log now: it must continue what was seen of it before. Unknown logs become known.
+        """Checks that a log is consistent with what was seen of it before. Unknown logs become known.
 
         Returns:
             Its newest checkpoint, which is remembered from now on.
@@ -153,12 +153,13 @@ class KnownLogs:
     def compare(
         self, note: bytes, log: LogView | None = None, *, vkey: str, opened: Checkpoint | None = None
     ) -> bool:
-        """Hold a checkpoint from a receipt against what is remembered of its log.
+        """Compares a checkpoint from a receipt with what is remembered of its log.
 
-        Without `log` only two different checkpoints of one size can be told to conflict; with it, any two.
+        Without `log`, a conflict can be detected only between checkpoints of the same size; with it, between
+        any two.
 
         Args:
-            opened: what `note` says, where `vkey` was seen to have signed it.
+            opened: the content of `note`, if its signature by `vkey` was already verified.
 
         Returns:
             Whether the reader knows the key.
@@ -217,7 +218,9 @@ def _own_list() -> Path:
 
 
 def _state(path: Path) -> tuple[int, ...] | None:
-    """Changes where another file lies there, or somebody wrote to it past SQLite's write-ahead log."""
+    """A value that changes when the file is replaced, or written to other than through SQLite's
+    write-ahead log.
+    """
     try:
         found = path.stat()
     except OSError:
@@ -229,7 +232,7 @@ _FORKED: Final = "It signed two different histories of the same length."
 
 
 def forked(heads: Iterable[Head]) -> dict[str, LedgerInconsistent]:
-    """What is to be said of logs that signed two different histories of the same length, by key.
+    """A message for each log that signed two different histories of the same length, by key.
 
     Args:
         heads: checkpoints whose signatures were verified.
@@ -247,7 +250,7 @@ def forked(heads: Iterable[Head]) -> dict[str, LedgerInconsistent]:
 
 
 def _conflict(log: LogView, key: VerifierKey, earlier: bytes, later: bytes) -> str | None:
-    """Why the two signed checkpoints cannot be of one log, None where `log` proves that they are."""
+    """Why the two signed checkpoints cannot belong to one log; None if `log` proves that they do."""
     old, new = Checkpoint.open(earlier, key), Checkpoint.open(later, key)
     if new.size < old.size:
         return f"It had {old.size} entries and now shows {new.size}."
@@ -263,14 +266,14 @@ def _conflict(log: LogView, key: VerifierKey, earlier: bytes, later: bytes) -> s
 def _keep(
     connection: sqlite3.Connection, key: VerifierKey, remembered: bytes, shown: bytes, conflict: str
 ) -> LedgerInconsistent:
-    """Write the evidence down; gives the error to raise once that is durable."""
+    """Stores the evidence, and returns the error to raise once that is durable."""
     row = (key.name, remembered, shown, utc_now())
     connection.execute("INSERT OR IGNORE INTO evidence VALUES (?, ?, ?, ?)", row)
     return _contradiction(key, remembered, shown, conflict)
 
 
 def check_continues(log: LogView, key: VerifierKey, earlier: bytes, later: bytes) -> None:
-    """See that `log` proves two checkpoints that `key` signed to be of one log.
+    """Checks that `log` proves two checkpoints signed by `key` to be consistent.
 
     Raises:
         LedgerInconsistent: it does not.

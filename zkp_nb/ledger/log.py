@@ -44,7 +44,7 @@ Verifier = Callable[[ProofEntry, Mapping[str, DatasetRecord]], None]
 
 @dataclass(frozen=True)
 class LoggedEntry:
-    """An entry and its place.
+    """An entry and its position in the log.
 
     Attributes:
         index: its index in the log.
@@ -59,7 +59,7 @@ class LoggedEntry:
 
 @dataclass(frozen=True)
 class _Submission:
-    """An entry on its way into the log, with all that is computed from it."""
+    """An entry about to be appended, with everything that is computed from it."""
 
     entry: AnyEntry
     leaf: bytes
@@ -86,7 +86,7 @@ class _Submission:
         return {(dataset, role) for role, ids in self.named.items() for dataset in ids}
 
     def stored_at(self, index: int) -> StoredLeaf:
-        """What the store keeps of it."""
+        """The entry in the form that the store keeps."""
         # A leaf that holds its record is longer than the record; one that holds only the hash is shorter.
         beside = self.record if self.record is not None and len(self.leaf) < len(self.record) else None
         return StoredLeaf(index, self.digest, self.leaf, beside, utc_now())
@@ -145,8 +145,8 @@ class Ledger:
     def extend(self, entries: Sequence[AnyEntry], *, verifier: Verifier) -> tuple[int, ...]:
         """Append entries in one commit, all or none. Durable when this returns.
 
-        An entry that is in the log already keeps its index. An entry may name datasets that stand
-        before it in the same call.
+        An entry that is already in the log keeps its index. An entry may name datasets that precede it in the
+        same call.
 
         Returns:
             The index of each entry.
@@ -176,7 +176,8 @@ class Ledger:
         return tuple(indices)
 
     def verify(self, entry: AnyEntry, *, verifier: Verifier) -> None:
-        """Verify an entry as `append` does first; one that is in the log already was verified then.
+        """Verify an entry as `append` would; one that is already in the log was verified when it was
+        appended.
 
         Raises:
             ProofRejected: raised by `verifier`.
@@ -185,7 +186,7 @@ class Ledger:
         self._verify_new([_Submission.of(entry)], verifier)
 
     def index_of(self, entry: AnyEntry) -> int | None:
-        """Index of this very entry, None where it is not in the log."""
+        """The index of exactly this entry; None if it is not in the log."""
         with self._store.reading() as reader:
             return reader.index_of(leaf_hash(entry.leaf()))
 
@@ -232,7 +233,7 @@ class Ledger:
             return self._inclusion(reader, index, head if size is None else self._head_at(reader, size, head))
 
     def consistency(self, old: int, new: int | None = None) -> list[bytes]:
-        """Proof that the log of `old` entries begins the log of `new` (now, where None)."""
+        """Proof that the log of `old` entries is a prefix of the log of `new` (the current size if None)."""
         with self._store.reading() as reader:
             head = self._head(reader)
             later = head if new is None else self._head_at(reader, new, head)
@@ -242,11 +243,11 @@ class Ledger:
             return proof
 
     def receipt(self, index: int, *, verification_key: bytes | None = None) -> ReceiptFile:
-        """The receipt of entry `index`, against the checkpoint of now.
+        """The receipt of entry `index`, against the current checkpoint.
 
         Args:
             index: the entry.
-            verification_key: of the set-up; put in so that a reader without it can verify.
+            verification_key: the key of the trusted setup; included so that a reader without it can verify.
 
         Raises:
             LedgerError: there is no such entry.
@@ -312,7 +313,7 @@ class Ledger:
             verifier(entry, records)
 
     def _head(self, reader: LogReader) -> Checkpoint:
-        """The last checkpoint, after the stored hashes were seen to give its root."""
+        """The last checkpoint, after checking that the stored hashes give its root."""
         note = reader.checkpoint()
         if note is not None:
             head = Checkpoint.open(note, self._store.key)
@@ -372,7 +373,9 @@ class Ledger:
 
 
 def _in_order(steps: Mapping[int, ProofEntry]) -> dict[int, ProofEntry]:
-    """Steps by index, but each after those that made its inputs: one may have been proven again later."""
+    """Steps by index, except that each follows those that produced its inputs, which may have been proven
+    again later.
+    """
     waiting, ordered = dict(sorted(steps.items())), {}
     while waiting:
         made = {each: at for at, step in waiting.items() for each in step.named()["outputs"]}

@@ -70,7 +70,7 @@ class Inclusion(Document):
 
     @classmethod
     def of(cls, index: int, hashes: Sequence[bytes]) -> Inclusion:
-        """Write a proof down."""
+        """Encodes an inclusion proof."""
         return cls(index=index, hashes=tuple(base64.b64encode(digest).decode() for digest in hashes))
 
     def check(self, leaf: bytes, checkpoint: Checkpoint) -> None:
@@ -87,14 +87,15 @@ class NamedDataset(Document):
 
 
 class ProvenStep(Document):
-    """A change that came before the entry's: it made one of its inputs, for the sake of the proof alone."""
+    """A step before the entry's own: it produced an intermediate table that exists only for the proof."""
 
     entry: ProofEntry
     inclusion: Inclusion
 
 
 class Written(NamedTuple):
-    """Canonical JSON of what a receipt is about: hashes are over these bytes, which are long and are written once.
+    """The canonical JSON of a receipt's content. Hashes are over these bytes, which are long and so are
+    serialized once.
 
     Attributes:
         entry: the entry.
@@ -113,13 +114,13 @@ class ReceiptFile(Document):
     Attributes:
         version: the highest version of its entries.
         entry: what was logged.
-        steps: how the entry's inputs came to be where they were made for a proof alone; the first step first.
+        steps: the steps that produced the entry's intermediate tables, in order.
         datasets: records of exactly the datasets that the statements of steps and entry name; none for a dataset entry.
         inclusion: proof that the entry is in the log.
         checkpoint: the log's signed checkpoint, c2sp.org/tlog-checkpoint.
         ledger_key: the log's public key as a vkey; a hint.
-        verification_key: the set-up's verification key, base64; a convenience that is good for
-            nothing unless its hash is the srs_id of the records.
+        verification_key: the verification key of the trusted setup, base64; a convenience that counts only
+            if its hash is the srs_id of the records.
         created: when the receipt was written, RFC 3339 UTC; not covered by any proof.
     """
 
@@ -211,11 +212,11 @@ class ReceiptFile(Document):
         return canonical_object(members | {"digest": canonical_json(digest)}) + b"\n"
 
     def written(self) -> Written:
-        """The bytes of what the receipt is about."""
+        """The canonical JSON of the receipt's content."""
         return _written(self.model_dump(mode="json", include={"entry", "datasets"}))[1]
 
     def _is_complete(self) -> bool:
-        """Whether all that is hashed was in the file as it is here, with nothing filled in."""
+        """Whether everything that is hashed was in the file as it is here, with no defaults filled in."""
         records = [dataset.record for dataset in self.datasets]
         if isinstance(self.entry, DatasetEntry):
             records.append(self.entry.record)
@@ -246,19 +247,19 @@ class ReceiptFile(Document):
 
     @property
     def spoken_of(self) -> set[str]:
-        """Ids of the datasets that its sentences name. A prover's own tables, which may be called and filled as it
-        likes, are not among them.
+        """Ids of the datasets that its sentences name. Witness tables are excluded: the prover can name
+        and fill them freely.
         """
         roles = (role for entry in self.entries for role in entry.named().items())
         return {dataset for role, ids in roles if role != "witnesses" for dataset in ids}
 
     @property
     def setups(self) -> set[str]:
-        """The `srs_id` of each set-up under which a dataset of the receipt is committed."""
+        """The `srs_id` of each trusted setup under which a dataset of the receipt is committed."""
         return {record.srs_id for record in self._own_records()}
 
     def with_key(self, verification_key: bytes) -> ReceiptFile:
-        """The same with its set-up's verification key, where it came without one."""
+        """A copy with the verification key of its trusted setup, if it came without one."""
         if self.verification_key is not None:
             return self
         return self.model_copy(update={"verification_key": base64.b64encode(verification_key).decode()})
@@ -278,13 +279,13 @@ class ReceiptFile(Document):
     def verify_inclusion(self, written: Written | None = None) -> tuple[Checkpoint, dict[str, DatasetRecord]]:
         """Check everything that needs no knowledge of proofs.
 
-        The checkpoint is signed by the key that the receipt names, the entry is in its tree, the records
-        are exactly those the entry names, each that comes with a place in the log is there, and a
-        verification key that came along is that of their set-up. Whether the log's key is one the reader
-        knows is another question (`KnownLogs.knows(receipt.ledger_key)`).
+        The checkpoint is signed by the key that the receipt names, the entry is in its tree, the records are
+        exactly those that the entry names, each record that comes with an inclusion proof is in the log, and
+        an included verification key is that of their trusted setup. Whether the reader knows the log's key is
+        checked separately (`KnownLogs.knows(receipt.ledger_key)`).
 
         Args:
-            written: `written()`, from whoever read the file just now.
+            written: the result of `written()`, if the caller has it from reading the file.
 
         Returns:
             What the checkpoint says, and `records()`.
@@ -307,7 +308,9 @@ class ReceiptFile(Document):
         return checkpoint, records
 
     def _check_steps(self, checkpoint: Checkpoint, records: Mapping[str, DatasetRecord]) -> None:
-        """Every step is in the log and made something that a later one, or the entry, starts from; none is missing."""
+        """Checks that every step is in the log and produces an input of a later step or the entry, and
+        that none is missing.
+        """
         wanted = set(self.entry.named().get("inputs", ()))
         for step in reversed(self.steps):
             self._check(step.inclusion, step.entry.leaf(), checkpoint, "A step before the entry")
@@ -357,7 +360,9 @@ class ReceiptFile(Document):
 
 
 def _written(content: Mapping[str, Any]) -> tuple[dict[str, bytes], Written]:
-    """Canonical JSON of a document's members, and of what is hashed of them; what is no receipt is refused later."""
+    """Canonical JSON of a document's members and of their hashed parts; an invalid receipt is rejected
+    later.
+    """
     own, datasets = content["entry"], content.get("datasets")
     is_dataset = isinstance(own, dict) and "record" in own
     entry, part = _split(own, "record" if is_dataset else "statement")
@@ -384,7 +389,7 @@ def _split(value: object, name: str) -> tuple[bytes, bytes]:
 
 
 def _names_once(data: bytes) -> bool:
-    """Whether no object of some JSON has a name twice: readers differ in which of the values counts."""
+    """Whether no JSON object has a duplicate key; parsers differ in which of the values they take."""
     once = True
 
     def look(members: list[tuple[str, Any]]) -> None:

@@ -90,7 +90,7 @@ def canonical_json(document: Any) -> bytes:
 
 
 def is_canonical_json_of(data: bytes, document: Any) -> bool:
-    """Whether these are the document's RFC 8785 bytes, for bytes that are canonical JSON of something."""
+    """Whether these bytes, known to be canonical JSON, are the document's RFC 8785 bytes."""
     # What the plain encoder writes is JSON of the document; if it is canonical, it is the document's canonical form.
     return _PLAIN_JSON.encode(document).encode() == data or canonical_json(document) == data
 
@@ -107,8 +107,9 @@ _PLAIN_JSON: Final = json.JSONEncoder(
 
 
 def _is_plain(document: Any) -> bool:
-    """Whether the encoder of the standard library, ten times as fast, writes the same bytes: no floats, and keys
-    whose order by code points is that by UTF-16 units."""
+    """Whether the standard library's encoder, which is ten times as fast, gives the same bytes. That needs
+    no floats, and keys that sort the same by code points and by UTF-16 units.
+    """
     waiting: list[Iterable[Any]] = [(document,)]
     keys: set[str] = set()
     while waiting:
@@ -166,14 +167,15 @@ def check_time(text: str) -> str:
 
 
 def utc_now() -> str:
-    """The time now, as every document here writes it."""
+    """The current time, in the format of all documents here."""
     return datetime.now(UTC).strftime(_TIME)
 
 
 class Frozen(BaseModel):
     """Base of documents and their parts: frozen, no unknown fields, no silent conversion.
 
-    What is computed of one is kept with it (`cached_property`), and not with its changed copies.
+    Derived values are cached on the instance (`cached_property`), and are not carried over to modified
+    copies.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
@@ -234,10 +236,10 @@ class DatasetRecord(Document):
         name: what the owner calls it, 1 to 200 characters.
         n_rows: number of rows.
         depth: depth A of its grid, a power of two from 4.
-        srs_id: set-up under which it is committed, 32 bytes in hexadecimal.
+        srs_id: the trusted setup under which it is committed, 32 bytes in hexadecimal.
         columns: in frame order.
         created: RFC 3339 time, UTC, whole seconds.
-        labels: free words of the owner.
+        labels: free-form labels from the owner.
     """
 
     version: Literal[1] = 1
@@ -278,7 +280,7 @@ class DatasetRecord(Document):
 
     @property
     def made_for_a_proof(self) -> bool:
-        """Whether it was committed for a proof alone, as its owner says."""
+        """Whether it was committed only for a proof, according to its owner."""
         return self.labels == MADE_FOR_A_PROOF
 
     @cached_property
@@ -288,7 +290,7 @@ class DatasetRecord(Document):
 
 
 def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
-    """Role to the ids of the datasets that a statement names in it.
+    """The ids of the datasets that a statement names, by role.
 
     Raises:
         LedgerError: the statement is not of the form every statement has.
@@ -312,7 +314,7 @@ class _Entry(Document):
     version: Literal[1, 2] = 1
 
     def named(self) -> dict[str, tuple[str, ...]]:
-        """Role to the ids of the datasets that this entry names."""
+        """The ids of the datasets that this entry names, by role."""
         raise NotImplementedError
 
     def leaf(self, canonical: bytes | None = None) -> bytes:
@@ -377,7 +379,7 @@ class HashedProofLeaf(Document):
 
 
 def dataset_leaf(record: bytes) -> bytes:
-    """The leaf of the dataset of which these are the canonical record's bytes."""
+    """The leaf of a dataset, given the canonical bytes of its record."""
     leaf = canonical_object({"kind": b'"dataset"', "record": record, "version": b"1"})
     return leaf if len(leaf) <= MAX_LEAF_BYTES else _hashed_leaf(sha256_hex(record))
 
@@ -404,9 +406,9 @@ class Layout(Frozen):
     """How the program of one proof is put together (specification, statements: packing).
 
     Attributes:
-        tasks: the numbers of the statement's tasks that it says, in that order.
-        limb_bits: bits of the limbs of ranges.
-        helpers: how many fractions each helper adds up.
+        tasks: the numbers of the statement's tasks that it proves, in order.
+        limb_bits: the limb width of range checks.
+        helpers: how many fractions each helper sums.
     """
 
     tasks: tuple[int, ...]
@@ -418,9 +420,9 @@ class Proven(Frozen):
     """A statement with its proofs.
 
     Attributes:
-        statement: the claim, opaque but for the datasets it names.
+        statement: the claim, opaque except for the datasets it names.
         proofs: one or more proofs, base64.
-        layouts: one for each proof, or no verifier accepts it.
+        layouts: one for each proof; verifiers reject an entry without them.
     """
 
     statement: dict[str, JsonValue]
@@ -532,7 +534,7 @@ _LEAVES: TypeAdapter[_Leaf] = TypeAdapter(
 
 @lru_cache(maxsize=256)
 def parse_leaf(leaf: bytes, record: bytes | None = None) -> DatasetEntry | ProofEntry | AssertedEntry:
-    """The entry whose leaf this is; kept for a while, as a notebook asks for the same datasets again and again.
+    """Parses a leaf into its entry. Cached, because a notebook asks for the same datasets repeatedly.
 
     Args:
         leaf: the leaf's bytes.
@@ -571,7 +573,9 @@ def parsing_entry() -> Iterator[None]:
 
 
 def first_complaint(error: ValidationError) -> str:
-    """Where and what the first fault of a document is, without its content (it may be secret or huge)."""
+    """The location and kind of a document's first validation error, without its content, which may be
+    secret or huge.
+    """
     first = error.errors(include_input=False, include_url=False, include_context=False)[0]
     where = ".".join(str(part)[:40] for part in first["loc"]) or "the document"
     more = error.error_count() - 1

@@ -52,13 +52,13 @@ class RemoteLedger:
     """A server's log. Safe to use from several threads.
 
     Args:
-        url: of the server, "https://ledger.example.org".
-        token: a JWT or an API key; None where the server lets everybody read.
-        known: the reader's memory of logs; their own, where None.
-        pins: file that remembers which log each server showed first; one for this user, where None.
-        verification_key: gives the set-up's verification key, which goes along with proofs.
-        tls: trusted certificates; those of the system, where None.
-        patience: seconds to go on trying.
+        url: the server's address, "https://ledger.example.org".
+        token: a JWT or an API key; None if the server allows anonymous reads.
+        known: the reader's list of known logs; the user's own if None.
+        pins: the file that records which log each server showed first; the user's own if None.
+        verification_key: returns the verification key of the trusted setup, which is sent with proofs.
+        tls: trusted certificates; those of the system if None.
+        patience: seconds to keep retrying.
 
     Raises:
         LedgerError: the address is not safe to send a token to, the server cannot be reached or refuses.
@@ -114,9 +114,10 @@ class RemoteLedger:
         return self._known.observe(self).size
 
     def append(self, entry: AnyEntry, *, verifier: Verifier) -> int:
-        """Append one entry, and see that it is in the log.
+        """Append one entry, and check its inclusion in the log.
 
-        A proof is verified here first, and again by the server. Repeated safely until it is answered.
+        A proof is verified here first, and again by the server. The request is idempotent, and is retried
+        until it is answered.
 
         Returns:
             Its index.
@@ -148,7 +149,7 @@ class RemoteLedger:
         return tuple(self.append(entry, verifier=verifier) for entry in entries)
 
     def index_of(self, entry: AnyEntry) -> int | None:
-        """Index of this very entry, None where it is not in the log."""
+        """The index of exactly this entry; None if it is not in the log."""
         leaf = entry.leaf()
         found = self._http.json(f"/api/v1/leaves/{leaf_hash(leaf).hex()}", missing=True)
         if not found:
@@ -158,7 +159,7 @@ class RemoteLedger:
         return index
 
     def entry(self, index: int) -> LoggedEntry:
-        """The entry at `index`, shown to be there; `LedgerError` where there is none."""
+        """The entry at `index`, with its inclusion checked; `LedgerError` if there is none."""
         logged = _logged(self._http.json(f"/api/v1/entries/{index}"))
         if logged.index != index:
             raise nonsense()
@@ -179,7 +180,7 @@ class RemoteLedger:
         return self._pages(f"/api/v1/datasets/{dataset}/entries", {"role": sorted(roles)}, 0, None)
 
     def dataset(self, dataset: str) -> DatasetRecord:
-        """The record of a dataset id, which it hashes to; `LedgerError` where the log does not hold it."""
+        """The record of a dataset id, checked against that id; `LedgerError` if the log does not hold it."""
         found = self._http.json(f"/api/v1/datasets/{dataset}", missing=True)
         if not found:
             raise LedgerError(
@@ -192,9 +193,9 @@ class RemoteLedger:
         return entry.record
 
     def checkpoint(self, size: int | None = None) -> bytes:
-        """The signed checkpoint of now, or the one signed at `size`, as the server shows it.
+        """The current signed checkpoint, or the one signed at `size`, as the server returns it.
 
-        `KnownLogs.observe` and `compare` hold it against what is remembered.
+        `KnownLogs.observe` and `compare` check it against what is remembered.
 
         Raises:
             NoteError: it is not signed by the log's key.
@@ -215,7 +216,7 @@ class RemoteLedger:
         return note
 
     def consistency(self, old: int, new: int | None = None) -> list[bytes]:
-        """Proof that the log of `old` entries begins the log of `new` (now, where None)."""
+        """Proof that the log of `old` entries is a prefix of the log of `new` (the current size if None)."""
         query = {"old": old} if new is None else {"old": old, "new": new}
         return _hashes(self._http.json("/api/v1/consistency", params=query))
 
@@ -224,7 +225,7 @@ class RemoteLedger:
 
         Args:
             index: the entry.
-            verification_key: of the set-up; put in where the server does not have it.
+            verification_key: the key of the trusted setup; included if the server does not have it.
 
         Raises:
             LedgerError: there is no such entry, or the receipt does not hold.
@@ -283,7 +284,7 @@ def _pins() -> Path:
 
 
 def _pin(file: Path, url: str, vkey: str) -> None:
-    """See that the server shows the log that it showed first, and remember that."""
+    """Checks that the server shows the same log as it did first, and records it."""
     try:
         pins = json.loads(decode_text(file.read_bytes())) if file.exists() else {}
         if not isinstance(pins, dict):

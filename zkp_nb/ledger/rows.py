@@ -51,8 +51,8 @@ class LogRows:
 
     Args:
         connection: the transaction.
-        place: where the tables are, for sentences.
-        end: size of the log where it is to be read as it was then; None for all of it.
+        place: where the tables are, for error messages.
+        end: read the log as it was at this size; None for all of it.
     """
 
     def __init__(self, connection: Connection, place: str, end: int | None = None) -> None:
@@ -147,7 +147,7 @@ _NO_END: Final = 2**53
 
 
 def damaged(place: str) -> LedgerInconsistent:
-    """What to say of tables that do not hold what this package wrote."""
+    """The error for tables that do not hold what this package wrote."""
     return LedgerInconsistent(
         f"The ledger {place} is damaged.",
         why="Its tables do not hold what this package wrote.",

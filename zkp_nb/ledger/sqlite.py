@@ -14,7 +14,7 @@ from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
 
 
 class SqliteStore:
-    """A `LogStore` in a SQLite file; made, with a new key, where there is none.
+    """A `LogStore` in a SQLite file; created, with a new key, if it does not exist.
 
     Args:
         path: the file. Its key lies beside it, in a file of its own: the log can be copied without it.
@@ -50,7 +50,7 @@ class SqliteStore:
 
     @contextmanager
     def writing(self) -> Iterator[LogWriter]:
-        """The exclusive writer (`BEGIN IMMEDIATE`); durable when left."""
+        """The exclusive writer (`BEGIN IMMEDIATE`); durable once the block exits."""
         with self._database.writing() as connection:
             yield LogRows(connection, str(self.path))
 

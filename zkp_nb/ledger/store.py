@@ -34,7 +34,7 @@ class StoredLeaf:
 
 
 class LogReader(Protocol):
-    """A snapshot of a log: all answers are of one moment. Every method may raise `LedgerError`."""
+    """A consistent snapshot of a log. Every method may raise `LedgerError`."""
 
     def size(self) -> int:
         """Number of leaves; their indices are 0 to size - 1 without gaps."""

@@ -83,7 +83,7 @@ class UnknownStatement(StatementError):
 
 
 class DocumentModel(Frozen):
-    """Base of what statements are made of.
+    """The base class of statements and their parts.
 
     Raises:
         StatementError: a field is beyond its limits.
@@ -138,8 +138,8 @@ class Statement(DocumentModel):
 
     Attributes:
         inputs: ids of the datasets that the claim starts from.
-        outputs: ids of the datasets that came out of them; empty for a fact about the inputs.
-        witnesses: ids of datasets that were committed for the proof alone.
+        outputs: ids of the datasets derived from them; empty for a fact about the inputs.
+        witnesses: ids of the witness tables, which were committed only for the proof.
     """
 
     kind: ClassVar[str]
@@ -168,12 +168,14 @@ class Statement(DocumentModel):
 
     @property
     def parts(self) -> tuple[Statement, ...]:
-        """What it says, one by one: itself, unless it is one of several claims."""
+        """The individual statements: just this one, unless it is a conjunction of several claims."""
         return (self,)
 
     @property
     def made(self) -> tuple[str, ...]:
-        """The tables that it says how they came to be. One that a part takes in and another makes is among them."""
+        """The tables whose derivation it states, including those that one part produces and another
+        consumes.
+        """
         return tuple(
             dict.fromkeys(each for part in self.parts for each in part.outputs if each not in part.inputs)
         )
@@ -207,21 +209,21 @@ class Statement(DocumentModel):
 
     @property
     def grows(self) -> bool:
-        """Whether its output may have rows of which it does not say where they came from."""
+        """Whether its output may have rows whose origin it does not state."""
         return False
 
     @property
     def rounds(self) -> frozenset[str]:
-        """Columns of the output that it says to be rounded."""
+        """The output columns that it states to be rounded."""
         return frozenset()
 
     @property
     def outcomes(self) -> frozenset[str]:
-        """Columns that tell whether something is the case, which it is not where they are null."""
+        """The columns that it uses as boolean outcomes, with null counting as false."""
         return frozenset()
 
     def compares(self, exact: Container[str]) -> Collection[str] | None:
-        """Columns that it compares, or calculates with; None where these are all that its document names.
+        """The columns that it compares or calculates with; None means all columns that its document names.
 
         Args:
             exact: columns of its output whose numbers were not rounded.
@@ -229,13 +231,14 @@ class Statement(DocumentModel):
         return None
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
-        """How far the numbers go that it calculates, by column of its output; of a fact, what it adds up.
+        """Bounds on the values that it calculates, by output column; for a fact, on the values that it sums.
 
-        A column of the output that is not named holds what the inputs' of its name do, or values of its type; and a new
-        one nothing larger than the inputs have. See `zkp_nb.statements.expressions.range_analysis`.
+        An output column that is not listed has the bounds of the input columns of its name, or of its type; a
+        new column has nothing larger than the inputs have. See
+        `zkp_nb.statements.expressions.range_analysis`.
 
         Args:
-            tables: every input, and the output as its types have it, by dataset id.
+            tables: the bounds of every input, and those that the output's types imply, by dataset id.
         """
         return {}
 
@@ -244,11 +247,11 @@ class Statement(DocumentModel):
         return ()
 
     def narrows(self, table: TableBounds) -> Mapping[str, ValueBound]:
-        """Columns of its input that it proves to go no further than that."""
+        """The bounds that it proves for columns of its input."""
         return {}
 
     def layouts(self, records: Records) -> tuple[Layout, ...]:
-        """How its programs are put together where a proof takes least time.
+        """The layouts of its programs that make proving fastest.
 
         Raises:
             StatementError: the statement does not fit the records, or not into proofs of 1,024 bytes.
@@ -256,17 +259,17 @@ class Statement(DocumentModel):
         return fastest(LayoutCacheKey(self._source(records)))
 
     def absorbed(self, layouts: Sequence[Layout]) -> bytes:
-        """What the transcripts of its proofs absorb: its canonical JSON, and behind it that of the layouts."""
+        """What the transcripts of its proofs absorb: its canonical JSON, followed by that of the layouts."""
         return self.canonical() + canonical_json([layout.model_dump(mode="json") for layout in layouts])
 
     def programs(self, records: Records, layouts: Sequence[Layout] = ()) -> tuple[Program, ...]:
-        """The programs that its proofs are proofs of, in order.
+        """The programs of its proofs, in order.
 
         Args:
             layouts: how they are put together; by default as in `layouts`.
 
         Raises:
-            StatementError: as there, or the layouts are not of this statement.
+            StatementError: as for `layouts`, or the layouts do not belong to this statement.
         """
         return tuple(program for program, _ in self._compiled(records, layouts).programs)
 
@@ -277,12 +280,12 @@ class Statement(DocumentModel):
     def witness(
         self, records: Records, tables: Tables, layouts: Sequence[Layout] = ()
     ) -> Iterator[list[Cells]]:
-        """The cells of each program's aux columns, in order, made as they are asked for.
+        """The cells of each program's aux columns, in order, computed lazily.
 
         Needs the data of every dataset that the statement names.
 
         Args:
-            layouts: of `programs`.
+            layouts: as for `programs`.
         """
         empty = Builder(records, tables)
         for _, told in self._compiled(records, layouts).programs:
@@ -292,15 +295,18 @@ class Statement(DocumentModel):
             yield builder.witness()
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        """The things that the statement says, each to be told to a builder; by default all of it at once.
+        """The statement's tasks, each of which is compiled by a builder; by default one task for the whole
+        statement.
 
         Args:
-            builder: to look at the tables with; nothing is said to it.
+            builder: only for inspecting the tables; nothing is added to it.
         """
         return (self.compile,)
 
     def compile(self, builder: Builder) -> None:
-        """Says to the builder what is claimed; statements of several tasks have `tasks` instead."""
+        """Adds the statement's constraints to the builder. Statements with several tasks override `tasks`
+        instead.
+        """
         raise NotImplementedError
 
     def _source(self, records: Records) -> _Source:
@@ -313,7 +319,7 @@ class Statement(DocumentModel):
 
 
 class ProgramTasks(NamedTuple):
-    """What a builder is told for one program, for its witness to be made."""
+    """The tasks of one program, kept for computing its witness."""
 
     tasks: Sequence[Task]
     limb_bits: int
@@ -327,7 +333,9 @@ class Compiled(NamedTuple):
 
 
 class _Source:
-    """What programs are derived from. Equal ones have one canonical JSON, and the same records."""
+    """What programs are derived from. Two are equal if they have the same canonical JSON and the same
+    records.
+    """
 
     def __init__(self, statement: Statement, records: Records) -> None:
         self.statement = statement
@@ -345,7 +353,7 @@ class _Source:
 
     @property
     def limb_widths(self) -> Sequence[int]:
-        """The bits that limbs can have."""
+        """The allowed limb widths."""
         return limb_widths({record.n_rows for record in self.records.values()})
 
 
@@ -358,9 +366,9 @@ _SHAPE: Final[dict[str, Any]] = {
 
 
 class LayoutCacheKey:
-    """A source, equal to all that differ in ids and commitments alone: they have the same layouts.
+    """A source that equals all others that differ only in ids and commitments, which have the same layouts.
 
-    So these are looked for once, though a statement is tried before its hidden tables are committed.
+    So layouts are searched once, although a statement is tried before its witness tables are committed.
     """
 
     def __init__(self, source: _Source) -> None:
@@ -383,7 +391,7 @@ class LayoutCacheKey:
 
 @lru_cache(maxsize=64)
 def fastest(alike: LayoutCacheKey) -> tuple[Layout, ...]:
-    """The layouts that a prover takes: of large tables after a closer look at what a proof takes."""
+    """The layouts that a prover uses; for large tables they are refined with the detailed cost model."""
     empty = Builder(alike.source.records)
     tasks = alike.source.statement.tasks(empty)
     packs = packed(empty, tasks, alike.source.limb_widths)
@@ -392,7 +400,7 @@ def fastest(alike: LayoutCacheKey) -> tuple[Layout, ...]:
 
 @lru_cache(maxsize=16)
 def compiled(source: _Source, layouts: tuple[Layout, ...]) -> Compiled:
-    """Kept for a while: a statement is compiled to see whether it fits, to be proven, and to be verified."""
+    """Cached, because a statement is compiled to check that it fits, to prove it, and to verify it."""
     empty = Builder(source.records)
     tasks = source.statement.tasks(empty)
     said = sorted(number for layout in layouts for number in layout.tasks)
@@ -476,12 +484,12 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
 
 
 def name_of(names: Mapping[str, str], dataset: str) -> str:
-    """How a sentence calls a dataset."""
+    """The name of a dataset in a sentence."""
     return fenced(names.get(dataset, dataset[:12]))
 
 
 def names_of(records: Records) -> dict[str, str]:
-    """Names for sentences; datasets that are called the same are told apart by the first digits of their ids."""
+    """Names for sentences; datasets with the same name are distinguished by the first digits of their ids."""
     often = Counter(record.name for record in records.values())
     names = {
         dataset: record.name
@@ -498,17 +506,17 @@ def names_of(records: Records) -> dict[str, str]:
 
 
 def quoted(column: str) -> str:
-    """How a sentence calls a column; a name that could be taken for words of the sentence stands in backticks."""
+    """A column's name in a sentence, in backticks if it could be mistaken for words of the sentence."""
     return column if column.isidentifier() and is_plain(column) else fenced(column)
 
 
 def taken_text(name: str, column: str) -> str:
-    """How a sentence calls a column of an output that is one of an input, maybe under another name."""
+    """The wording for an output column that is copied from an input, possibly under another name."""
     return quoted(name) if name == column else f"{quoted(name)} = {quoted(column)}"
 
 
 def value_text(value: object) -> str:
-    """How a sentence writes a literal; a text that could be taken for words of the sentence stands in quotes."""
+    """A literal in a sentence; a string is quoted if it could be mistaken for words of the sentence."""
     if not isinstance(value, str) or (_PLAIN_VALUE.fullmatch(value) and is_plain(value)):
         return str(value)
     return spelled(value)
@@ -536,7 +544,7 @@ def decimal_number(text: str, scale: int) -> int:
     """The inverse of `decimal_text`.
 
     Raises:
-        StatementError: the text is not such a number, or it is no sum that a proof tells from others.
+        StatementError: the text is not such a number, or is too large for a proof to distinguish from others.
     """
     if _DECIMAL.fullmatch(text):
         number = int(text.replace(".", ""))

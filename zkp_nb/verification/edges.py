@@ -30,18 +30,18 @@ MAX_NAMED: Final = 20
 
 @dataclass(frozen=True)
 class ProvenanceEdge:
-    """A change that made tables of others, or, without outputs, a fact.
+    """A change that derives tables from others or, without outputs, a fact.
 
     Attributes:
-        status: whether there is a proof of it.
-        kind: of its statement; "" where it is asserted.
-        inputs: ids of the tables that it starts from; tables that were committed to hide something are not among them.
-        outputs: ids of those that it made.
-        sentence: what is said.
-        receipts: names of the receipts that say it.
-        doubt: why it may be false all the same, a sentence; "" where nothing speaks for that.
-        weakness: what its proof leaves to the prover's choice, a sentence; "" where it is exact or has no proof.
-        types: what its entry proves of column types.
+        status: whether it has a proof.
+        kind: the kind of its statement; "" if it is asserted.
+        inputs: ids of the tables that it starts from, without witness tables.
+        outputs: ids of the tables that it produces.
+        sentence: the claim in English.
+        receipts: names of the receipts that state it.
+        doubt: a sentence on why it may still be false; "" if there is no such reason.
+        weakness: a sentence on what its proof leaves to the prover's choice; "" if it is exact or has no proof.
+        types: what its entry proves about column types.
     """
 
     status: Literal["proven", "asserted"]
@@ -57,7 +57,7 @@ class ProvenanceEdge:
 
     @property
     def proven(self) -> bool:
-        """Whether it has a proof, and nothing speaks against it."""
+        """Whether it has a proof and no `doubt`."""
         return self.status == "proven" and not self.doubt
 
     @property
@@ -67,7 +67,7 @@ class ProvenanceEdge:
 
     @property
     def grows(self) -> bool:
-        """Whether what it made may have further rows, of which it says nothing."""
+        """Whether its output may have further rows about which it says nothing."""
         return self.statement is not None and self.statement.grows
 
 
@@ -76,11 +76,11 @@ Said = ProvenanceEdge
 
 
 def read(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> list[ProvenanceEdge]:
-    """All that receipts say, each thing once, in the order of their logs.
+    """The edges that receipts state, without duplicates, in the order of their logs.
 
     Args:
-        receipts: names, and files that were verified.
-        names: of the tables, by id.
+        receipts: the name and verified file of each receipt.
+        names: the names of the tables, by id.
     """
     found: dict[object, ProvenanceEdge] = {}
     for name, file in sorted(receipts, key=lambda each: (each[1].ledger_id, each[1].inclusion.index)):
@@ -113,8 +113,8 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceE
 
 
 def asserted_sentence(entry: AssertedEntry, names: Mapping[str, str]) -> str:
-    """What an asserted change says of tables with these names, by id, and that it is no more than said; without parents
-    nobody said anything.
+    """The sentence of an asserted change, marked as unproven, given table names by id. Without parents,
+    nothing was asserted.
     """
     roles = entry.named()
     made, source = (_some(names, roles[role]) for role in ("outputs", "inputs"))
@@ -124,7 +124,7 @@ def asserted_sentence(entry: AssertedEntry, names: Mapping[str, str]) -> str:
 
 
 def _some(names: Mapping[str, str], tables: Sequence[str]) -> str:
-    """The first of them: nothing keeps an entry that has no proof from naming hundreds."""
+    """Only the first few, because an entry without a proof can name hundreds."""
     shown = [name_of(names, each) for each in tables[:MAX_NAMED]]
     more = len(tables) - len(shown)
     return ", ".join([*shown, f"{more} more"] if more else shown)
@@ -132,12 +132,12 @@ def _some(names: Mapping[str, str], tables: Sequence[str]) -> str:
 
 @dataclass(frozen=True)
 class Order:
-    """What was said, and what follows from it.
+    """The stated edges, and what follows from them.
 
     Attributes:
-        origins: by table how it came to be, where anything says so: exact, or else proven, where there is a choice.
-            Nothing came from itself in a roundabout way.
-        changes, facts: all that is said, with what speaks against it.
+        origins: for each table, the edge that produced it, if any. An exact edge is preferred, then a proven one.
+            They form no cycle.
+        changes, facts: all edges, with their doubts.
     """
 
     origins: Mapping[str, ProvenanceEdge]
@@ -148,12 +148,12 @@ class Order:
 def ordered(
     said: Sequence[ProvenanceEdge], records: Records, names: Names, begin: Sequence[str] | None = None
 ) -> Order:
-    """Finds out how each table came to be, and how far its numbers can go.
+    """Finds the origin of each table, and bounds on its values.
 
     Args:
-        records: of every table that is named.
-        begin: ids of tables, to see only what came from these alone. What others say of their own cells is no reason to
-            believe a step, as whoever wants a false number believed can commit as many tables as it takes.
+        records: the record of every table that is named.
+        begin: ids of tables; only what derives from these alone is considered. The declared types of other
+            tables are no reason to trust a step, because a forger can commit any number of tables.
     """
     return _Ordering(said, records, names, begin).order
 
@@ -193,12 +193,14 @@ class _Ordering:
         self.order = Order(self._origins, self._changes, [self._examined(each) for each in known])
 
     def _begin(self, tables: Iterable[str]) -> None:
-        """Takes tables for what their types say."""
+        """Starts from these tables, with the bounds that their types imply."""
         for each in tables:
             self._known.setdefault(each, None)
 
     def _followed(self, waiting: Sequence[ProvenanceEdge]) -> list[ProvenanceEdge]:
-        """Goes as far as exact proofs lead, and where they lead nowhere one step further; returns what is left."""
+        """Follows all exact edges whose inputs are known or, if there is none, one other edge. Returns the
+        rest.
+        """
         left, others = [], []
         for change in waiting:
             if not self._known.keys() >= {*change.inputs}:
@@ -227,14 +229,15 @@ class _Ordering:
                 self._known[each] = found.get(each)
 
     def _widen(self, ways: int) -> None:
-        """Takes tables that came to be in several ways for the most that one of them allows.
+        """Gives a table with several derivations the widest bounds that any of them allows.
 
-        The least would do if all sources were of their types; but so a table from nowhere could vouch for any number.
-        No table came to be by way of itself: a number that grows on a way and back again would grow for ever.
+        The narrowest would be enough if all sources were well typed, but then a table of unknown origin could
+        vouch for any number. Cycles are not iterated to a fixed point, because a bound that grows around a
+        cycle would grow for ever.
 
         Args:
-            ways: how many there are beside the first one of each table. Changes are in the order of the first ones, so
-                that going through them once more than that follows every way to its end.
+            ways: the number of derivations beyond the first of each table. Changes are in the order of the first
+                derivations, so `ways + 1` passes follow every path to its end.
         """
         moved = {*self._known}
         for _ in range(ways + 1):
@@ -254,19 +257,21 @@ class _Ordering:
         self._origins = {table: again[id(change)] for table, change in self._origins.items()}
 
     def _graded(self, change: ProvenanceEdge) -> ProvenanceEdge:
-        """The same, with what makes it weak after the steps that were followed so far."""
+        """The edge with its `weakness`, given the steps followed so far."""
         if change.statement is None:
             return change
         return replace(change, weakness=self._chain.weakness(change.statement.document()))
 
     def _examined(self, said: ProvenanceEdge) -> ProvenanceEdge:
-        """The same, with what speaks against it."""
+        """The edge with its `doubt`."""
         if said.statement is None:
             return said
         return replace(said, doubt=doubt(said.statement, self._tables(said.statement), self._names))
 
     def _tables(self, statement: Statement) -> dict[str, TableBounds]:
-        """The tables of a statement: how far the numbers of its inputs go, and what the types of its outputs say."""
+        """The bounds of a statement's tables: those known for its inputs, and those that the types of its
+        outputs imply.
+        """
         outputs = {each: self._typed(each) for each in statement.outputs}
         return outputs | {each: self._reaches(each) for each in statement.inputs}
 

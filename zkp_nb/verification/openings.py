@@ -51,10 +51,10 @@ _HEX: Final = r"^[0-9a-f]+$"
 
 
 class Opening(Document):
-    """What opens the commitments of one dataset to whoever has the table.
+    """Opens the commitments of one dataset to anybody who has the table.
 
-    With the table it tells all; without it, it lets guesses about the table be tried. So it goes to those who may see
-    the table, and to nobody else.
+    With the table it reveals everything; without the table it lets the holder test guesses about it. So share
+    it only with those who may see the table.
 
     Attributes:
         version: 2; or 1, where the table may be a file as the first release read it.
@@ -97,7 +97,7 @@ class Opening(Document):
         return body + b"\n" + sha256_hex(body).encode() + b"\n"
 
     def save(self, path: str | os.PathLike[str]) -> Path:
-        """Writes the file for its owner alone to read; `.opening` is added to a name without a suffix.
+        """Writes the file, readable only by its owner; `.opening` is added to a name without a suffix.
 
         Raises:
             ReceiptError: it cannot be written.
@@ -107,18 +107,18 @@ class Opening(Document):
     def check(
         self, table: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier = "auto"
     ) -> str:
-        """Whether a table is that of a record.
+        """Checks that a table is the one committed in a record.
 
         Args:
-            table: a frame, a canonical table, or where the file of one is.
-            verification_key: of the set-up under which the record's columns are committed.
+            table: a frame, a canonical table, or the path of a data file.
+            verification_key: the key of the trusted setup under which the record's columns are committed.
 
         Returns:
             Sentences about what a file holds that the commitment does not cover; empty if there is nothing to say.
 
         Raises:
-            ProofRejected: it is another one; says what differs, where that can be seen.
-            StatementError, TableError: the record is of no table that a statement could speak of.
+            ProofRejected: it is another table; the message says what differs, if that can be seen.
+            StatementError, TableError: the record does not describe a valid table.
         """
         from zkp_nb.statements.programs.sources import Source
 
@@ -177,7 +177,7 @@ class Opening(Document):
 
 
 def typed(frame: object, record: DatasetRecord) -> Table:
-    """A frame's cells, or those in a file, in the columns and types of a record.
+    """The cells of a frame or a file, converted to the columns and types of a record.
 
     Raises:
         ProofRejected: it has other columns, another number of rows, or values that these types do not hold.
@@ -208,7 +208,8 @@ def typed(frame: object, record: DatasetRecord) -> Table:
 def _readings(path: str | os.PathLike[str], record: DatasetRecord) -> list[Reading]:
     """The ways to read a file as the table of a record.
 
-    In a text column with nulls, NA is null if the file was committed, and text if a frame was and then wrote the file.
+    In a string column with nulls, NA is null if the file was committed, but a string if a frame was committed
+    and then written to the file.
     """
     from zkp_nb.table import ColumnType
     from zkp_nb.table.files import data_file, has_types
@@ -238,7 +239,7 @@ def _as_utf8(data: bytes) -> bytes:
 
 
 def _as_recorded(column: Column, said: ColumnRecord) -> Column:
-    """The same values in the type that a record says, with a null companion where it has one.
+    """The same values in the record's type, with a null companion if the record has one.
 
     Raises:
         TableError: the type does not hold them.
@@ -261,7 +262,7 @@ def _as_recorded(column: Column, said: ColumnRecord) -> Column:
 
 
 def opened_table(table: Table, record: DatasetRecord, seed: bytes) -> OpenedTable:
-    """A table with all that its commitments hold.
+    """A table with everything that is needed to check its commitments.
 
     Raises:
         ProofRejected: the record has commitments to other parts of its columns.
@@ -281,12 +282,12 @@ def opened_table(table: Table, record: DatasetRecord, seed: bytes) -> OpenedTabl
 
 
 def column_label(number: int, part: str) -> bytes:
-    """What a commitment's blinding is derived for (specification, encodings: blinding)."""
+    """The label from which a commitment's blinding is derived (specification, encodings: blinding)."""
     return number.to_bytes(4, "big") + part.encode()
 
 
 def _called(record: DatasetRecord) -> str:
-    """How a sentence calls the table of a record."""
+    """The name of a record's table in a sentence."""
     from zkp_nb.statements.statement import name_of
 
     return name_of({record.id: record.name}, record.id)

@@ -40,8 +40,8 @@ class Contribution:
     """One person's part in a ceremony.
 
     Attributes:
-        name: as they called themselves; nothing proves it.
-        id: in hex, a hash of it and of all before it; who publishes theirs can be known by it.
+        name: the name that the contributor gave; nothing proves it.
+        id: a hash of this contribution and all before it, in hex. A contributor publishes it to be recognized.
     """
 
     name: str
@@ -50,12 +50,12 @@ class Contribution:
 
 @dataclass(frozen=True)
 class Trust:
-    """What a reader may think of a set-up; its text is a sentence about proofs under it.
+    """How far a reader can trust a setup; its text is a sentence about proofs under that setup.
 
     Attributes:
         origin: who made it.
-        contributions: in their order; none for a development set-up.
-        known: those whom the reader knows, as the reader calls them.
+        contributions: in order; none for a development setup.
+        known: the contributors that the reader knows, under the reader's names for them.
     """
 
     origin: Origin
@@ -85,10 +85,10 @@ class Trust:
 
 
 def trust_in(verification_key: bytes, verifier: Verifier = "auto") -> Trust:
-    """What the reader may think of the set-up of a verification key.
+    """How far the reader can trust the setup of a verification key.
 
     Raises:
-        ProofRejected: what the key says of its ceremony does not hold.
+        ProofRejected: the key's ceremony record is invalid.
     """
     found = _members(verification_key, verifier)
     if found is None:
@@ -128,14 +128,15 @@ def known_contributions() -> dict[str, str]:
 
 
 def know(contribution: str, name: str) -> None:
-    """Put a contribution on the reader's list: they believe that its maker keeps no secret and works with no forger.
+    """Adds a contribution to the reader's list: the reader trusts that its maker discarded the secret and
+    does not collude with a forger.
 
     Args:
         contribution: its id in hex, from its maker.
         name: what the reader calls them.
 
     Raises:
-        SetupError: it is no id, or the list cannot be written.
+        SetupError: the id is malformed, or the list cannot be written.
     """
     wanted = contribution.strip().lower()
     if len(wanted) != _ID_LENGTH or set(wanted) - set("0123456789abcdef"):
@@ -156,7 +157,9 @@ def know(contribution: str, name: str) -> None:
 
 
 def origin_of(verification_key: bytes) -> Origin:
-    """Who made the set-up of a key, for a label; one whose ceremony does not hold is its maker's own."""
+    """Who made the setup of a key, for a label. A setup with an invalid ceremony counts as made by one
+    party.
+    """
     try:
         return trust_in(verification_key).origin
     except ZkpError:

@@ -29,7 +29,7 @@ Verifier = Literal["auto", "native", "reference", "both"]
 
 
 class VerifiersDisagree(ZkpError):
-    """The two verifiers say different things about one proof: one of them has a mistake. Trust neither."""
+    """The two verifiers disagree about a proof, so one of them has a bug. Trust neither."""
 
 
 def has_native() -> bool:
@@ -95,7 +95,7 @@ def verify_all(
     *,
     verifier: Verifier = "auto",
 ) -> None:
-    """Check all proofs of a statement; the native verifier takes little longer for them than for one.
+    """Check all proofs of a statement; in the native verifier this takes little longer than checking one.
 
     Args:
         claims: one for each part of the statement, from part 0.
@@ -121,14 +121,14 @@ def verify_all(
 
 
 class OpenedTable(NamedTuple):
-    """A table with all that its commitments hold.
+    """A table with everything that is needed to check its commitments.
 
     Attributes:
-        depth: of its record.
+        depth: the depth in its record.
         columns: the cells of each part of each column.
-        labels: for which the blinding of each is derived.
-        seed: from which it is derived, 32 bytes.
-        commitments: 32 bytes to each.
+        labels: the label from which each part's blinding is derived.
+        seed: the seed of the blinding, 32 bytes.
+        commitments: 32 bytes for each part.
         context: what the opening is bound to.
     """
 
@@ -142,7 +142,7 @@ class OpenedTable(NamedTuple):
     def holding(
         self, columns: Sequence[Held]
     ) -> tuple[int, Sequence[Held], Sequence[bytes], bytes, Sequence[bytes], bytes]:
-        """The same with its cells in the form that a verifier takes."""
+        """A copy with its cells in the form that a verifier takes."""
         return self.depth, columns, self.labels, self.seed, self.commitments, self.context
 
 
@@ -181,16 +181,16 @@ each contribution."""
 
 
 def ceremony_members(verification_key: bytes, *, verifier: Verifier = "auto") -> Members | None:
-    """Who made the set-up of a verification key (docs/specification/ceremonies.md).
+    """The contributors to the trusted setup of a verification key (docs/specification/ceremonies.md).
 
     Args:
         verification_key, verifier: as in `verify`.
 
     Returns:
-        None for a development set-up.
+        None for a development setup.
 
     Raises:
-        ProofRejected: what the key says of it does not hold.
+        ProofRejected: the key's ceremony record is invalid.
         VerifiersDisagree: as in `verify`.
     """
     found: list[Members | None] = []

@@ -78,7 +78,7 @@ def check_table(verification_key: bytes, table: OpenedTable, opening: bytes) -> 
 
 
 def ceremony_members(verification_key: bytes) -> tuple[str, list[tuple[str, bytes]]] | None:
-    """Who made a set-up; see `zkp_nb.verifiers.ceremony_members`."""
+    """The contributors to a trusted setup; see `zkp_nb.verifiers.ceremony_members`."""
     from zkp_nb import _core
 
     with _translated():

@@ -81,7 +81,7 @@ class Bits:
         return self._bits[tree]
 
     def prove(self, atom: Atom, bit: Expr) -> None:
-        """The given boolean column is the bit of the atom."""
+        """Constrains the given boolean column to be the bit of the atom."""
         self._builder.require(self._source, bit * self._null(atom))
         match atom:
             case AtLeast() | NotLess():
@@ -116,7 +116,7 @@ class Bits:
                 return self._equality(atom)
 
     def _bit(self, atom: AtLeast | OneOf | NotLess) -> Expr:
-        """A bit of the prover's own, 0 where something is null."""
+        """An auxiliary bit, 0 where an operand is null."""
         b = self._builder
         bit = b.bit(self._source, f"bit/{len(self._bits)}", lambda: holds(atom, self._source.extent.rows))
         b.require(self._source, bit * self._null(atom))
@@ -188,7 +188,7 @@ class Bits:
         return found
 
     def _equality(self, atom: OneOf | Same) -> Expr:
-        """1 - d iv, with iv the inverse of the gap d where there is one; no bit of its own is needed."""
+        """1 - d iv, where iv is the inverse of the difference d if that exists; no separate bit is needed."""
         b, source = self._builder, self._source
         ((gap, tails),) = self._gaps(atom)
         present = b.negated(self._null(atom))
@@ -211,7 +211,9 @@ class Bits:
         b.require(source, (1 - bit - self._null(atom)) * (absent * inverse - 1))
 
     def _gaps(self, atom: OneOf | Same) -> list[tuple[Expr, Expr | None]]:
-        """What is 0 where the column is a member, or both sides are equal; of hashed cells heads and tails."""
+        """Differences that are 0 where the column is a member or both sides are equal; heads and tails for
+        hashed cells.
+        """
         b = self._builder
         if isinstance(atom, Same):
             return [(atom.difference.expr(b), atom.difference.tails(b) if atom.difference.hashed else None)]
@@ -223,7 +225,7 @@ class Bits:
         return [(head - member[0], b.column(column, "tail") - member[1]) for member in atom.members]  # type: ignore[index]
 
     def _inverse(self, atom: OneOf | Same) -> Expr:
-        """A column of the prover's own: the inverse of all gaps together, where there is one."""
+        """An auxiliary column: the inverse of all differences combined, where it exists."""
         about = "difference" if isinstance(atom, Same) else atom.column.number
         label = f"inverse/{about}/{len(self._bits)}"
         return self._builder.aux(self._source, label, lambda: self._inverses(atom))

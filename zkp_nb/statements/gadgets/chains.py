@@ -29,13 +29,15 @@ SLOTS: Final = 4
 
 
 class ChainPayload(NamedTuple):
-    """What goes along a chain, besides the key: sums of terms, each with a power of `alpha` below `SLOTS`.
+    """What is passed along a chain besides the key: sums of terms, each with a power of `alpha` below
+    `SLOTS`.
 
     Attributes:
-        says: what each row with a key says of the one that it names.
-        is_so, more: what that row says of itself.
-        first: what the table of keys says, which the first row of each key names.
-        given: a column that is 1 where a named row says that, and 0 where it says nothing; none where all say it.
+        says: what each row with a key claims about the row that it points to.
+        is_so, more: what that row states about itself.
+        first: what the table of keys states; the first row of each key points to it.
+        given: a column that is 1 where a row that is pointed to states this, and 0 where it states nothing;
+            none if all rows state it.
     """
 
     says: Terms
@@ -46,25 +48,25 @@ class ChainPayload(NamedTuple):
 
 
 class Chains:
-    """Rows of equal keys.
+    """The chains of rows with equal keys.
 
     Args:
         keys: the key columns.
-        forward: whether rows name the one before them, and not the next one.
+        forward: whether each row points to the previous one rather than the next.
     """
 
     def __init__(self, keys: Sequence[SourceColumn], *, forward: bool) -> None:
         self._keys, self._forward = keys, forward
 
     def compile(self, builder: Builder, known: Source, told: Callable[[Expr], ChainPayload]) -> Expr:
-        """Says that the rows of each key form one chain, and what goes along it.
+        """Constrains the rows of each key to form one chain, and passes the payload along it.
 
         Args:
-            known: the table of keys. That it has each once is for another task to say.
-            told: given `alpha`.
+            known: the table of keys. Another task must prove that its keys are distinct.
+            told: returns the payload, given `alpha`.
 
         Returns:
-            A bit, 1 on the rows that another one names.
+            A bit that is 1 on the rows that another row points to.
 
         Raises:
             StatementError: the table of keys has other columns than the key.
@@ -116,12 +118,14 @@ class Chains:
 
     @property
     def other(self) -> Places:
-        """The row that each names; itself for the first of a key, and for rows without one anything."""
+        """The row that each row points to: itself for the first of a key, and arbitrary for rows without a
+        key.
+        """
         return self._around[0]
 
     @property
     def by(self) -> Places:
-        """The row that names each; itself for the last."""
+        """The row that points to each row; itself for the last of a key."""
         return self._around[1]
 
     @cached_property
@@ -131,7 +135,7 @@ class Chains:
 
     @cached_property
     def named(self) -> Mask:
-        """The rows that another one names."""
+        """The rows that another row points to."""
         return self.keyed & ~_own(self.by)
 
     def firsts(self, known: Source) -> Places:
@@ -143,7 +147,7 @@ class Chains:
 
     @property
     def gaps(self) -> Words:
-        """How many rows lie between each and what it names; 0 where it has no key."""
+        """The number of rows between each row and the one that it points to; 0 for rows without a key."""
         rows = np.arange(len(self.keyed))
         end = -1 if self._forward else len(rows)
         gaps = np.abs(rows - np.where(self.first, end, self.other)) - 1

@@ -33,7 +33,7 @@ SMALLER_KEY: Final = "Convert or drop a column, or declare narrower widths for c
 
 
 def compile_distinct(builder: Builder, source: Source, columns: Sequence[SourceColumn]) -> None:
-    """No two rows have the same key, rows with a null in it aside."""
+    """Constrains the keys of all rows to be distinct, ignoring rows with a null in the key."""
     key = Key(columns)
     there = present(builder, columns)
     gap = builder.number(source, key.width, there, lambda: key.gaps, below=lambda: key.first)
@@ -58,13 +58,14 @@ def compile_distinct(builder: Builder, source: Source, columns: Sequence[SourceC
 class Key:
     """The key of every row, its order, and the path through it.
 
-    A key of at most 64 bits is one number, narrow: its columns' cells side by side. A wide one is two.
+    A narrow key has at most 64 bits and is one number: its columns' cells concatenated. A wide key is two
+    numbers.
 
     Attributes:
-        terms: what each column's cell is multiplied by.
-        least: the least number that a narrow key, or the first column of a wide one, can be.
-        beyond: the least number that is greater than any of these.
-        width: bits of what lies between two numbers.
+        terms: the factor of each column's cell.
+        least: the minimum of a narrow key, or of the first column of a wide one.
+        beyond: the least number greater than all of these.
+        width: the bit width of the gap between two numbers.
     """
 
     def __init__(self, columns: Sequence[SourceColumn]) -> None:
@@ -90,7 +91,7 @@ class Key:
 
     @cached_property
     def numbers(self) -> list[Words]:
-        """One vector of a narrow key, one for each column of a wide one, modulo 2^64."""
+        """One vector for a narrow key, or one for each column of a wide key, modulo 2^64."""
         parts = [words(cells_of(column)) for column in self.columns]
         if not self.narrow or len(parts) == 1:
             return parts
@@ -118,7 +119,7 @@ class Key:
 
     @property
     def repeated(self) -> int:
-        """How many active rows have the key of another one that comes before them."""
+        """How many active rows repeat the key of an earlier row."""
         if self.narrow:
             return vectors.repeated(vectors.taken(self.numbers[0], self.active))
         ordered = [number[self.order] for number in self.numbers]
@@ -127,14 +128,14 @@ class Key:
 
     @property
     def first(self) -> int:
-        """How far the least key, or its first number, is above `least`; `beyond` where all rows are left out."""
+        """The distance of the least key, or its first number, above `least`; `beyond` if no row is active."""
         there, least = vectors.taken(self.numbers[0], self.active), np.uint64(self.least % 2**64)
         parts = (there[block] - least for block in blocks(len(there)))
         return min((int(part.min()) for part in parts), default=self.beyond - self.least)
 
     @property
     def gaps(self) -> Words:
-        """What lies between each key and the next, and behind the last; 0 on rows that are left out."""
+        """The gap between each key and the next, and after the last; 0 on inactive rows."""
         if self.narrow:
             steps = vectors.distances(vectors.taken(self.numbers[0], self.active), self.least, self.beyond)
         else:
@@ -147,7 +148,9 @@ class Key:
         return gaps
 
     def _steps(self) -> Words:
-        """Of a wide key: how far the second number goes up to the next key, or the first where that changes."""
+        """For a wide key: the increase of the second number to the next key, or of the first number where
+        that changes.
+        """
         end = np.uint64(self.beyond % 2**64)
         first, second = (np.append(number[self.order], end) for number in self.numbers)
         steps = np.zeros(len(self.active), np.uint64)
@@ -157,7 +160,7 @@ class Key:
 
     @property
     def stays(self) -> npt.NDArray[np.bool_]:
-        """Of a wide key: whether the next has the same first number."""
+        """For a wide key: whether the next key has the same first number."""
         bits = np.zeros(len(self.active), np.bool_)
         ordered = self.numbers[0][self.order]
         bits[self.order[:-1]] = ordered[1:] == ordered[:-1]
@@ -165,7 +168,9 @@ class Key:
 
     @property
     def after(self) -> Cells:
-        """Of a wide key: the second number of the next, 0 behind the last; of the first key below the table."""
+        """For a wide key: the second number of the next key, 0 after the last; below the table, that of
+        the first key.
+        """
         cells = cells_of(self.columns[1])
         following = np.zeros(len(cells) + 1, cells.dtype)
         following[np.append(len(cells), self.order)[: len(self.order)]] = cells[self.order]

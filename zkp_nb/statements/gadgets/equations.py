@@ -22,10 +22,10 @@ _BETA = "rows/beta"
 
 
 class Equations:
-    """What holds between row m of an input and row m of an output, for every m.
+    """Equations between row m of an input and row m of an output, for every m.
 
     Raises:
-        StatementError: the tables do not have the same rows in the same places.
+        StatementError: the tables do not have the same number of rows at the same positions.
     """
 
     def __init__(self, builder: Builder, source: Source, output: Source) -> None:
@@ -55,10 +55,11 @@ class Equations:
             self._rest = self._rest + power * rest
 
     def carried(self, changed: Collection[str], dropped: Collection[str] = ()) -> None:
-        """Every column of the output that is not among those changed or added is the input's of the same name.
+        """Constrains every output column that is not changed or added to equal the input column of the same
+        name.
 
         Raises:
-            StatementError: the output has not exactly the input's columns, without those dropped, and those.
+            StatementError: the output's columns are not exactly the input's, minus those dropped, plus those added.
         """
         if set(self.output.names) != {*self.source.names, *changed} - set(dropped):
             raise StatementError(
@@ -71,7 +72,7 @@ class Equations:
                 self.equal(column, self.source.column(column.name))
 
     def equal(self, ours: SourceColumn, theirs: SourceColumn) -> None:
-        """A column of the output is one of the input, nulls included."""
+        """Constrains an output column to equal an input column, nulls included."""
         left, right = common_units([ours, theirs])
         self._builder.usage.link([ours, theirs])
         for part in ours.parts:
@@ -80,23 +81,23 @@ class Equations:
             self._add(terms)
 
     def same_nulls(self, ours: SourceColumn, theirs: SourceColumn) -> None:
-        """A column of the output is null where one of the input is."""
+        """Constrains an output column to be null where an input column is."""
         if terms := _null_difference(ours, theirs):
             self.add(terms)
 
     def never_null(self, ours: SourceColumn) -> None:
-        """A column of the output has no nulls."""
+        """Constrains an output column to have no nulls."""
         if ours.null:
             self.add([(1, ours.null)])
 
     def nothing(self, ours: SourceColumn) -> None:
-        """A column of the output is null."""
+        """Constrains an output column to be null."""
         for part in ours.parts:
             self.add([(1, ours.cell(part))])
         self.add([(1, ours.null)] if ours.null else [], self._builder.constant(-1))
 
     def close(self, weight: Expr | None = None) -> None:
-        """Says all of it to the builder: of all rows, or of those of weight 1."""
+        """Adds the equations to the builder, for all rows or for those of weight 1."""
         if self._linear:
             terms = [(coefficient, cell) for cell, coefficient in self._linear.items()]
             for cell in self._computed:
@@ -111,10 +112,10 @@ def _null_difference(ours: SourceColumn, theirs: SourceColumn) -> list[tuple[int
 
 
 def check_follows(parent: BoundTable, child: BoundTable, wrong: Mapping[str, Mask]) -> None:
-    """An honest prover's check of a change row by row; all columns without a mask are carried over.
+    """An honest prover's check of a row-wise change; columns without a mask must be carried over unchanged.
 
     Args:
-        wrong: by calculated column of the child, in which rows it is another value than its rule says.
+        wrong: for each calculated column of the child, a mask of the rows that violate its rule.
 
     Raises:
         StatementFalse: a column of the child does not follow from the parent.

@@ -53,7 +53,7 @@ def active(columns: Sequence[SourceColumn]) -> Mask:
 
 
 def keyed(hashes: Words, columns: Sequence[SourceColumn]) -> Words:
-    """Those of the rows whose key has no null."""
+    """The given rows whose key has no null."""
     return taken(hashes, active(columns))
 
 
@@ -71,7 +71,7 @@ def marked_keys(
     """The table of keys: its key columns, `more` further ones, and its mark.
 
     Raises:
-        StatementError: it has not these columns.
+        StatementError: it does not have these columns.
     """
     table = builder.table(dataset)
     *columns, side = table.columns
@@ -89,7 +89,9 @@ def found_among(
     keys: Sequence[SourceColumn],
     side: SourceColumn,
 ) -> None:
-    """The keys of each table, and for each its mark, are rows of the table of keys; null keys are left out."""
+    """Looks up the keys of each table, with that table's mark, in the table of keys; null keys are
+    skipped.
+    """
     family = builder.family()
     tables = [*(columns for columns, _ in looked_up), keys]
     units = [common_units(columns) for columns in zip(*tables, strict=True)]
@@ -113,10 +115,11 @@ def taken_by_key(
     looked_up: tuple[Sequence[SourceColumn], Sequence[SourceColumn]],
     known: tuple[Sequence[SourceColumn], Sequence[SourceColumn]],
 ) -> None:
-    """Each row holds what a table with every key once has for its key, and nulls where its key has one.
+    """Constrains each row to hold the values for its key from a table with distinct keys, or nulls if its key
+    has a null.
 
     Args:
-        looked_up, known: key columns and the others, of the rows and of that table.
+        looked_up, known: the key columns and the other columns, of the rows and of that table.
     """
     keys, columns = looked_up
     ours, theirs = [*keys, *columns], [*known[0], *known[1]]
@@ -135,7 +138,7 @@ def taken_by_key(
 
 
 def absent(builder: Builder, columns: Sequence[SourceColumn], where: Expr) -> None:
-    """All of the columns are null on the rows that the bit marks."""
+    """Constrains all of the columns to be null on the rows that the bit marks."""
     slots = sum(len(column.parts) + 1 for column in columns)
     powers = iter(builder.powers(builder.challenge("join/nulls"), slots))
     terms, missing = [], builder.constant(0)
@@ -152,15 +155,15 @@ def absent(builder: Builder, columns: Sequence[SourceColumn], where: Expr) -> No
 def key_table(
     sides: Sequence[Sequence[SourceColumn]], rows: Sequence[Places], extra: Sequence[Column] = ()
 ) -> Table:
-    """Rows of two tables, one below the other, with a mark that is true for those of the second.
+    """Rows of two tables, concatenated, with a mark that is true for those of the second.
 
     Args:
-        sides: the key columns of both.
-        rows: which rows of each.
-        extra: further columns of as many rows.
+        sides: the key columns of both tables.
+        rows: which rows to take from each.
+        extra: further columns of the same length.
 
     Raises:
-        StatementError: a key column of the one cannot be taken in the type of the other.
+        StatementError: a key column of one table cannot be converted to the type of the other.
     """
     columns = [stacked(f"key{at}", pair, rows) for at, pair in enumerate(zip(*sides, strict=True))]
     side = np.concatenate(
@@ -170,10 +173,10 @@ def key_table(
 
 
 def stacked(name: str, columns: Sequence[SourceColumn], rows: Sequence[Places]) -> Column:
-    """Rows of several columns, one below the other; nullable where one of these rows is null.
+    """Rows of several columns, concatenated; nullable if one of these rows is null.
 
     Raises:
-        StatementError: there is none in whose type the others can be taken.
+        StatementError: no column has a type to which the others can be converted.
     """
     common_units(columns)
     data = _in_one_type(columns)
@@ -206,7 +209,8 @@ def different(columns: Sequence[SourceColumn], rows: Mask) -> Places:
 def known_in(columns: Sequence[SourceColumn], others: Sequence[SourceColumn]) -> Mask:
     """Which rows have a key without null that the other table has too.
 
-    Checks, hidden tables and witnesses of a join ask for the same few: the last answers are kept.
+    The checks, witness tables and witnesses of a join repeat the same few calls, so the last results are
+    cached.
     """
     asked = _identity(columns), _identity(others)
     for before, answer in tuple(_lately):
@@ -226,7 +230,7 @@ _lately: Final[deque[tuple[tuple[_Identity, _Identity], Mask]]] = deque(maxlen=4
 
 
 def _identity(columns: Sequence[SourceColumn]) -> _Identity:
-    """What tells columns at hand from all others: a reference to a table that is gone is equal to no new one."""
+    """A cache key for loaded columns: a reference to a table that was freed equals no new one."""
     tables = [column.source.table for column in columns]
     return tuple(
         (ref(table), column.number, column.type)

@@ -48,18 +48,18 @@ def answered(
     predicates: Sequence[Predicate],
     conclude: Callable[..., None],
 ) -> list[Task]:
-    """What follows from the bits of predicates, as a task, after those that prove the bits.
+    """The tasks that prove the bits of predicates, followed by the task that concludes from them.
 
-    Without witness there is one task. With one, a table of bits, there is one for each question, and the last
-    one takes the bits as they are.
+    Without a witness table there is one task. With a witness table of bits there is one for each test, and
+    the last task uses the committed bits.
 
     Args:
-        builder: to look at the tables with.
-        statement: its first input is what the predicate is asked of; its witnesses are none or the bits.
-        conclude: says what follows, given a builder, the bits, and the tree of each predicate.
+        builder: only for inspecting the tables.
+        statement: the predicates apply to its first input; its witnesses are empty or the table of bits.
+        conclude: adds the concluding constraints, given a builder, the bits, and the tree of each predicate.
 
     Raises:
-        StatementError: the witness has not a bit for each question.
+        StatementError: the witness table does not have a bit for each test.
     """
 
     def at_once(builder: Builder) -> None:
@@ -71,7 +71,7 @@ def answered(
         return [at_once]
 
     def apart(builder: Builder) -> tuple[Source, All, list[tuple[Atom, SourceColumn]]]:
-        """The table, the predicates without intervals, and their questions with the columns of the bits."""
+        """The table, the predicates without intervals, and their tests with the columns of the bits."""
         source, witness = (builder.table(each) for each in (statement.inputs[0], statement.witnesses[0]))
         tree = _apart(_asked(predicates, source))
         asked = questions(tree)
@@ -101,18 +101,18 @@ def answered(
 
 
 def _asked(predicates: Sequence[Predicate], source: Source) -> All:
-    """All predicates, each as it is: what one says is not made simpler by another."""
+    """All predicates, each resolved on its own: none is simplified using another."""
     check_size(predicates)
     return All(tuple(resolve(each, source) for each in predicates))
 
 
 def _apart(trees: All) -> All:
-    """The same without intervals."""
+    """The same predicates without intervals."""
     return All(tuple(map(split_intervals, trees.terms)))
 
 
 def questions(tree: Tree) -> list[Atom]:
-    """The atoms that take a bit of their own, once each, in order."""
+    """The atoms that need their own bit, once each, in order."""
     return [atom for atom in dict.fromkeys(atoms(tree)) if not isinstance(atom, (IsTrue, Missing))]
 
 
@@ -120,7 +120,7 @@ def with_bits(statement: S, predicates: Sequence[Predicate], asked: BoundTable, 
     """The statement, with a table of bits as its witness where it does not fit into one proof.
 
     Args:
-        asked: what the predicates are asked of.
+        asked: what the predicates apply to.
         subject: what the claim is about; commits the bits.
 
     Raises:

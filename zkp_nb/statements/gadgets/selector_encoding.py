@@ -38,7 +38,9 @@ def sides(
     *,
     both: bool = True,
 ) -> Sides:
-    """A column of two sides, with a marked row on both or on the second alone; nulls are on the first one, unmarked."""
+    """A column that assigns rows to two sides, with a marked row on both or only on the second; nulls are
+    on the first side, unmarked.
+    """
     place = builder.aux(source, label, cells)
     half = builder.half()
     product = place * (place - 1) * (place - 2)
@@ -57,7 +59,9 @@ def sides(
 def marks(
     builder: Builder, source: Source, label: str, null: Expr, cells: Callable[[], Places]
 ) -> tuple[Expr, Expr]:
-    """Bits of two different rows, where the column is 1 and 2; neither is null. How many there are is not said."""
+    """The bits of two different non-null rows, where the column is 1 and 2. Their counts are not
+    constrained here.
+    """
     place = builder.aux(source, label, cells)
     builder.require(source, place * (place - 1) * (place - 2))
     builder.require(source, null * place)
@@ -76,7 +80,7 @@ def placed(second: Mask, second_mark: Mask, first_mark: Mask) -> Places:
 
 
 def pointed(rows: int, *found: Mask) -> Places:
-    """The cells of `marks`: the number of the first of the masks that a row is the first in, from 1."""
+    """The cells of `marks`: for each row, the number (from 1) of the first mask whose first row it is."""
     cells = np.zeros(rows, np.uint16)
     for value, mask in enumerate(found, 1):
         cells[np.flatnonzero(mask & (cells == 0))[:1]] = value

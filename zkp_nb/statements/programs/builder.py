@@ -78,14 +78,14 @@ class Builder(Draft):
 
     @property
     def proving(self) -> bool:
-        """Whether the data are at hand and a witness is made."""
+        """Whether the data are available, so that a witness is computed."""
         return self._tables is not None
 
     def table(self, dataset: str, *, may_be_empty: bool = False) -> Source:
         """The committed table of that id.
 
         Raises:
-            StatementError: its record is missing, it has no rows, or its commitments belong to another set-up.
+            StatementError: its record is missing, it has no rows, or its commitments belong to another trusted setup.
         """
         if dataset not in self._known:
             record = self._records.get(dataset)
@@ -108,11 +108,11 @@ class Builder(Draft):
         return self.inverse(self.constant(2))
 
     def inverse(self, scalar: Expr) -> Expr:
-        """The inverse of a scalar; a proof is refused where that is 0."""
+        """The inverse of a scalar; the proof is rejected if the scalar is 0."""
         return self._graph.inv(scalar)
 
     def fractions(self, gamma: Expr, alpha: Expr, delta: Expr, entries: Sequence[Entry]) -> Expr:
-        """The sum of public fractions; a proof is refused where a denominator is 0."""
+        """The sum of public fractions; the proof is rejected if a denominator is 0."""
         return self._graph.fractions(gamma, alpha, delta, entries)
 
     def operand(self, label: str, terms: Sequence[tuple[Expr | int, Cell]]) -> Expr:
@@ -151,7 +151,7 @@ class Builder(Draft):
     def copying(self, *tables: Sequence[SourceColumn]) -> Iterator[None]:
         """Operands made in this block only move cells between these columns, so their types are not relied on.
 
-        The sequences correspond position by position. Columns of different types are relied on all the same.
+        The sequences correspond position by position. Columns of different types are still relied on.
         """
         for group in zip(*tables, strict=True):
             self.usage.link(group)
@@ -168,12 +168,12 @@ class Builder(Draft):
             return self.column(column, column.parts[0])
 
     def column(self, column: SourceColumn, part: str = "value") -> Expr:
-        """One committed column as it is."""
+        """The expression of one committed column, unchanged."""
         label = f"{column.source.dataset[:8]}/{column.number}/{part}"
         return self.operand(label, [(1, column.cell(part))])
 
     def null(self, column: SourceColumn) -> Expr:
-        """1 where the column is null: 0 where it has no companion, else the companion, proven boolean."""
+        """The column's null flag: its null companion, proven boolean, or 0 if it has none."""
         if not column.nullable:
             return self.constant(0)
         return self.committed_bit(column, "null")
@@ -194,9 +194,9 @@ class Builder(Draft):
     def terms(
         self, columns: Sequence[SourceColumn], alpha: Expr, units: Sequence[int] | None = None
     ) -> list[tuple[Expr, Cell]]:
-        """What a fingerprint adds up.
+        """The terms of a fingerprint.
 
-        An absent companion takes its power all the same, so that tables compare whether nullable or not.
+        An absent null companion still takes its power, so nullable and non-nullable tables can be compared.
         """
         slots: list[tuple[int, Cell | None]] = []
         for column, unit in zip(columns, units or [1] * len(columns), strict=True):
@@ -206,7 +206,7 @@ class Builder(Draft):
         return [(power * unit, cell) for power, (unit, cell) in zip(powers, slots, strict=True) if cell]
 
     def powers_after(self, columns: Sequence[SourceColumn], alpha: Expr, count: int) -> list[Expr]:
-        """The powers of `alpha` that follow those which a fingerprint of the columns takes."""
+        """The powers of `alpha` after those that a fingerprint of the columns uses."""
         slots = sum(len(column.parts) + 1 for column in columns)
         return self.powers(alpha, slots + count)[slots:]
 
@@ -232,10 +232,10 @@ class Builder(Draft):
     # -- bits -----------------------------------------------------------------------------------
 
     def aux(self, source: Placed, label: str, cells: Callable[[], Cells], *, below: bool = False) -> Expr:
-        """A column of the prover's own, one cell for each row of the table; `cells` gives its witness.
+        """An auxiliary column supplied by the prover, one cell for each row; `cells` computes its witness.
 
         Args:
-            below: with one cell more, in the free row `below` the table.
+            below: whether it has one more cell, in the free row `below` the table.
         """
         rows = source.extent.rows
         expr = self._graph.leaf("aux", len(self._aux))
@@ -250,9 +250,9 @@ class Builder(Draft):
         return expr
 
     def confined(self, source: Source, label: str, cells: Callable[[], Cells]) -> Expr:
-        """The same, of a large table proven to be 0 on all cells beyond its rows: what it is a factor of needs no mask.
+        """Like `aux`, but for a large table proven to be 0 beyond its rows, so products with it need no mask.
 
-        A small one may lie on a larger grid, where its blinding cells are among the others.
+        A small table may lie on a larger grid, where its blinding cells are among the cells beyond its rows.
         """
         column = self.aux(source, label, cells)
         if source.extent.depth == LARGEST:
@@ -261,7 +261,7 @@ class Builder(Draft):
         return column
 
     def bit(self, source: Source, label: str, cells: Callable[[], Cells]) -> Expr:
-        """A column of the prover's own, proven to be 0 or 1 on every row."""
+        """An auxiliary column, proven to be 0 or 1 on every row."""
         bit = self.aux(source, label, cells)
         self.require(source, bit * (bit - 1))
         return self.certified(bit)
@@ -280,7 +280,7 @@ class Builder(Draft):
         """Marks an expression that constraints of the caller force to be 0 or 1.
 
         Args:
-            cells: its values, where they cannot be computed from it modulo 2^64.
+            cells: its values, if they cannot be computed from the expression modulo 2^64.
         """
         self._bits.add(bit)
         if cells and self.proving:
@@ -288,7 +288,7 @@ class Builder(Draft):
         return bit
 
     def is_bit(self, expr: Expr) -> bool:
-        """Whether it is known to be 0 or 1 on every row."""
+        """Whether the expression is known to be 0 or 1 on every row."""
         return expr in self._bits or (expr.kind == "c" and expr.value in (0, 1))
 
     def negated(self, bit: Expr) -> Expr:
@@ -319,25 +319,25 @@ class Builder(Draft):
         return self.certified(self._placed(cut, lambda: np.repeat((True, False), (count, rows - count))))
 
     def below(self, source: Source) -> Expr:
-        """1 on the row behind the table's last, which every table leaves free; 0 elsewhere."""
+        """1 on the row after the table's last, which every table leaves free; 0 elsewhere."""
         return self._through(source) - self.mask(source.extent)
 
     def require_below(self, source: Source, expr: Expr) -> None:
-        """`expr` is 0 in the free row below the table, which is 0 there of honest columns."""
+        """Constrains `expr` to be 0 in the free row below the table, where honest columns are 0."""
         self.check_home(source, expr)
         self._constraints[self.below(source) * expr] = None
 
     # -- what is claimed ------------------------------------------------------------------------
 
     def require(self, source: Source, expr: Expr) -> None:
-        """`expr` is 0 on every row of the table. Saying it twice adds nothing."""
+        """Constrains `expr` to be 0 on every row of the table. A repeated constraint is added once."""
         self.check_home(source, expr)
         if expr.kind == "c" and expr.value == 0:
             return
         self._constraints[self.masked(source, expr)] = None
 
     def sum(self, source: Source, expr: Expr, value: Expr) -> None:
-        """The sum of `expr` over the rows of the table is `value`, a scalar."""
+        """Constrains the sum of `expr` over the rows of the table to equal `value`, a scalar."""
         self.check_home(source, expr)
         assert value.scalar
         for leaf in expr.leaves:
@@ -346,13 +346,13 @@ class Builder(Draft):
         self._sums[self.mask(source.extent), expr, value] = None
 
     def count(self, source: Source, bit: Expr, number: int) -> None:
-        """Exactly that many rows have the bit."""
+        """Constrains the bit to be 1 on exactly that many rows."""
         assert self.is_bit(bit)
         self.check_home(source, bit)
         self._sums[self.mask(source.extent), bit, self.constant(number)] = None
 
     def in_place(self, left: Side, right: Side) -> None:
-        """The values of both sides are the same in each place; the places of both sides are the same."""
+        """Constrains both sides to have equal values at each position; they cover the same positions."""
         for source, value, _ in (left, right):
             self.check_home(source, value)
         # Masks of their own keep it to the rows of the stretches.
@@ -378,14 +378,14 @@ class Builder(Draft):
         weight: Expr | int = 1,
         cells: Callable[[], Words] | None = None,
     ) -> None:
-        """`expr` lies in [0, 2^width) on every row of weight 1. Saying it twice adds nothing.
+        """Constrains `expr` to [0, 2^width) on every row of weight 1. A repeated constraint is added once.
 
-        Limbs of `limb_bits` against one table of all their values. The lowest limb is what the others leave of
-        the expression and is not committed. Where the width is no multiple of theirs, the highest limb shifted
-        up is looked up too.
+        The value is split into limbs of `limb_bits` bits, which are looked up in one table of all limb
+        values. The lowest limb is the expression minus the other limbs, and is not committed. If the width is
+        not a multiple of the limb width, the highest limb is also looked up shifted left.
 
         Args:
-            cells: the values of `expr` modulo 2^64, where they cannot be computed from it.
+            cells: the values of `expr` modulo 2^64, if they cannot be computed from the expression.
         """
         self._ranges.range(self, Values(source, expr, self._graph.lift(weight), cells), width)
 
@@ -397,10 +397,11 @@ class Builder(Draft):
         weight: Expr | int = 1,
         cells: Callable[[], Words] | None = None,
     ) -> None:
-        """`expr` is not negative on every row of weight 1, and below 2^width, rounded up to whole limbs.
+        """Constrains `expr` to [0, 2^w) on every row of weight 1, where w is `width` rounded up to whole
+        limbs.
 
-        For where the sign is all that matters: a range of that width takes one lookup more where limbs do not
-        divide it.
+        Use it when only the sign matters: `range` needs one more lookup if the width is not a multiple of the
+        limb width.
         """
         self._ranges.nonnegative(self, Values(source, expr, self._graph.lift(weight), cells), width)
 
@@ -412,14 +413,14 @@ class Builder(Draft):
         cells: Callable[[], Words],
         below: Callable[[], int] | None = None,
     ) -> Expr:
-        """A number of the prover's own on each row: on those of weight 1 as `nonnegative` has it.
+        """A number supplied by the prover on each row; on rows of weight 1 it is constrained as by
+        `nonnegative`.
 
         All of its limbs are committed, and the number itself is not.
 
         Args:
             cells: its values.
-            below: its value in the free row `below` the table, where it has one there: of any size, as nothing is
-                shown of it.
+            below: its value in the free row `below` the table, if it has one. That value is unconstrained.
         """
         return self._ranges.number(self, source, self._graph.lift(weight), cells, width, below)
 
@@ -433,9 +434,10 @@ class Builder(Draft):
         *,
         lower: bool,
     ) -> Expr:
-        """A value of the prover's own on each row, which `expr` does not lie below, or above, on those of weight 1.
+        """A lower or upper bound of `expr`, supplied by the prover for each row and enforced on rows of
+        weight 1.
 
-        What lies between them is a `number`.
+        The distance between the bound and `expr` is a `number`.
 
         Args:
             cells: the bounds, of any value on rows of weight 0.
@@ -451,10 +453,11 @@ class Builder(Draft):
         return expr - number if lower else expr + number
 
     def within(self, source: Source, expr: Expr, low: int, high: int, weight: Expr | int = 1) -> None:
-        """`low <= expr <= high` on every row of weight 1. Saying it twice adds nothing.
+        """Constrains `low <= expr <= high` on every row of weight 1. A repeated constraint is added once.
 
-        A range says it where the interval has 2^w values. Narrow ones take a range from either end; wide ones are
-        covered by two intervals of 2^w values, and a bit says in which one the value is.
+        One range check suffices if the interval has 2^w values. A narrow interval takes a range check from
+        each end; a wide one is covered by two intervals of 2^w values, and a bit selects the one that holds
+        the value.
         """
         lifted = self._graph.lift(weight)
         self._ranges.within(self, Values(source, expr, lifted), low, high)
@@ -482,13 +485,15 @@ class Builder(Draft):
         return self.masked(source, lifted)
 
     def weighted_through(self, source: Source, weight: Expr | int) -> Expr:
-        """The same, and 1 in the free row below the table."""
+        """Like `weighted`, but also 1 in the free row below the table."""
         weighted = self.weighted(source, weight)
         through = self._through(source)
         return through if weighted is self.mask(source.extent) else weighted + self.below(source)
 
     def masked(self, source: Placed, expr: Expr) -> Expr:
-        """The table's mask times an expression of its cells; the expression alone where it is 0 beyond its rows."""
+        """The table's mask times an expression of its cells, or just the expression if it is 0 beyond the
+        rows.
+        """
         self.check_home(source, expr)
         return expr if self._is_confined(source.extent, expr) else self.mask(source.extent) * expr
 
@@ -516,7 +521,9 @@ class Builder(Draft):
                 )
 
     def _check_room(self) -> None:
-        """Refuses at once what fits into no proof, whatever the limbs: what follows grows much faster than columns."""
+        """Rejects early what fits no proof with any limb width: the later work grows much faster than the
+        columns.
+        """
         columns = len(self._operands) + len(self._aux)
         if columns > _HOPELESS:
             check_columns(columns)
@@ -543,7 +550,7 @@ class Builder(Draft):
         ]
 
     def known(self, expr: Expr, cells: Callable[[], Words]) -> None:
-        """Says what values an expression has modulo 2^64 that cannot be computed from its columns."""
+        """Records an expression's values modulo 2^64 when they cannot be computed from its columns."""
         if self.proving:
             self._cells[expr] = cells()
 

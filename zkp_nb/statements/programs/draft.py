@@ -39,7 +39,7 @@ from zkp_nb.statements.programs.witness import LIMB_BITS
 
 
 class Draft:
-    """A program as far as it is said."""
+    """A program under construction."""
 
     shared: ClassVar[frozenset[str]] = frozenset({"_graph"})
     """What drafts of several programs about the same tables have in common."""
@@ -64,13 +64,13 @@ class Draft:
         self._homes: dict[Expr, Extent] = {}
 
     def other(self, limb_bits: int | None = None) -> Self:
-        """A draft of another program about the same tables, with nothing said yet."""
+        """An empty draft of another program about the same tables."""
         twin = self._twin()
         twin._empty(limb_bits or self.limb_bits)
         return twin
 
     def copy(self) -> Self:
-        """A draft that goes on from what is said so far."""
+        """A copy of this draft that can be extended independently."""
         twin = self._twin()
         for name, value in vars(self).items():
             if name not in self.shared:
@@ -107,11 +107,11 @@ class Draft:
         """The program.
 
         Args:
-            helpers: how many fractions each helper adds up; by default what costs least.
+            helpers: how many fractions each helper sums; by default the cheapest grouping.
 
         Raises:
             ProgramTooLarge: it does not fit into one proof.
-            StatementError: there are not that many fractions.
+            StatementError: `helpers` does not match the number of fractions.
         """
         draft, fractions = self._closed()
         if helpers is None:
@@ -120,16 +120,16 @@ class Draft:
         return draft._program(fractions.in_groups(helpers))
 
     def arrangement(self) -> Arrangement:
-        """How the program's fractions fill helpers, and what a proof costs."""
+        """The grouping of the program's fractions into helpers, and the cost of a proof."""
         draft, fractions = self._closed()
         return draft._arranged(fractions)
 
     def spread(self, arrangement: Arrangement) -> list[int]:
-        """How many fractions each helper of an arrangement adds up, after a closer look at what a proof takes."""
+        """How many fractions each helper of an arrangement sums, according to the detailed cost model."""
         return self._by_lanes().spread(len(arrangement.groups)) or list(map(len, arrangement.groups))
 
     def effort(self, arrangement: Arrangement) -> int | None:
-        """What a proof takes after that look; None where it is not worth one."""
+        """The cost of a proof in the detailed cost model; None if that is not worth computing."""
         look, groups = self._by_lanes(), arrangement.groups
         if not look.worthwhile:
             return None
@@ -150,17 +150,19 @@ class Draft:
 
     @property
     def depth(self) -> int:
-        """The program's `A`: the largest of its columns'."""
+        """The program's `A`: the largest depth of its columns."""
         return max((extent.depth for extent in self._extents()), default=MIN_DEPTH)
 
     @property
     def lanes(self) -> int:
-        """The program's `B'`: the smallest power of two, from 4 on, that has the lanes of all that it lists."""
+        """The program's `B'`: the smallest power of two, at least 4, that covers the lanes of everything
+        that it lists.
+        """
         most = max((extent.lanes for extent in self._extents()), default=1)
         return max(MIN_LANES, 1 << (most - 1).bit_length())
 
     def _extents(self) -> list[Extent]:
-        """Of all columns but helpers."""
+        """The extents of all columns except helpers."""
         return [
             *self._commitments.values(),
             *(each.extent for each in self._aux),
@@ -169,7 +171,7 @@ class Draft:
 
     @property
     def limb_bits(self) -> int:
-        """Bits of the limbs of ranges."""
+        """The limb width of range checks, in bits."""
         return self._ranges.limb_bits
 
     @property
@@ -178,7 +180,7 @@ class Draft:
         return bool(self._ranges.lookups)
 
     def with_limbs(self, bits: int) -> Self | None:
-        """A draft of limbs of other widths that goes on from here; None where something was said of limbs."""
+        """A copy of this draft with another limb width; None if it already depends on the limb width."""
         if not self._ranges.untouched:
             return None
         twin = self.copy()
@@ -187,11 +189,13 @@ class Draft:
 
     @property
     def n_terms(self) -> int:
-        """How many terms all operands have together."""
+        """The total number of terms in all operands."""
         return sum(len(operand.terms) for operand in self._operand_list)
 
     def least_elements_with(self, other: Draft) -> int:
-        """How many elements of a proof its columns take at least if this one is told what another was, too."""
+        """A lower bound on the proof elements that its columns take once another draft's tasks are added
+        to it.
+        """
         fractions = [*self._ranges.lookups, *(each for family in self._families for each in family.fractions)]
         degrees = sum(denominator.degree for _, denominator in fractions) + self.has_ranges
         helpers = -(-degrees // (MAX_DEGREE - 1)) or bool(other.has_ranges or other._families)
@@ -205,7 +209,9 @@ class Draft:
         return len(self._operands) + len(more) + aux + helpers + len(opened)
 
     def _closed(self) -> tuple[Self, Fractions]:
-        """A draft in which the range table's side is said where something is looked up, and all fractions."""
+        """A draft completed with the range table's side, if anything is looked up, and all of its
+        fractions.
+        """
         draft = self._twin()
         # No more is said to it than this and what is public.
         draft._aux, draft._public = self._aux.copy(), self._public.copy()
@@ -231,7 +237,7 @@ class Draft:
 
     @property
     def cells_in_use(self) -> int:
-        """Those of the lanes that hold rows."""
+        """The number of cells in the lanes that hold rows."""
         extents = (*self._commitments.values(), *(each.extent for each in self._aux))
         return self.depth * max((extent.lanes for extent in extents), default=1)
 

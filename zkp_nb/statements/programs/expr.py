@@ -24,7 +24,8 @@ _TOO_LARGE: Final = "A number of the statement is too large for a proof."
 
 
 class Expr:
-    """A node of an expression graph. Made by a `Graph` only, and not changed then; operators stay within the graph.
+    """An immutable node of an expression graph. Only a `Graph` creates nodes; operators stay within the
+    graph.
 
     Attributes:
         kind: as in docs/specification/programs.md.
@@ -52,17 +53,17 @@ class Expr:
 
     @property
     def leaves(self) -> frozenset[Expr]:
-        """The columns that it is made of, a column itself among them."""
+        """The columns that the expression contains; a column contains itself."""
         return self.graph.columns(self.below)
 
     @property
     def committed(self) -> frozenset[Expr]:
-        """Those that are not public."""
+        """The columns of the expression that are not public."""
         return self.graph.committed(self.below)
 
     @property
     def scalar(self) -> bool:
-        """No column is below it."""
+        """Whether the expression contains no column."""
         return self.degree == 0
 
     def __add__(self, other: Expr | int) -> Expr:
@@ -90,7 +91,7 @@ class Expr:
 
 
 class Graph:
-    """Interns expressions; folds constants, and 0 and 1 where they do nothing.
+    """Interns expressions; folds constants, and removes neutral zeros and ones.
 
     Attributes:
         public: the bits of the public columns.
@@ -106,7 +107,7 @@ class Graph:
         self.public = 0
 
     def columns(self, bits: int) -> frozenset[Expr]:
-        """The columns of these bits."""
+        """The columns in this bit set."""
         found = self._sets.get(bits)
         if found is None:
             found = frozenset(column for at, column in enumerate(self._columns) if bits >> at & 1)
@@ -114,7 +115,7 @@ class Graph:
         return found
 
     def committed(self, bits: int) -> frozenset[Expr]:
-        """Those of them that are not public."""
+        """The columns in this bit set that are not public."""
         return self.columns(bits & ~self.public)
 
     def leaf(self, kind: Kind, value: int) -> Expr:
@@ -122,7 +123,7 @@ class Graph:
         return self.lift(value) if kind == "c" else self._intern(kind, (), value)
 
     def lift(self, value: Expr | int) -> Expr:
-        """An integer as a constant; an expression as it is."""
+        """Converts an integer to a constant; an expression is returned unchanged."""
         if isinstance(value, Expr):
             return value
         known = self._constants.get(value)
@@ -163,10 +164,10 @@ class Graph:
         return self._intern("inv", (a,))
 
     def fractions(self, gamma: Expr, alpha: Expr, delta: Expr, entries: Sequence[Entry]) -> Expr:
-        """The sum of public fractions, of one at least.
+        """The sum of one or more public fractions.
 
         Raises:
-            StatementError: an integer of theirs is too large.
+            StatementError: one of their integers is too large.
         """
         listed, args = tuple(entries), (gamma, alpha, delta)
         assert listed
@@ -187,7 +188,7 @@ class Graph:
         return powers[:count]
 
     def product(self, factors: list[Expr]) -> Expr:
-        """The product from left to right; 1 of nothing."""
+        """The product from left to right; the empty product is 1."""
         result = self.leaf("c", 1)
         for factor in factors:
             result = result * factor

@@ -30,7 +30,7 @@ class Family:
 
     @property
     def alpha(self) -> Expr:
-        """The challenge whose powers make one value of a row."""
+        """The challenge whose powers combine a row into one value."""
         return self._builder.challenge(f"family/{self._number}/alpha")
 
     def left(self, source: Placed, value: Expr, weight: Expr | int = 1) -> None:
@@ -42,16 +42,17 @@ class Family:
         self._add(source, value, weight, left=False)
 
     def onward(self, source: Source, value: Expr, weight: Expr | int = 1) -> None:
-        """Puts the values of the rows of weight 1 on the right, and the one in the free row below the table."""
+        """Like `right`, but also includes the value in the free row below the table."""
         numerator = self._builder.weighted_through(source, weight)
         self._builder.check_home(source, value)
         self.fractions.append((0 - numerator, self._gamma + value))
 
     def tally(self, source: Source, value: Expr, amount: Expr, *, left: bool) -> None:
-        """Each row adds its amount to what its value stands for; the totals of each value are compared.
+        """Each row adds its amount to the total of its value; the totals of both sides are compared for each
+        value.
 
-        An amount is no weight: 1 and -1 cancel, and an amount of 0 says nothing. Whoever calls adds, by powers of
-        a challenge, a number of rows to each amount, so that no value is passed over.
+        Unlike a weight, an amount can cancel (1 and -1), and an amount of 0 constrains nothing. So the caller
+        adds a row count to each amount, separated by powers of a challenge, so that no value can be omitted.
         """
         for expr in (value, amount):
             self._builder.check_home(source, expr)
@@ -59,7 +60,7 @@ class Family:
         self.fractions.append((numerator if left else 0 - numerator, self._gamma + value))
 
     def cross(self, source: Source, value: Expr, other: Expr, amount: Expr) -> None:
-        """`tally` on the left for a pair of values: no sum over other pairs makes up for it.
+        """`tally` on the left for a pair of values: no sum over other pairs can substitute for it.
 
         Args:
             other: the second value, with a challenge of its own that is drawn after all columns are fixed.
@@ -69,7 +70,7 @@ class Family:
         self.fractions.append((self._builder.masked(source, amount), (self._gamma + value) * other))
 
     def climb(self, source: Source, value: Expr, amount: Expr, first: int) -> None:
-        """`tally` on the right, where the free row below the table adds the amount `first` to its value."""
+        """`tally` on the right, with the free row below the table adding the amount `first` to its value."""
         for expr in (value, amount):
             self._builder.check_home(source, expr)
         numerator = self._builder.masked(source, amount) + self._builder.below(source) * first
@@ -79,9 +80,9 @@ class Family:
         """Puts public values on the right, all of them at once: a list that a statement publishes.
 
         Args:
-            entries: amount and value of each: of an amount what is multiplied by the powers of `delta`, of a value
-                by those of `alpha`, from the power 0 on. An amount of one number says how often the value is there.
-            delta: needed where an amount has more than one number.
+            entries: an amount and a value for each entry, as the coefficients of the powers of `delta` and of
+                `alpha`, from power 0. An amount of one number is the multiplicity of the value.
+            delta: needed if an amount has more than one number.
         """
         if entries:
             gamma = self._gamma
@@ -92,13 +93,13 @@ class Family:
             self.public = self.public + self._builder.fractions(gamma, alpha, delta, entries)
 
     def among(self, source: Placed, value: Expr, label: str, counts: Callable[[], Cells]) -> Expr:
-        """Every value on the left is one of the values of this table, however often.
+        """A lookup: every value on the left is a value of this table, with any multiplicity.
 
-        The prover counts; it may write anything, since a value on the left that is not here is left over as
-        long as its rows weigh 1 each and are fewer than r.
+        The prover supplies the multiplicities, which need no constraint: a left value that is not in the
+        table cannot cancel, as long as its rows have weight 1 each and are fewer than r.
 
         Returns:
-            How often each row's value is on the left; of values that are here several times, only the total is.
+            How often each row's value is on the left. For a value that is in several rows, only the total is fixed.
         """
         self._builder.check_home(source, value)
         count = self._builder.aux(source, label, counts)

@@ -46,16 +46,18 @@ _FRACTION_ON_COSET: Final = 2
 
 
 def lookup_cost(lookups: int, numbers: int, cells: int) -> int:
-    """Of the commitment to a helper that looks up one of so many numbers, or several, in each cell."""
+    """The cost of committing to a helper that looks up one or more values per cell in a table of that
+    size.
+    """
     return min(_HELPER * cells, _LOOKUP * cells * lookups + _HELPER * numbers)
 
 
 class Fractions(NamedTuple):
-    """What the helpers of a program add up: the fractions of its families, then those of its ranges.
+    """The fractions that the helpers of a program sum: those of its families, then those of its range checks.
 
     Attributes:
-        lookups: how many look a limb up in the range table; the table's own side follows them as the last one.
-        numbers: how many the range table holds.
+        lookups: how many look up a limb in the range table; the table's own fraction follows them, last.
+        numbers: the size of the range table.
     """
 
     all: Sequence[Fraction]
@@ -63,17 +65,19 @@ class Fractions(NamedTuple):
     numbers: int
 
     def commitment_cost(self, start: int, end: int, cells: int) -> int:
-        """Of a helper of some. Limbs have few values: the points of each are added before they are multiplied."""
+        """The cost of committing to one helper. Limbs have few values, so the points of each are added
+        before the MSM.
+        """
         last = len(self.all) - 1
         if not self.lookups or start < last - self.lookups:
             return _HELPER * cells
         return lookup_cost(min(end, last) - start, self.numbers, cells)
 
     def in_groups(self, sizes: Sequence[int]) -> list[Sequence[Fraction]]:
-        """Groups of these sizes, in order.
+        """The fractions in groups of these sizes, in order.
 
         Raises:
-            StatementError: that is not what there is.
+            StatementError: the sizes do not match the fractions.
         """
         if sum(sizes) != len(self.all) or any(size < 1 for size in sizes):
             raise StatementError("The helpers of a program do not add up its fractions.")
@@ -103,15 +107,16 @@ def arrangements(
 ) -> list[Arrangement]:
     """The arrangements of fractions, those with the fewest helpers last.
 
-    Helpers are linear columns, as none is ever multiplied by another; so whatever is in a denominator is opened.
+    Helpers are linear columns, because none is multiplied by another; so every column in a denominator is
+    opened.
 
     Args:
-        cells: of the lanes that hold rows.
-        lanes: of the program.
-        columns: all but the helpers of these fractions.
-        aux: how many of them are made for the proof.
-        constraints, sums: all but those of these helpers, with their masks.
-        others: what it costs to commit to other helpers.
+        cells: the number of cells in the lanes that hold rows.
+        lanes: the program's lanes.
+        columns: all columns except the helpers of these fractions.
+        aux: how many of those are made for the proof.
+        constraints, sums: all except those of these helpers, with their masks.
+        others: the cost of committing to other helpers.
     """
     reach: dict[Expr, int] = {}
     degree = sum_degree = 0
@@ -155,12 +160,12 @@ def arrangements(
 
 
 def best(some: Iterable[Arrangement]) -> Arrangement:
-    """Of those that fit the one of least cost, of equal ones that with the fewest helpers."""
+    """The cheapest arrangement that fits; ties go to the one with the fewest helpers."""
     return min(some, key=lambda each: (not each.fits, each.cost, len(each.groups)))
 
 
 def _reaches(reach: dict[Expr, int], leaves: Iterable[Expr], cosets: int) -> None:
-    """These columns are evaluated on that many cosets at least."""
+    """Records that these columns are evaluated on at least that many cosets."""
     for leaf in leaves:
         if leaf.kind != "pub" and reach.get(leaf, -1) < cosets:
             reach[leaf] = max(0, cosets)
@@ -171,9 +176,10 @@ _Group: TypeAlias = tuple[int, int, int]
 
 
 def _ways(shapes: Sequence[tuple[int, int]], most: int) -> list[list[_Group]]:
-    """The different groupings for all limits to the degree of a helper's constraint, from the highest limit on.
+    """The distinct groupings for each limit on the degree of a helper's constraint, from the highest limit
+    down.
 
-    Those of more than `most` groups fit no program and are left out, but for the first.
+    Groupings with more than `most` groups fit no program and are skipped, except the first.
     """
     ways: list[list[_Group]] = []
     limit = MAX_DEGREE
@@ -188,7 +194,7 @@ def _ways(shapes: Sequence[tuple[int, int]], most: int) -> list[list[_Group]]:
 
 
 def _grouped(shapes: Sequence[tuple[int, int]], limit: int) -> list[_Group]:
-    """Fractions in their order, as many in each helper as keep its constraint's degree within the limit.
+    """Groups the fractions in order, with as many in each helper as the degree limit allows.
 
     Args:
         shapes: of each fraction, the degree of its denominator and by how much that of its numerator exceeds it.
@@ -222,12 +228,12 @@ _WORTHWHILE: Final = 1 << 17
 
 
 class ByLanes:
-    """What a proof takes, lane by lane: a fraction of a small table raises the degree on the few lanes alone that hold
-    its rows.
+    """The detailed cost model, lane by lane: a fraction of a small table raises the degree only on the few
+    lanes that hold its rows.
 
     Args:
         lanes_of: how many lanes of a column are not zero.
-        reach: on how many cosets other constraints have columns evaluated.
+        reach: on how many cosets other constraints evaluate each column.
     """
 
     def __init__(
@@ -245,12 +251,13 @@ class ByLanes:
 
     @property
     def worthwhile(self) -> bool:
-        """Whether a closer look takes less time than it can save."""
+        """Whether the detailed cost model takes less time than it can save."""
         return self._cells >= _WORTHWHILE
 
     def spread(self, helpers: int) -> list[int] | None:
-        """How many fractions each of so many helpers adds up where a proof takes least; None where that is not worth
-        finding out."""
+        """The cheapest distribution of the fractions over that many helpers; None if it is not worth
+        computing.
+        """
         count = len(self._shares)
         if not self.worthwhile or not 1 < helpers < count or comb(count - 1, helpers - 1) > _MOST_WAYS:
             return None
@@ -259,7 +266,7 @@ class ByLanes:
         return [last - first for first, last in pairwise((0, *found, count))]
 
     def cost(self, sizes: Sequence[int], columns: Collection[Expr]) -> int:
-        """Of a whole proof, to be compared with others of the same depth.
+        """The cost of a whole proof, comparable with others of the same depth.
 
         Args:
             sizes: how many fractions each helper adds up.
@@ -272,7 +279,9 @@ class ByLanes:
         return taken + _COLUMN * (sum(held) + lanes * len(sizes)) + _QUOTIENT * lanes * made + 2 * _PROOF
 
     def _helped(self, cuts: Sequence[int]) -> int | None:
-        """Of helpers that begin at these fractions, and of columns on cosets; None where a degree is too high."""
+        """The cost of helpers that start at these fractions, and of columns on cosets; None if a degree is
+        too high.
+        """
         count = len(self._shares)
         bounds = list(pairwise((0, *cuts, count))) if count else []
         work = 0
@@ -299,9 +308,9 @@ class _Stretch(NamedTuple):
     """Lanes on which the same fractions and columns are not zero.
 
     Attributes:
-        lanes: how many.
-        there: whether each fraction is not zero.
-        others: on how many cosets other constraints have columns evaluated that are not.
+        lanes: the number of lanes.
+        there: whether each fraction is non-zero on them.
+        others: on how many cosets other constraints evaluate the non-zero columns.
     """
 
     lanes: int
@@ -313,7 +322,7 @@ class _Share(NamedTuple):
     """What a fraction adds to the constraint of its helper.
 
     Attributes:
-        lanes: on how many it is not zero.
+        lanes: on how many lanes it is non-zero.
         above, below: the degrees of its numerator and denominator.
     """
 

@@ -29,7 +29,9 @@ _TOO_MANY: Final = "This takes more proofs than one receipt holds."
 
 
 class Pack:
-    """The tasks of one program, by number, and builders that were told them, with limbs of 16 bits and of others."""
+    """The task numbers of one program, and builders that compiled them with 16-bit limbs and with other
+    widths.
+    """
 
     def __init__(self, builders: list[Builder], tasks: tuple[int, ...]) -> None:
         self.builders = builders
@@ -41,7 +43,7 @@ class Pack:
         self.builder, self.arrangement = builders[best], arrangements[best]
 
     def with_task(self, task: Task, alone: Pack) -> Pack | None:
-        """The program with one more task; None where that does not fit, or costs more than both apart."""
+        """The program with one more task; None if that does not fit, or costs more than two programs."""
         # Limbs of fewer bits take fewer columns where a width is a multiple of theirs, and not of 16.
         pairs = zip(self.builders, alone.builders, strict=True)
         least = min(mine.least_elements_with(its) for mine, its in pairs)
@@ -52,9 +54,9 @@ class Pack:
         return joined if joined.arrangement.fits and self.saved(alone, joined) >= 0 else None
 
     def together(self, other: Pack, tasks: Sequence[Task]) -> Pack | None:
-        """Both as one program; None where that does not fit, or nothing says that a proof takes less time.
+        """Merges two programs; None if that does not fit, or is not expected to prove faster.
 
-        Of tables of one length the costs say enough.
+        For tables of equal length the basic costs already decide.
         """
         if self.builder.cells_in_use == other.builder.cells_in_use:
             return None
@@ -73,11 +75,11 @@ class Pack:
 
     @cached_property
     def effort(self) -> int | None:
-        """What a proof takes, by a closer look than its cost; None where it is not worth one."""
+        """The cost of a proof in the detailed cost model; None if that is not worth computing."""
         return self.builder.effort(self.arrangement) if self.arrangement.fits else None
 
     def layout(self) -> Layout:
-        """How to make the program again, its fractions spread over its helpers so that a proof takes least time."""
+        """The layout that reproduces the program, with the fastest distribution of fractions over helpers."""
         helpers = self.builder.spread(self.arrangement)
         return Layout(tasks=self.tasks, limb_bits=self.builder.limb_bits, helpers=tuple(helpers))
 
@@ -86,7 +88,7 @@ class Pack:
 
 
 def _told(builders: list[Builder], task: Task) -> list[Builder]:
-    """The builders, told a task."""
+    """The builders with one more task compiled."""
     first, *others = builders
     task(first)
     told = [first]
@@ -99,10 +101,10 @@ def _told(builders: list[Builder], task: Task) -> list[Builder]:
 
 
 def packed(empty: Builder, tasks: Sequence[Task], limb_bits: Sequence[int] = (LIMB_BITS,)) -> list[Pack]:
-    """The cheapest way found to say some tasks in programs.
+    """The cheapest packing found of these tasks into programs.
 
     Args:
-        limb_bits: what the limbs of ranges can have, 16 first.
+        limb_bits: the possible limb widths of range checks, 16 first.
 
     Raises:
         StatementError: there are too many for one statement.
@@ -132,9 +134,10 @@ def packed(empty: Builder, tasks: Sequence[Task], limb_bits: Sequence[int] = (LI
 
 
 def joined(packs: Sequence[Pack], tasks: Sequence[Task]) -> list[Pack]:
-    """The same programs, two of them in one where a closer look says that a proof takes less time then.
+    """The same programs, with pairs merged where the detailed cost model predicts a faster proof.
 
-    Costs take all tables for as long as a program's longest, and so keep apart what is about tables of other lengths.
+    The basic costs treat every table as being as long as the program's longest, and so keep tasks about
+    tables of different lengths apart.
     """
     found = list(packs)
     for later in range(len(found) - 1, 0, -1):
@@ -148,5 +151,5 @@ def joined(packs: Sequence[Pack], tasks: Sequence[Task]) -> list[Pack]:
 
 
 def _encoded(length: int) -> int:
-    """Characters of so many bytes in base64."""
+    """The length of that many bytes in base64."""
     return -(-length // 3) * 4

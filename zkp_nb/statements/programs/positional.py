@@ -24,7 +24,7 @@ _MORE_BITS: Final = 4
 
 
 class Stretch(NamedTuple):
-    """Rows of a table, and the place in which the first of them stands; the others follow it."""
+    """Consecutive rows of a table, and the position of the first of them."""
 
     start: int
     end: int
@@ -40,10 +40,10 @@ class Side(NamedTuple):
 
 
 class Piece(NamedTuple):
-    """Rows of a table that stand in one block.
+    """Rows of a table whose positions lie in one block.
 
     Attributes:
-        before: the number of a row in its block is its own less this.
+        before: a row's offset in its block is its row number minus this.
     """
 
     start: int
@@ -53,7 +53,7 @@ class Piece(NamedTuple):
 
 
 class Weight(NamedTuple):
-    """The helper of some pieces of a table: 1 / (gamma + number in the block), 0 on all other rows."""
+    """The helper of some pieces of a table: 1 / (gamma + offset in the block), and 0 on all other rows."""
 
     helper: Expr
     depth: int
@@ -62,11 +62,11 @@ class Weight(NamedTuple):
 
     @property
     def numbers(self) -> int:
-        """How many different ones there are."""
+        """The number of distinct offsets."""
         return max(piece.end - piece.before for piece in self.pieces)
 
     def has(self, depth: int, pieces: Iterable[Piece]) -> bool:
-        """Whether rows of a table of that depth have the same numbers in it."""
+        """Whether rows of a table of that depth have the same offsets in this helper."""
         return depth == self.depth and all(
             any(
                 mine.start <= its.start and its.end <= mine.end and mine.before == its.before
@@ -77,7 +77,7 @@ class Weight(NamedTuple):
 
 
 def block_bits(rows: int) -> int:
-    """A block beside a table of so many rows has 2^that places."""
+    """The base-2 logarithm of the block size for a table of that many rows."""
     return max(_LEAST_BITS, rows.bit_length() - _MORE_BITS)
 
 
@@ -88,13 +88,15 @@ class InPlace:
         self.weights: list[Weight] = []
 
     def copy(self) -> InPlace:
-        """Weights that go on from these."""
+        """A copy that can be extended independently."""
         twin = InPlace()
         twin.weights = [*self.weights]
         return twin
 
     def difference(self, builder: Builder, sides: Sequence[Side]) -> Expr:
-        """What the first side adds up to, less the second one: 0 where their values are the same in each place."""
+        """The weighted sum of the first side minus that of the second: 0 if their values agree at each
+        position.
+        """
         bits = block_bits(max(side.source.extent.rows for side in sides))
         left, right = (self._weighted(builder, side, bits) for side in sides)
         return left - right

@@ -37,7 +37,7 @@ class ProgramTooLarge(StatementError):
 
 
 def proof_bytes(columns: int, opened: int) -> int:
-    """Length of a proof with so many columns, some of them opened."""
+    """The length of a proof with the given numbers of columns and of opened columns."""
     return 32 * (columns + opened + 12)
 
 
@@ -63,7 +63,7 @@ def opened_columns(exprs: Iterable[Expr], known: Iterable[Expr] = ()) -> set[Exp
     From the last to the first, a column is linear where it is multiplied neither by itself nor by a linear one.
 
     Args:
-        known: columns that are opened whatever the expressions are.
+        known: columns that are opened regardless of the expressions.
     """
     waiting = [expr for expr in exprs if expr.degree > 1]
     if not waiting:
@@ -219,12 +219,12 @@ class Program:
         return hash(self.to_json())
 
     def document(self) -> dict[str, Any]:
-        """The JSON form of docs/specification/programs.md, as Python has it."""
+        """The JSON form of docs/specification/programs.md, as Python values."""
         found: dict[str, Any] = json.loads(self._json)
         return found
 
     def to_json(self) -> bytes:
-        """That form: sorted keys, no blanks, ASCII.
+        """The serialized document: sorted keys, no whitespace, ASCII.
 
         Nodes are numbered in order of first need, operands before what uses them: the terms of the
         operands, then fractions, constraints and sums, each depth first and left to right.
@@ -307,7 +307,9 @@ class _Nodes:
 
 
 def _written(entries: Sequence[Entry]) -> Iterator[str]:
-    """The entries of a list; those of as many numbers at once, as such lists are long."""
+    """Serializes the entries of a list. Such lists are long, so entries of equal length are handled
+    together.
+    """
     for shape, alike in groupby(entries, lambda entry: tuple(map(len, entry))):
         some = list(alike)
         form = ",".join("[" + ",".join(['"%d"'] * count) + "]" for count in shape)

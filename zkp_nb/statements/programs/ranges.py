@@ -37,7 +37,7 @@ class Values(NamedTuple):
     """The values of an expression on the rows of weight 1.
 
     Attributes:
-        cells: they modulo 2^64, where they cannot be computed from the expression.
+        cells: the values modulo 2^64, if they cannot be computed from the expression.
     """
 
     source: Source
@@ -64,7 +64,7 @@ class Ranges:
         self._passed_over = 0
 
     def copy(self) -> Ranges:
-        """Ranges that go on from these."""
+        """A copy that can be extended independently."""
         twin = Ranges(self.limb_bits)
         twin.lookups = [*self.lookups]
         twin._said, twin._spans = {**self._said}, {**self._spans}
@@ -74,7 +74,7 @@ class Ranges:
 
     @property
     def untouched(self) -> bool:
-        """Whether nothing depends on the bits of limbs so far."""
+        """Whether nothing depends on the limb width yet."""
         return not (self.lookups or self._spans)
 
     def range(self, builder: Builder, of: Values, width: int) -> None:
@@ -146,7 +146,7 @@ class Ranges:
             self.range(builder, Values(source, expr - low - bit * rest, weight), half)
 
     def table(self, depth: int) -> Aux:
-        """How often each value of limbs is looked up: the last aux column of a program of that depth."""
+        """The multiplicity of each limb value: the last aux column of a program of that depth."""
         return Aux(f"{_LABEL}multiplicity", Extent(depth, 1 << self.limb_bits))
 
     def counts(self) -> Cells:
@@ -185,7 +185,7 @@ class Ranges:
         return -(-width // self.limb_bits) * self.limb_bits
 
     def _set_last(self, pieces: list[Limb], last: int) -> None:
-        """Sets the last limbs to those of a number, of which the highest takes all that the others leave."""
+        """Sets the last limbs to those of a number; the highest limb takes all remaining bits."""
         for at in range(len(pieces)):
             limb = last if at == len(pieces) - 1 else last % (1 << self.limb_bits)
             if limb >= 1 << self.limb_bits:
@@ -226,15 +226,15 @@ class Ranges:
 
 
 def of_ranges(aux: Aux) -> bool:
-    """Whether an aux column is one that ranges take."""
+    """Whether an aux column belongs to the range checks."""
     return aux.label.startswith(_LABEL)
 
 
 def limb_widths(rows: Collection[int]) -> list[int]:
-    """The bits that limbs can have beside tables of so many rows.
+    """The limb widths that are allowed for tables with these row counts.
 
-    They are 16; beside a table of fewer rows than there are such limbs 13 or 11, whichever costs less; beside one of
-    more rows than there are limbs of 22 bits also these, as three of them make 64 bits.
+    16 bits are always allowed. If a table has fewer than 2^16 rows, so are 13 and 11, and the cheapest is
+    used. If one has more than 2^22 rows, so are 22 bits, because three such limbs cover 64 bits.
     """
     few = _FEW_LIMB_BITS if any(n < 1 << LIMB_BITS for n in rows) else ()
     many = [MAX_LIMB_BITS] if any(n > 1 << MAX_LIMB_BITS for n in rows) else []
@@ -242,7 +242,7 @@ def limb_widths(rows: Collection[int]) -> list[int]:
 
 
 def halves(span: int) -> tuple[int, int]:
-    """w and k: [0, span] is [0, 2^w) and [k, k + 2^w) together."""
+    """Returns w and k such that [0, span] is the union of [0, 2^w) and [k, k + 2^w)."""
     width = (span + 1).bit_length() - 1
     return width, span + 1 - (1 << width)
 

@@ -19,7 +19,7 @@ from zkp_nb.table.types import UNITS
 
 
 class Placed(Protocol):
-    """What has rows in known places: a committed table, or a `Listed` one."""
+    """A table whose rows have known positions: a committed table, or a `Listed` one."""
 
     @property
     def extent(self) -> Extent:
@@ -27,7 +27,7 @@ class Placed(Protocol):
 
 
 class Listed(NamedTuple):
-    """A table of a prover's own columns, made for one proof."""
+    """A table of auxiliary columns, made for one proof."""
 
     extent: Extent
 
@@ -64,7 +64,7 @@ class SourceColumn:
         """The committed vector of that part.
 
         Raises:
-            StatementError: the column has no such part: a text is no number.
+            StatementError: the column has no such part, for example a string column used as a number.
         """
         if part not in (*self.parts, "null"):
             raise StatementError(
@@ -79,14 +79,14 @@ class SourceColumn:
 
     @cached_property
     def plain(self) -> range:
-        """The whole numbers that statements write as JSON has them, and that are their own cells."""
+        """The integers that statements write as JSON numbers and that equal their own cells."""
         low, high = self.type.interval() or (0, -1)
         whole = self.type.kind == "int" and not self.type.wide
         return range(max(low, -SAFE_INTEGER), min(high, SAFE_INTEGER) + 1) if whole else range(0)
 
     @property
     def unit(self) -> int:
-        """A cell counts units of 1/unit of what the value counts."""
+        """The number of cell units in one unit of the value."""
         return UNITS[self.type.unit] if self.type.unit else int(10 ** (self.type.scale or 0))
 
     @property
@@ -104,7 +104,9 @@ class SourceColumn:
         self.source.usage.proven.add(self.source.dataset, self.name, properties)
 
     def how_exact(self, digits: int | None = None) -> str:
-        """What to do about a column of floats where exact numbers are needed, of so many digits."""
+        """Advice for an error message: how to turn a float column into exact numbers with that many
+        digits.
+        """
         table = self.source.table
         return how_exact(self.name, None if table is None else table.columns[self.number].data[0], digits)
 
@@ -181,10 +183,10 @@ def common_units(columns: Sequence[SourceColumn], terms: int = 1) -> tuple[int, 
     """Factors that bring the cells of comparable columns to one unit.
 
     Args:
-        terms: how many cells of each are added up before they are compared.
+        terms: how many cells of each column are summed before the comparison.
 
     Raises:
-        StatementError: their types cannot be compared, or numbers of these types that are the same modulo r differ.
+        StatementError: their types cannot be compared, or distinct values of these types can be equal modulo r.
     """
     first = columns[0]
     for other in columns[1:]:

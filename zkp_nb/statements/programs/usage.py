@@ -81,7 +81,7 @@ class Properties:
 
 
 class TypeUsage:
-    """What the programs of one statement need and show of their tables' types."""
+    """What the programs of one statement rely on and prove about the types of their tables."""
 
     def __init__(self) -> None:
         self.relied = Properties()

@@ -56,7 +56,7 @@ def evaluate(expr: Expr, given: Mapping[Expr, Cells]) -> Words | np.uint64:
     """The value of an expression on every row, modulo 2^64; a scalar where no column is below it.
 
     Args:
-        given: the cells of its columns, and of what else is known.
+        given: the cells of its columns, and of other known expressions.
     """
     if expr in given:
         return words(given[expr])
@@ -70,7 +70,7 @@ def evaluate(expr: Expr, given: Mapping[Expr, Cells]) -> Words | np.uint64:
 
 
 def _used(expr: Expr, given: Mapping[Expr, Cells]) -> dict[Expr, Cells]:
-    """What an expression is evaluated from."""
+    """The expressions that are needed to evaluate an expression."""
     used, seen, waiting = {}, {expr}, [expr]
     while waiting:
         node = waiting.pop()
@@ -105,7 +105,7 @@ def _value(expr: Expr, given: Mapping[Expr, Words]) -> Words | np.uint64:
 
 
 def multiplicities(looked_up: Sequence[Limb], bits: int, passed_over: int = 0) -> npt.NDArray[np.int64]:
-    """How often each value of so many bits occurs in all of the vectors together.
+    """How often each value of that bit width occurs in all of the vectors together.
 
     Args:
         passed_over: how many of the zeros among them are not looked up.
@@ -134,7 +134,7 @@ def power_sums(cells: Cells, order: int) -> list[int]:
 
 
 def _power_sums(cells: Cells, order: int) -> list[int]:
-    """The same of one block of cells of at most 64 bits."""
+    """`power_sums` of one block of cells of at most 64 bits."""
     if cells.dtype == np.bool_:
         return [int(np.count_nonzero(cells))] * order
     if max(-int(cells.min()), int(cells.max())) ** 2 < 2**63:

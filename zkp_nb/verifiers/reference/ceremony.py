@@ -43,15 +43,15 @@ class _Contribution:
 
 @lru_cache(maxsize=16)
 def ceremony_members(verification_key: bytes) -> tuple[Start, list[tuple[str, bytes]]] | None:
-    """What the first contribution to a set-up built on, and the name and id of each contribution.
+    """The starting point of a ceremony, and the name and id of each contribution.
 
     Takes some seconds for a key that is new to this process.
 
     Returns:
-        None for a development set-up, which says nothing of who made it.
+        None for a development setup, which has no ceremony record.
 
     Raises:
-        ProofRejected: what the key says does not hold.
+        ProofRejected: the key's ceremony record is invalid.
     """
     group, key = Bn254(), decode_key(verification_key)
     if not key.ceremony:
@@ -145,7 +145,7 @@ def _is_name(name: bytes) -> bool:
 def _chain(
     group: Bn254, start: G1Point, encoded: bytes, contributions: list[_Contribution]
 ) -> tuple[G1Point, list[bytes]]:
-    """`[tau]1` after all contributions, each shown to be by a factor that its maker knew, and their ids."""
+    """`[tau]1` after all contributions, and their ids. Checks that each contributor knew their factor."""
     state = Transcript()
     state.absorb("purpose", _MAGIC)
     state.absorb("start", encoded)

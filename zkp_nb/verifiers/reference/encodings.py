@@ -25,17 +25,17 @@ def u32(number: int) -> bytes:
 
 @dataclass(frozen=True)
 class VerificationKey(Generic[Right]):
-    """The verifier's part of a set-up.
+    """The verifier's part of a trusted setup.
 
     Attributes:
         lanes: `B`.
         srs_id: 32 bytes.
         tau: `[tau]2`.
         tau_lanes: `[tau^B]2`.
-        fold: `V_{A,B'}` of a depth and a number of lanes; `ProofRejected` where there is none.
-        depths: their sum.
-        points: the encoding as far as its points go.
-        ceremony: what it says behind them of who made the set-up.
+        fold: `V_{A,B'}` for a depth and a number of lanes; raises `ProofRejected` if there is none.
+        depths: the sum of the setup's depths.
+        points: the encoding up to the end of its points.
+        ceremony: the ceremony record that follows the points.
     """
 
     lanes: int
@@ -49,11 +49,11 @@ class VerificationKey(Generic[Right]):
 
 
 def shapes(lanes: int, depths: int) -> list[tuple[int, int]]:
-    """Every depth of a set-up with every number of lanes that a program can use.
+    """Every pair of a setup's depth and a number of lanes that a program can use.
 
     Args:
         lanes: `B`.
-        depths: their sum.
+        depths: the sum of the setup's depths.
     """
     return [
         (1 << depth, 1 << used)

@@ -16,7 +16,7 @@ def inverse(value: int) -> int:
 
 
 def inverses(values: Sequence[int]) -> list[int]:
-    """The inverses of many non-zero values for one inversion (Montgomery's trick)."""
+    """The inverses of many non-zero values with a single inversion (Montgomery's trick)."""
     prefix = [1]
     for value in values:
         prefix.append(prefix[-1] * value % ORDER)

@@ -116,7 +116,7 @@ class Bn254:
 
 
 def _of_order_r(point: G2Point) -> bool:
-    """Whether a point of the curve is one of G2, in a quarter of the time that `r` times the point takes.
+    """Whether a curve point is in G2, in a quarter of the time of multiplying it by `r`.
 
     `(u+1) Q + f(u Q) + f^2(u Q) = f^3(2u Q)`, `f` the Frobenius: El Housni, Guillevic and Piellard, Co-factor clearing
     and subgroup membership testing on pairing-friendly curves, 2022, section 5.
@@ -128,7 +128,9 @@ def _of_order_r(point: G2Point) -> bool:
 
 
 def _windows(scalar: int, point: Projective) -> Iterator[tuple[int, Projective]]:
-    """Bits `k` and small odd multiples of a point which, each times `2^k`, add up to `scalar` times the point."""
+    """Bit positions `k` and small odd multiples of a point which, each times `2^k`, sum to `scalar` times
+    the point.
+    """
     odd = [*accumulate([_added(point, point)] * (2 ** (_WINDOW - 1) - 1), _added, initial=point)]
     while scalar:
         bit = (scalar & -scalar).bit_length() - 1

@@ -87,7 +87,7 @@ def final_exponentiation(value: FQ12) -> FQ12:
 
 
 def _conjugate(value: FQ12) -> FQ12:
-    """The value to the power of p^6, of which `w` is `-w`."""
+    """The value to the power of p^6, which maps `w` to `-w`."""
     return FQ12([-int(c) if k % 2 else int(c) for k, c in enumerate(value.coeffs)])
 
 
@@ -97,7 +97,9 @@ def _to_p(value: FQ12) -> FQ12:
 
 
 def _times_few(value: FQ12, terms: Mapping[int, int]) -> FQ12:
-    """The product with an element of few terms, given by their powers of `w`; py_ecc multiplies by the zeros, too."""
+    """The product with a sparse element, given by its powers of `w`; py_ecc would also multiply by the
+    zeros.
+    """
     coefficients = [*map(int, value.coeffs)]
     product = [0] * (12 + max(terms))
     for power, factor in terms.items():
@@ -143,7 +145,7 @@ def _through(a: tuple[FQ2, FQ2], b: tuple[FQ2, FQ2]) -> tuple[Line, tuple[FQ2, F
 
 
 def _inverse(value: FQ2) -> FQ2:
-    """The conjugate over the norm; py_ecc divides polynomials for it."""
+    """The inverse, as the conjugate over the norm; py_ecc uses polynomial division instead."""
     a, b = map(int, value.coeffs)
     return FQ2([a, -b]) * pow(a * a + b * b, -1, field_modulus)
 

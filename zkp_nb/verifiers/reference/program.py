@@ -64,7 +64,7 @@ class Program:
     """A program that passed every check of `read`.
 
     Attributes:
-        lanes: `B'`, those that its constraints and sums speak of.
+        lanes: `B'`, the lanes that its constraints and sums cover.
         linear: for each column whether it is linear, so that its value is not sent.
     """
 
@@ -97,7 +97,7 @@ class Program:
         return 32 * (self.columns + len(self.opened) + 12)
 
     def number(self, node: Node) -> int:
-        """Of the column that a node is, among operands, aux and helpers."""
+        """The index of a column node among operands, aux and helpers."""
         return node.a + {"op": 0, "aux": len(self.operands), "h": len(self.operands) + self.aux}[node.kind]
 
     def evaluate(self, challenges: Sequence[int], columns: Mapping[str, Sequence[int]]) -> list[int]:
@@ -135,10 +135,10 @@ class Program:
         return values
 
     def factors(self, values: Sequence[int], weights: Mapping[int, int]) -> list[int]:
-        """What multiplies each linear column in a sum of nodes, each times its weight.
+        """The coefficient of each linear column in a weighted sum of nodes.
 
         Args:
-            values: of every node where linear columns are 0.
+            values: the value of every node with the linear columns set to 0.
         """
         above = [weights.get(at, 0) for at in range(len(self.nodes))]
         found = [0] * self.columns
@@ -188,7 +188,9 @@ def _below(program: Program) -> list[frozenset[int]]:
 
 
 def _linear(program: Program, below: Sequence[frozenset[int]]) -> tuple[bool, ...]:
-    """From the last column to the first: linear is what is never multiplied by itself or by a linear column."""
+    """From the last column to the first: a column is linear if it is never multiplied by itself or a
+    linear column.
+    """
     pairs = ((below[node.a], below[node.b]) for node in program.nodes if node.kind == "*")
     products = [(a, b) for a, b in pairs if a and b]
     linear: set[int] = set()

@@ -8,7 +8,7 @@ from zkp_nb.verifiers.reference.field import ORDER
 
 
 class Transcript:
-    """What the prover said so far, and the challenges that follow from it."""
+    """The prover's messages so far, and the challenges derived from them."""
 
     def __init__(self) -> None:
         self._state = hashlib.shake_256()

@@ -50,7 +50,7 @@ def verify(
 
 
 class Verification(Generic[Left, Right]):
-    """The checks over any pairing group; the tests replace single methods by wrong ones."""
+    """The checks over any pairing group; the tests replace individual methods with faulty ones."""
 
     def __init__(self, group: Group[Left, Right], key: VerificationKey[Right]) -> None:
         self.group = group
@@ -94,7 +94,9 @@ class Verification(Generic[Left, Right]):
     def replay(
         self, program: Program, context: bytes, statement: bytes, part: int, sent: Proof[Left]
     ) -> dict[str, int]:
-        """Steps 0 to 10 as the transcript saw them; the challenges of step 1 by ("step 1", number)."""
+        """Replays steps 0 to 10 of the transcript; the challenges of step 1 are keyed by ("step 1",
+        number).
+        """
         transcript = self.transcript()
         drawn: dict[str, int] = {}
 
@@ -140,7 +142,9 @@ class Verification(Generic[Left, Right]):
         return drawn
 
     def reject_points(self, program: Program, ch: dict[str, int]) -> None:
-        """The challenges for which the checks would not be defined (section 6, "The verifier rejects")."""
+        """Rejects the challenges for which the checks would be undefined (section 6, "The verifier
+        rejects").
+        """
         size = max(program.depth, self.key.lanes)
         for name in ("beta", "beta'", "zeta"):
             if pow(ch[name], size, ORDER) == 1:
@@ -167,10 +171,11 @@ class Verification(Generic[Left, Right]):
     def identity(
         self, program: Program, y: Sequence[int], ch: dict[str, int], constraints: int
     ) -> tuple[list[int], int, list[int]]:
-        """The nodes where linear columns are 0, `eta_0`, and `eta_k` for each column, 0 for those opened.
+        """The node values with linear columns set to 0, `eta_0`, and `eta_k` for each column (0 for opened
+        columns).
 
         Args:
-            constraints: what all of them are multiplied by.
+            constraints: the factor by which all constraints are multiplied.
         """
         columns = [0] * program.columns
         for k, value in zip(program.opened, y, strict=True):
