@@ -33,7 +33,7 @@ class ZkpError(Exception):
         return printable(" ".join(part for part in (self.what, self.why, self.todo) if part))
 
     def _render_traceback_(self) -> list[str]:
-        """IPython's hook: a notebook shows the sentences, not our stack."""
+        """IPython's hook: a notebook shows the message without our stack trace."""
         return [f"{type(self).__name__}: {self}"]
 
 
@@ -62,7 +62,7 @@ class ProofRejected(ZkpError):
 
 
 class SetupError(ZkpError):
-    """A set-up (SRS) is missing, damaged, too small, or another one than the record names."""
+    """A trusted setup (SRS) is missing, damaged, too small, or not the one that the record names."""
 
 
 class VaultError(ZkpError):

@@ -27,9 +27,9 @@ STEADY_S: Final = 0.5
 
 
 class Progress(Protocol):
-    """What long work calls; `done` rises to `total` within a stage. Raising in it stops the work.
+    """The progress callback of a long operation; `done` rises to `total` within a stage. Raising in it stops the work.
 
-    A `total` of 0 says that nobody knows how much there is: waiting, for example.
+    A `total` of 0 means that the amount is unknown, for example while waiting.
     """
 
     def __call__(self, stage: str, done: int, total: int) -> None: ...
@@ -41,7 +41,7 @@ class _Bar(Protocol):
 
 
 def stage(progress: Progress | None, name: str) -> Callable[[int, int], None] | None:
-    """The `(done, total)` callback of one stage of the work, for whoever knows nothing of stages."""
+    """The `(done, total)` callback of one stage, for code that knows nothing of stages."""
     if progress is None:
         return None
     return lambda done, total: progress(name, done, total)
@@ -67,7 +67,7 @@ def progress_bar(quiet: bool = False) -> Iterator[Progress | None]:
 
 
 def time_left(elapsed_s: float, done: int, total: int) -> str:
-    """How long the rest will take at the pace so far, in words; empty where that cannot be said yet."""
+    """The estimated remaining time at the pace so far, in words; empty if there is no estimate yet."""
     if elapsed_s < STEADY_S or done <= 0 or total <= done:
         return ""
     left = elapsed_s * (total - done) / done
@@ -87,7 +87,7 @@ def _surface() -> type[_Bar] | None:
 
 
 class _Watch:
-    """Keeps the clock: opens the bar once the work has lasted, draws it not too often."""
+    """Opens the bar after a delay, and limits how often it is redrawn."""
 
     def __init__(self, kind: type[_Bar]) -> None:
         self._kind = kind
@@ -146,7 +146,7 @@ class _TerminalBar:
 class _NotebookBar:
     """One HTML output of the cell, updated in place and emptied at the end.
 
-    It ships as `text/html` alone: a text twin would stay in the saved notebook.
+    It is sent only as `text/html`, because a plain-text version would stay in the saved notebook.
     """
 
     def __init__(self) -> None:

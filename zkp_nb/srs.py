@@ -63,7 +63,7 @@ def table_depth(n_rows: int) -> int:
 
 
 def most_rows(lanes: int, depths: Sequence[int]) -> int:
-    """Most rows of a table on grids of such a set-up."""
+    """The maximum row count of a table on the grids of such a setup."""
     rows = (max(depths) - BLINDING) * lanes - 1
     return rows if max(depths) > MIN_DEPTH else min(rows, MAX_SMALL_ROWS)
 
@@ -74,17 +74,17 @@ def srs_id_of(verification_key: bytes) -> str:
 
 
 def cache_folder() -> Path:
-    """Where set-ups are kept: `$ZKP_NB_CACHE`, else the user's cache folder."""
+    """Where trusted setups are stored: `$ZKP_NB_CACHE`, else the user's cache folder."""
     return Path(os.environ.get("ZKP_NB_CACHE") or platformdirs.user_cache_path("zkp-nb"))
 
 
 def setups_folder() -> Path:
-    """Where set-ups from ceremonies are, each in a folder named after its `srs_id`."""
+    """Where setups from ceremonies are stored, each in a folder named after its `srs_id`."""
     return cache_folder() / "setups"
 
 
 def known_key(srs_id: str) -> bytes | None:
-    """The verification key of a set-up that this user has, in use or not."""
+    """The verification key of a setup that this user has, whether in use or not."""
     for folder in (setups_folder() / srs_id, cache_folder() / "dev-srs"):
         with suppress(OSError):
             key = (folder / "vk").read_bytes()
@@ -94,7 +94,7 @@ def known_key(srs_id: str) -> bytes | None:
 
 
 def chosen() -> str | None:
-    """The `srs_id` of the set-up in use: `$ZKP_NB_SETUP`, else what `choose` said last; None is the development set-up.
+    """The `srs_id` of the setup in use: `$ZKP_NB_SETUP`, else the last `choose`; None is the development setup.
 
     Raises:
         SetupError: it is not installed.
@@ -118,10 +118,10 @@ def chosen() -> str | None:
 
 
 def choose(srs_id: str | None) -> None:
-    """Takes an installed set-up, or None for the development set-up, for all that is committed from now on.
+    """Selects an installed setup, or None for the development setup, for everything committed from now on.
 
     Raises:
-        SetupError: that cannot be written down.
+        SetupError: the choice cannot be saved.
     """
     try:
         cache_folder().mkdir(parents=True, exist_ok=True)
@@ -143,11 +143,11 @@ def current_srs(
     progress: Callable[[int, int], None] | None = None,
     known: Srs | None = None,
 ) -> Srs:
-    """The set-up in use. The user's own development set-up is made or extended where need be.
+    """The trusted setup in use. The user's development setup is generated or extended as needed.
 
     Args:
-        depth, lanes: of the grid that is wanted.
-        known: the set-up, where it is loaded already.
+        depth, lanes: the grid that is needed.
+        known: the setup, if it is already loaded.
 
     Raises:
         SetupError: it cannot be made, read or written, or is too small.
@@ -181,10 +181,10 @@ def current_srs(
 
 
 def _development(folder: Path) -> Srs:
-    """The user's own set-up, which is made once.
+    """The user's development setup, which is generated once.
 
-    Caches are emptied, by some systems unasked, and what is committed stays under its set-up. So the secret that all of
-    it is made from lies with the user's data, too. Whoever names another folder has a set-up apart.
+    Some systems empty caches on their own, and a commitment stays bound to its setup. So the secret from which the
+    setup is generated is also kept in the user's data folder. Naming another cache folder gives a separate setup.
     """
     from zkp_nb import _core
 

@@ -1,6 +1,4 @@
-"""A full consistency check of a stored log. It recomputes from the leaves and trusts nothing else in the
-file.
-"""
+"""A full consistency check of a stored log. It recomputes from the leaves and trusts nothing else in the file."""
 
 from __future__ import annotations
 

@@ -55,7 +55,7 @@ def create_signer(ledger: Path) -> Signer:
         file.write(pem)
         file.flush()
         os.fsync(file.fileno())
-    if os.name == "posix":  # the name in the folder must outlive a power cut as well
+    if os.name == "posix":  # the directory entry must also survive a power cut
         folder = os.open(path.parent, os.O_RDONLY)
         try:
             os.fsync(folder)

@@ -137,7 +137,7 @@ class KnownLogs:
         check_local_name(key)
         with self._database.writing() as connection:
             remembered = self._trust(connection, key)
-            # Asked for only now, under the lock, so that what another process saw is never newer than this.
+            # Fetched under the lock, so that no other process can have recorded a newer checkpoint.
             shown = log.checkpoint()
             head = Checkpoint.open(shown, key)
             conflict = None if remembered is None else _conflict(log, key, remembered, shown)
@@ -218,9 +218,7 @@ def _own_list() -> Path:
 
 
 def _state(path: Path) -> tuple[int, ...] | None:
-    """A value that changes when the file is replaced, or written to other than through SQLite's
-    write-ahead log.
-    """
+    """A value that changes when the file is replaced, or written to other than through SQLite's write-ahead log."""
     try:
         found = path.stat()
     except OSError:

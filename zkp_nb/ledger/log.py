@@ -67,7 +67,7 @@ class _Submission:
     named: dict[str, tuple[str, ...]]
     record: (
         bytes | None
-    )  # what the leaf may hold only the hash of: a canonical dataset record, or proof entry
+    )  # canonical dataset record or proof entry; the leaf may hold only its hash
 
     @classmethod
     def of(cls, entry: AnyEntry) -> _Submission:

@@ -360,9 +360,7 @@ class ReceiptFile(Document):
 
 
 def _written(content: Mapping[str, Any]) -> tuple[dict[str, bytes], Written]:
-    """Canonical JSON of a document's members and of their hashed parts; an invalid receipt is rejected
-    later.
-    """
+    """Canonical JSON of a document's members and of their hashed parts; an invalid receipt is rejected later."""
     own, datasets = content["entry"], content.get("datasets")
     is_dataset = isinstance(own, dict) and "record" in own
     entry, part = _split(own, "record" if is_dataset else "statement")

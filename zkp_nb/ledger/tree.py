@@ -63,9 +63,7 @@ def inclusion_proof(index: int, size: int, read: ReadHashes) -> list[bytes]:
 
 
 def consistency_proof(old: int, new: int, read: ReadHashes) -> list[bytes]:
-    """Proof that the log of `old` leaves is a prefix of the log of `new`, RFC 6962 section 2.1.2; 0 <= old
-    <= new.
-    """
+    """Proof that the log of `old` leaves is a prefix of the log of `new`, RFC 6962 section 2.1.2; 0 <= old <= new."""
     if old in (0, new):
         return []
     parts: list[Range] = []

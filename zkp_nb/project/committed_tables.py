@@ -47,7 +47,7 @@ HELD_BYTES: Final = 2 * 1024**3
 
 
 class VariableAt(NamedTuple):
-    """A variable at a moment of the session, as it may hold another value later.
+    """A variable at one moment of the session; it may hold another value later.
 
     Attributes:
         name: the variable's, or the place of a frame in a list or dictionary that it holds: `folds[0]`.
@@ -68,16 +68,16 @@ class Known:
     seed: bytes
 
     def is_called(self, name: str) -> bool:
-        """Whether that is its name, whichever version of it."""
+        """Whether the dataset has that name, in any version."""
         return self.record.name == name or self.record.name.startswith(_version_of(name))
 
 
 @dataclass(frozen=True)
 class Content:
-    """A frame's cells, and the datasets that hold them already, the likeliest to be meant first.
+    """A frame's cells, and the datasets that already hold them, the most likely first.
 
     Attributes:
-        digest: of the frame as it is; where columns are rounded, the table has another one.
+        digest: the digest of the frame as it is; if columns are rounded, the table has another one.
     """
 
     table: Table
@@ -107,7 +107,7 @@ class CommittedTables:
         return self._held[dataset_id]
 
     def __iter__(self) -> Iterator[str]:
-        """Ids of the user's own at hand, the newest first."""
+        """Ids of the user's own loaded tables, newest first."""
         return (name for name in reversed(self._held) if not self._held[name].record.made_for_a_proof)
 
     def __contains__(self, dataset_id: object) -> bool:
@@ -120,7 +120,7 @@ class CommittedTables:
     def copy(
         self, vault: Vault, ledger: Ledger, prover: Prover, append: Callable[[AnyEntry], int]
     ) -> CommittedTables:
-        """The same tables at hand in another project, whose ledger must have their records."""
+        """The same loaded tables in another project, whose ledger must have their records."""
         other = CommittedTables(vault, ledger, prover, append)
         other._held.update((each, self._held[each]) for each in reversed([*self]))
         other._named = {**self._named}
@@ -128,7 +128,7 @@ class CommittedTables:
         return other
 
     def make_room(self) -> None:
-        """Lets go of the oldest tables. Only between the user's verbs: within one, every table may be needed."""
+        """Evicts the oldest tables. Call it only between user operations: during one, any table may be needed."""
         sizes = {
             name: sum(p.cells.nbytes for c in held.table.columns for p in c.parts)
             for name, held in self._held.items()
@@ -146,10 +146,10 @@ class CommittedTables:
         sources: Sequence[str] = (),
         variable: VariableAt | None = None,
     ) -> Content:
-        """A frame's cells, in the types of the tables that it came from, else of the dataset that it is, else of a
-        table that has all its rows.
+        """A frame's cells, typed like its parents, or else like its own dataset, or else like a table that has all its
+        rows.
 
-        Which types a frame shows depends on its rows: the prices that a filter leaves may all be whole numbers.
+        A frame's inferred types depend on its rows: the prices that a filter leaves may all be whole numbers.
         """
         frame = at_hand(frame)
         table = from_frame(frame, scales=scales, widths=widths)
@@ -183,8 +183,8 @@ class CommittedTables:
         return next(([name] for name in self if _has_rows(self._held[name].table, table)), [])
 
     def find(self, frame: object, variable: VariableAt | None = None) -> DatasetRecord | None:
-        """The dataset with a frame's content: that of the variable that holds it, else the newest. Its cells are at
-        hand then.
+        """Finds and loads the dataset with a frame's content: that of the variable that holds it, or else the
+        newest.
         """
         table = from_frame(frame)
         known = self._meant(table.digest, variable)
@@ -207,13 +207,13 @@ class CommittedTables:
         variable: VariableAt | None = None,
         progress: Progress | None = None,
     ) -> tuple[DatasetRecord, float | None]:
-        """Commits a frame, but for one that is known in these types, and by that name where one is given.
+        """Commits a frame, unless it is already committed in these types (and under that name, if one is given).
 
         Args:
-            variable: what holds the frame; a new one has that name, where none is given.
+            variable: the variable that holds the frame; a new dataset gets its name if none is given.
 
         Returns:
-            The record, and the seconds that it took, None where nothing was to be done.
+            The record, and the seconds that committing took; None if nothing had to be done.
         """
 
         def is_meant(known: Known) -> bool:
@@ -237,7 +237,7 @@ class CommittedTables:
         return found, seconds
 
     def adopt(self, frame: object, record: DatasetRecord, seed: bytes) -> None:
-        """Takes up a frame that somebody else committed, and logs its record."""
+        """Imports a frame that somebody else committed, and logs its record."""
         table = from_frame(frame)
         content = Content(typed(table, record), [], table.digest)
         self._vault.put_opening(record.id, seed, content.digest, record.name)
@@ -245,7 +245,7 @@ class CommittedTables:
         self._hold(content, Known(record, seed))
 
     def commit_for_a_proof(self, table: Table, name: str) -> str:
-        """Commits a table that nobody has a use for but a proof; gives its id. Its record is logged with the proof."""
+        """Commits a table that only a proof needs, and returns its id. Its record is logged with the proof."""
         content = Content(table, self._known(table.digest, made_for_a_proof=True), table.digest)
         for each in content.known:
             if each.is_called(name) and self._hold(content, each):
@@ -257,10 +257,10 @@ class CommittedTables:
     def check_receipt_size(self, dataset_ids: Iterable[str], *entries: ProofEntry | AssertedEntry) -> None:
         """Refuses a receipt about these tables that would be too large for a verifier.
 
-        The steps that made the intermediate tables among them are part of it, with the tables that those name.
+        The receipt includes the steps that produced the intermediate tables among them, and the tables that those name.
 
         Raises:
-            ReceiptError: it would be.
+            ReceiptError: the receipt would be too large.
         """
         records: dict[str, DatasetRecord] = {}
         waiting, steps = [*dataset_ids], {}
@@ -306,9 +306,9 @@ class CommittedTables:
         return Known(record, seed)
 
     def _free_name(self, name: str | None, digest: bytes) -> str:
-        """The name, or its next version where another content has it in this session: who reads a name knows what is
-        meant. Of other sessions nothing is asked, so that a notebook says the same whenever it is run. Frames without a
-        name are numbered: they are no versions of each other.
+        """The name, or its next version if other content has that name in this session, so that names are
+        unambiguous. Other sessions are ignored, so a notebook gives the same names on every run. Unnamed frames are
+        numbered, because they are not versions of each other.
         """
         later = (f"{_version_of(name) if name else 'data '}{number}" for number in count(2))
         return next(
@@ -316,8 +316,8 @@ class CommittedTables:
         )
 
     def _meant(self, digest: bytes, variable: VariableAt | None) -> list[Known]:
-        """The user's datasets with the content of this digest: first those that a variable held or named, then those at
-        hand, as another process may commit the same at the same time, then the newest.
+        """The user's datasets with this content digest, in order of preference: those that a variable held or named,
+        then the loaded ones (another process may commit the same content concurrently), then the newest.
         """
 
         def is_other(known: Known) -> tuple[bool, bool]:
@@ -349,9 +349,9 @@ class CommittedTables:
         ]
 
     def _hold(self, content: Content, known: Known) -> bool:
-        """Keeps the cells of a dataset at hand, if they are in the types of its record.
+        """Caches the cells of a dataset, if they are in the types of its record.
 
-        Those that are at hand already stay, with what the prover remembers of them.
+        Cells that are already cached stay, together with the prover's state for them.
         """
         schema = [(column.type, column.nullable) for column in known.record.columns]
         same = schema == [(column["type"], column["nullable"]) for column in content.table.schema_json()]
@@ -366,7 +366,7 @@ class CommittedTables:
 
 
 def _version_of(name: str) -> str:
-    """What stands before the number in the names of later contents of that name."""
+    """The prefix, before the version number, of later versions of that name."""
     return f"{name}, version "
 
 
@@ -404,8 +404,9 @@ def _row_hashes(table: Table) -> vectors.Words:
 
 
 def _may_come_from(column: Column, parent: Column) -> bool:
-    """Whether a column can be in its parent's type. Any decimal can be a float64, and then has no exact sum; and any
-    number can be rounded: so only values that are the parent's own are taken for floats, or rounded as these are.
+    """Whether a column can take its parent's type. Any decimal could be a float64, and would then have no exact sum,
+    and any number could be rounded. So a column is treated as floats, or rounded like the parent's, only if its
+    values are the parent's own.
     """
     try:
         taken = cast(column, parent.type)

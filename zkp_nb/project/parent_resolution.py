@@ -23,7 +23,7 @@ MadeFrom = Callable[
 
 
 class Tracked(NamedTuple):
-    """What tracking saw of a table: the variables that got its content, and the tables that it was made from."""
+    """What tracking recorded about a table: the variables that got its content, and the tables that it derives from."""
 
     variables: Collection[VariableAt] = ()
     parents: Sequence[str] = ()
@@ -33,9 +33,9 @@ class Parentage:
     """The parents of frames among the committed tables of a project.
 
     Attributes:
-        made_from: what code says: for each of some variables, those of others that its value was made from.
-        chosen_from: the same, but only those whose rows and columns the code chose for it, and nothing calculated.
-        tracked: what tracking saw of a table, by its id.
+        made_from: according to the code, the variables that each variable's value derives from.
+        chosen_from: the same, but only where the code selected rows and columns and calculated nothing.
+        tracked: what tracking recorded about a table, by its id.
     """
 
     def __init__(self, tables: CommittedTables, ledger: Ledger | RemoteLedger) -> None:
@@ -46,17 +46,17 @@ class Parentage:
         self.tracked: Callable[[str], Tracked] = lambda dataset_id: Tracked()
 
     def among(self, tables: CommittedTables) -> Parentage:
-        """The same knowledge, about another set of tables at hand."""
+        """The same knowledge, for another set of loaded tables."""
         other = copy.copy(self)
         other._tables = tables
         return other
 
     def said(self, variable: VariableAt | None) -> list[str]:
-        """Ids of the tables that a variable's value was made from, the likeliest first; none where no code says so."""
+        """Ids of the tables that a variable's value derives from, the most likely first; empty if no code says so."""
         return [] if variable is None else [*dict.fromkeys(self.nearest(variable).values())]
 
     def chosen(self, variable: VariableAt | None) -> list[str]:
-        """Ids of those of them whose rows and columns the code chose for it."""
+        """Ids of the tables from which the code only selected rows and columns for a variable's value."""
         return [] if variable is None else [*self._read(variable, self.chosen_from).values()]
 
     def nearest(self, variable: VariableAt) -> dict[VariableAt, str]:
@@ -69,8 +69,8 @@ class Parentage:
         return {each: held[each] for each in made_from([variable], held).get(variable, ())}
 
     def possible(self, dataset_id: str) -> list[str]:
-        """Ids of all tables at hand that were not made from this one: first those with the fewest columns that only one
-        of the two has, then the newest.
+        """Ids of all loaded tables that do not derive from this one: those with the fewest differing columns first,
+        then the newest.
         """
         held = {each: self._variables(each) for each in self._tables if each != dataset_id}
         if not held:
@@ -86,14 +86,14 @@ class Parentage:
         return sorted(found, key=lambda each: len(names.symmetric_difference(self._tables[each].table.names)))
 
     def variables(self) -> set[VariableAt]:
-        """Those that held a table at hand."""
+        """The variables that held a loaded table."""
         return {variable for each in self._tables for variable in self._variables(each)}
 
     def _variables(self, dataset_id: str) -> set[VariableAt]:
         return self._tables.variables(dataset_id).union(self.tracked(dataset_id).variables)
 
     def _offspring(self, dataset_id: str) -> set[str]:
-        """The table, and what the ledger says was made from it."""
+        """The table and its descendants according to the ledger."""
         found, waiting = {dataset_id}, [dataset_id]
         while waiting:
             for logged in self._ledger.find(waiting.pop(), ("inputs",)):

@@ -50,16 +50,16 @@ def begin(
     ptau: str | PathLike[str] | None = None,
     progress: Progress | None = None,
 ) -> Contribution:
-    """Begins a ceremony with a contribution of one's own, in a new file.
+    """Begins a ceremony in a new file, with a first contribution.
 
     Args:
-        name: what the contribution is called; everybody who sees a receipt can read it.
-        rows: of the largest table; those of a set-up for a million take 100 MB, and time in proportion.
-        ptau: powers of tau from another ceremony, as snarkjs writes them, to go on from.
+        name: the name of the contribution; everybody who sees a receipt can read it.
+        rows: the row count of the largest table. A setup for a million rows takes 100 MB; time is proportional.
+        ptau: powers of tau from another ceremony, in the snarkjs format, to continue from.
 
     Raises:
-        SetupError: the file exists or cannot be written, the name is none, or `ptau` is of no use.
-        ProvingInterrupted: it was stopped; nothing was written, or all of it.
+        SetupError: the file exists or cannot be written, the name is invalid, or `ptau` cannot be used.
+        ProvingInterrupted: it was stopped; the file was written either completely or not at all.
     """
     from zkp_nb import _core
 
@@ -78,11 +78,11 @@ def begin(
 
 
 def contribute(path: str | PathLike[str], name: str, progress: Progress | None = None) -> Contribution:
-    """Adds to the ceremony in a file: multiplies its secret by a random number, which is forgotten.
+    """Contributes to the ceremony in a file: multiplies its secret by a random number, which is then discarded.
 
     Raises:
-        SetupError: the file is damaged or cannot be written, somebody else wrote to it meanwhile, or the name is none.
-        ProvingInterrupted: it was stopped; the file is as it was, unless it was just being written.
+        SetupError: the file is damaged or cannot be written, it changed meanwhile, or the name is invalid.
+        ProvingInterrupted: it was stopped; the file is unchanged, unless it was just being written.
     """
     before, powers = _state(Path(path)), _read(path)
     with _translated():
@@ -91,10 +91,10 @@ def contribute(path: str | PathLike[str], name: str, progress: Progress | None =
 
 
 def contributions(path: str | PathLike[str]) -> tuple[int, tuple[Contribution, ...]]:
-    """How many rows a table can have under the set-up in a file, and who contributed to it.
+    """The maximum row count of the trusted setup in a file, and its contributors.
 
     Raises:
-        SetupError: the file is damaged, or its contributions do not hold.
+        SetupError: the file is damaged, or its contributions do not verify.
     """
     powers = _read(path)
     with _translated():
@@ -104,16 +104,16 @@ def contributions(path: str | PathLike[str]) -> tuple[int, tuple[Contribution, .
 
 
 def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
-    """Checks the set-up in a file, and takes it for all that this user commits from now on.
+    """Checks the trusted setup in a file, and uses it for everything that this user commits from now on.
 
-    The first time takes minutes, as the points that proofs need are made of its powers.
+    The first time takes minutes, because the points that proofs need are computed from its powers of tau.
 
     Returns:
         Its `srs_id`.
 
     Raises:
         SetupError: the file is damaged, nobody has contributed, or there is no room.
-        ProvingInterrupted: it was stopped; the set-up in use is the one before.
+        ProvingInterrupted: it was stopped; the previous setup stays in use.
     """
     powers = _read(path)
     with _translated():
@@ -123,7 +123,7 @@ def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
 
 
 def _grids(rows: int) -> tuple[int, list[int]]:
-    """Lanes and depths of the smallest set-up for tables of so many rows."""
+    """The lanes and depths of the smallest setup for tables of that many rows."""
     if not 0 < rows <= MAX_ROWS:
         raise SetupError(f"No setup holds tables of {rows:,} rows.", why=f"The largest have {MAX_ROWS:,}.")
     if rows <= MAX_SMALL_ROWS:
@@ -148,7 +148,9 @@ def _read(path: str | PathLike[str]) -> Ceremony:
 def _contribute(
     powers: Ceremony, target: Path, before: _State, name: str, progress: Progress | None
 ) -> Contribution:
-    """Contributes, and writes the file, unless it is another one than before: that may have somebody else's part."""
+    """Contributes and writes the file, unless it has changed meanwhile: it may then hold somebody else's
+    contribution.
+    """
     with _translated():
         made = Contribution(name, powers.contribute(name, progress).hex())
     if _state(target) != before:

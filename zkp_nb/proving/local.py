@@ -37,12 +37,12 @@ class LocalProver:
     def srs(
         self, depth: int = MIN_DEPTH, lanes: int = 1, progress: Callable[[int, int], None] | None = None
     ) -> _core.Srs:
-        """The set-up, with the bases of so many lanes of a grid."""
+        """The trusted setup, with the bases for that many lanes of a grid."""
         self._srs = current_srs(depth, lanes, progress, self._srs)
         return self._srs
 
     def verification_key(self) -> bytes:
-        """Encoding of the set-up's verification key."""
+        """The encoded verification key of the trusted setup."""
         return (self._srs or self.srs()).verification_key
 
     def commit(

@@ -40,7 +40,7 @@ class Prover(Protocol):
     """Commits tables and proves statements about them."""
 
     def verification_key(self) -> bytes:
-        """Encoding of the verification key of the set-up that this prover uses."""
+        """The encoded verification key of the trusted setup that this prover uses."""
 
     def commit(
         self, table: Table, depth: int, seed: bytes, progress: Progress | None = None
@@ -51,7 +51,7 @@ class Prover(Protocol):
             For each column its 32-byte commitments by part label.
 
         Raises:
-            SetupError: there is no set-up for this depth.
+            SetupError: there is no trusted setup for this depth.
             ProvingInterrupted: stopped by the user.
         """
 
@@ -64,11 +64,11 @@ class Prover(Protocol):
         """
 
     def open(self, held: CommittedTable, progress: Progress | None = None) -> bytes:
-        """Opens the commitments of a table to whoever has it and its seed: 96 bytes.
+        """The 96-byte proof that opens a table's commitments to anybody who has the table and its seed.
 
         Raises:
             SetupError, ProvingInterrupted: as above.
         """
 
     def close(self) -> None:
-        """Releases what it holds: connections, for one that works elsewhere."""
+        """Releases its resources, such as the connections of a remote prover."""

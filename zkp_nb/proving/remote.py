@@ -79,7 +79,7 @@ class RemoteJob:
 
     @property
     def is_over(self) -> bool:
-        """Whether the job has ended, whatever its end."""
+        """Whether the job has ended, with any outcome."""
         return self.state in _OVER
 
 
@@ -126,7 +126,7 @@ class RemoteProver:
         self._http.close()
 
     def verification_key(self) -> bytes:
-        """Encoding of the verification key of the server's set-up."""
+        """The encoded verification key of the server's trusted setup."""
         if self._key is None:
             shown = self._http.json("/api/v1/prover")
             self._key = _decoded(shown.get("verification_key"))
@@ -173,7 +173,7 @@ class RemoteProver:
         """Opens the commitments of a table, checked here; see `Prover`.
 
         Raises:
-            ProofRejected: the server's opening is none.
+            ProofRejected: the server's opening does not verify.
         """
         request = {"task": "open", "record": held.record.model_dump(mode="json")}
         shown = self._run(request, [(held.table, held.seed)], progress).get("opening")
@@ -223,7 +223,7 @@ class RemoteProver:
     def _run(
         self, request: dict[str, Any], tables: Sequence[tuple[Table, bytes]], progress: Progress | None
     ) -> Mapping[str, Any]:
-        """Submit, upload, wait. Whatever stops this, an exception of `progress` included, cancels the job.
+        """Submits, uploads and waits. Any interruption, including an exception from `progress`, cancels the job.
 
         Where the server has lost what was uploaded, as a cluster may when its database fails over, it is sent again.
         """
@@ -292,7 +292,7 @@ class RemoteProver:
             time.sleep(_PAUSE)
 
     def _result(self, path: str, report: Progress) -> Mapping[str, Any] | None:
-        """What the job gave, None where it is not over; its error where it has failed."""
+        """The job's result, or None if it is not finished; raises its error if it failed."""
         job = self._http.json(path, patience=self._patience, waiting=lambda: report(_AWAY, 0, 0))
         if job.get("state") not in _OVER:
             return None
@@ -302,13 +302,13 @@ class RemoteProver:
         return result
 
     def _abandon(self, path: str) -> None:
-        """Cancel a job that nobody waits for; a server that is away deletes it when the time for uploads is over."""
+        """Cancels a job that nobody waits for. An unreachable server deletes it when the upload deadline passes."""
         with suppress(ZkpError):
             self._http.answer(f"{path}/cancel", method="POST", patience=_PATIENCE_TO_CANCEL)
 
 
 def _tell_of(name: str, data: str, task: str, report: Progress) -> None:
-    """Pass an event of the job on to whoever watches."""
+    """Passes an event of the job to the progress callback."""
     if name == "queue":
         (ahead,) = _numbers(data, "ahead")
         others = "" if ahead == 0 else f", {ahead} job{'s' if ahead > 1 else ''} ahead"

@@ -27,7 +27,7 @@ _AGAIN: Final = frozenset({"conflict", "checksum-mismatch", "timeout", "rate-lim
 
 
 def announcement(table: Table, seed: bytes) -> dict[str, Any]:
-    """What a job's request says of a table before it is sent: length, SHA-256, and the seed that opens it."""
+    """The description of a table in a job's request, before its upload: length, SHA-256, and the seed that opens it."""
     length, digest = 0, hashlib.sha256()
     for chunk in table_chunks(table):
         length += len(chunk)
@@ -44,18 +44,18 @@ def send_table(
     waiting: Callable[[], None],
     check: Callable[[], object],
 ) -> None:
-    """Send what the server does not have yet, as often as it takes.
+    """Uploads the part that the server does not have yet, retrying as needed.
 
     Args:
         http: the server.
-        path: of the upload.
-        table, length: the table, and the bytes of its stream.
-        sent: told how many bytes have arrived.
+        path: the path of the upload.
+        table, length: the table, and the length of its stream in bytes.
+        sent: called with the number of bytes that have arrived.
         waiting: called while the server cannot be reached.
-        check: called when the server is in another state than thought; raises where the job is over.
+        check: called when the server's state is unexpected; raises if the job has ended.
 
     Raises:
-        LedgerError: nothing more arrives, or the server refuses.
+        LedgerError: the upload makes no progress, or the server rejects it.
     """
     size, best, fruitless = PIECE, -1, 0
     while fruitless < _FRUITLESS:
@@ -101,7 +101,7 @@ def _send(http: Http, path: str, offset: int, piece: bytes) -> None:
 
 
 def _pieces(table: Table, offset: int, size: int) -> Iterator[bytes]:
-    """The stream of the table from a byte on, in pieces."""
+    """The table's stream from a byte offset, in chunks."""
     held, skipped = bytearray(), 0
     for chunk in table_chunks(table):
         fresh = min(len(chunk), max(0, offset - skipped))

@@ -1,6 +1,4 @@
-"""Errors as RFC 9457 problem documents: one table of problem types, and one mapping from errors to
-responses.
-"""
+"""Errors as RFC 9457 problem documents: one table of problem types, and one mapping from errors to responses."""
 
 from __future__ import annotations
 

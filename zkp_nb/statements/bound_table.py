@@ -29,12 +29,12 @@ class BoundTable:
     Attributes:
         dataset_id: id of its record.
         record: the record.
-        table: the data, in the cells that are committed.
-        parents: tables it may have come from, the likeliest first.
-        resolve: gives the subject of another frame that a claim names, such as the other part of a split.
-        commit: commits a table for a proof's own use, under a name, and gives its subject; a claim too large
+        table: the data, as the committed cells.
+        parents: tables that it may derive from, the most likely first.
+        resolve: returns the bound table of another frame that a claim names, such as the other part of a split.
+        commit: commits a witness table under a name, and returns its bound table; a claim that is too large
             for one proof needs it.
-        frame: what the user gave, where it is at hand: it holds the texts of which the table has hashes.
+        frame: the user's frame, if available: it holds the strings of which the table has only hashes.
     """
 
     dataset_id: str
@@ -47,7 +47,7 @@ class BoundTable:
 
     @property
     def name(self) -> str:
-        """What its record calls it."""
+        """The name in its record."""
         return self.record.name
 
     def parent(self) -> tuple[BoundTable, ...]:
@@ -61,7 +61,7 @@ class BoundTable:
         return self.parents
 
     def without_parent(self) -> ParentMissing:
-        """What is said where a claim needs a parent and none is left to compare with."""
+        """The error for a claim that needs a parent when none is left to compare with."""
         return ParentMissing(
             f"`{self.name}` has no parent to compare it with.",
             todo="Name the frame that it came from: prove(..., parents=loans).",
@@ -69,28 +69,28 @@ class BoundTable:
 
     @cached_property
     def source(self) -> Source:
-        """The table with its data, as programs have it."""
+        """The table with its data, in the form that programs use."""
         return Source(self.dataset_id, self.record, self.table)
 
     @cached_property
     def likeness(self) -> dict[str, float]:
         """How much of this table each parent has, by its id: columns, their values, and whole rows.
 
-        For complaints: of several tables it may have come from, people mean the one that is most like it.
+        Used for error messages: of several possible parents, users mean the most similar one.
         """
         return {parent.dataset_id: _likeness(parent, self) for parent in self.parents}
 
 
 def records_of(*subjects: BoundTable) -> dict[str, DatasetRecord]:
-    """Their records by id: what programs are made of."""
+    """Their records by id, from which programs are derived."""
     return {each.dataset_id: each.record for each in subjects}
 
 
 def uncommitted(table: Table, name: str, like: BoundTable) -> BoundTable:
-    """A subject to try statements about, which no proof can be made of.
+    """An uncommitted table for trying out statements; no proof can be made about it.
 
     Args:
-        like: a committed subject, of the same set-up.
+        like: a committed table, whose trusted setup it takes.
     """
     record = DatasetRecord(
         name=name,
@@ -137,5 +137,5 @@ def source_of(subject: BoundTable) -> Source:
 
 
 def builder_of(*subjects: BoundTable) -> Builder:
-    """A builder that has the data of some subjects, to look at the tables of a statement with."""
+    """A builder with the data of some tables, for inspecting the tables of a statement."""
     return Builder(records_of(*subjects), {each.dataset_id: each.table for each in subjects})

@@ -31,7 +31,7 @@ class JoinKeys(NamedTuple):
 
 
 class JoinSubplan(NamedTuple):
-    """A table that no frame holds, and with which another one is joined.
+    """An intermediate table that no frame holds, and with which another table is joined.
 
     Attributes:
         changes: what makes it of a parent, the newest first.
@@ -108,8 +108,8 @@ class Claim:
 
 
 def one_by_one(column: str, steps: Sequence[Claim]) -> Claim:
-    """Changes of one column, each of what the one before has made. The first alone is stated: often enough the others
-    change nothing, as when a product of whole numbers is rounded.
+    """Successive changes of one column. Only the first is stated: the others often change nothing, as when a product
+    of whole numbers is rounded.
     """
     steps = [step for each in steps for step in (each.steps or (each,))]
     first = steps[0]
@@ -129,7 +129,7 @@ def among(hints: Sequence[Claim], frames: Sequence[BoundTable]) -> list[Claim]:
 
 
 def found_in(text: str, found: Callable[[BoundTable, BoundTable], Sequence[Claim]]) -> Claim:
-    """Changes row by row that only a parent and the frame tell; stated where there is one alone."""
+    """Row-wise changes that can be found only by comparing a parent with the frame; stated if there is exactly one."""
 
     def state(parent: BoundTable, child: BoundTable) -> Statement:
         claims = found(parent, child) if parent.table.n_rows == child.table.n_rows else ()
@@ -148,7 +148,9 @@ def of_a_parent(state: Callable[[BoundTable, BoundTable], Statement]) -> State:
 def first_that_holds(
     parents: Sequence[BoundTable], subject: BoundTable, state: Callable[[BoundTable, BoundTable], Statement]
 ) -> Statement:
-    """The statement about the first parent of which it holds; else the complaint about the likeliest one."""
+    """The statement about the first parent for which it holds; otherwise raises the error for the most likely
+    parent.
+    """
     complaints: list[tuple[BoundTable, StatementError]] = []
     for parent in parents:
         try:
@@ -177,21 +179,21 @@ def first_that_holds(
 
 
 def column_names(given: Keys) -> tuple[str, ...]:
-    """The columns that a user names, one by its name alone or several."""
+    """The columns that a user names: a single name or several."""
     return (given,) if isinstance(given, str) else tuple(given)
 
 
 def call(name: str, /, *values: object, **words: object) -> str:
-    """A claim as one would write it."""
+    """The text of a claim, as a user would write it."""
     given = [repr(value) for value in values] + [f"{word}={value!r}" for word, value in words.items()]
     return f"{name}({', '.join(given)})"
 
 
 def resolved(subject: BoundTable, frame: object) -> BoundTable:
-    """The subject of another frame that a claim names, with the texts that the frame holds.
+    """The bound table of another frame that a claim names, with the frame's strings.
 
     Raises:
-        StatementError: nothing here knows other frames.
+        StatementError: other frames cannot be resolved here.
     """
     if subject.resolve is None:
         raise StatementError("The other frame of this claim is not known here.", todo="Commit it first.")

@@ -57,7 +57,7 @@ class Conjunction(Statement):
 
 
 def conjunction(statements: Sequence[Statement]) -> Statement:
-    """All of them in one statement; a single one stays as it is, and one of several claims counts as these.
+    """Combines statements into one. A single statement is returned unchanged, and conjunctions are flattened.
 
     Raises:
         StatementError: there is none, or more than 32.

@@ -58,12 +58,12 @@ _ID: Final = re.compile("(?:^| )([0-9a-f]{8,})$", re.IGNORECASE)
 
 
 def is_plain(text: str) -> bool:
-    """Whether a sentence can hold the text without marks: ASCII, and no word that means something there."""
+    """Whether a string can appear in a sentence unquoted: it is ASCII and has no word with a meaning there."""
     return text.isascii() and text.lower() not in _TELLING
 
 
 def spelled(value: object) -> str:
-    """As `repr`, with escapes also for what is not seen, passes for a Latin letter, or is written from the right."""
+    """Like `repr`, but also escapes invisible characters, lookalikes of Latin letters, and right-to-left characters."""
     # Of several blanks in a row, HTML draws one.
     written = repr(value).replace("  ", r" \x20")
     if written.isascii():
@@ -74,12 +74,12 @@ def spelled(value: object) -> str:
 
 
 def fenced(name: str) -> str:
-    """A name in backticks, which nothing in it ends."""
+    """A name in backticks, written so that nothing in it can close them."""
     return f"`{spelled(name)[1:-1].translate(_BACKTICKS)}`"
 
 
 def poses(name: str, dataset: str) -> bool:
-    """Whether a dataset is called as another one is told apart: by first digits of an id, which are not its own."""
+    """Whether a dataset's name imitates a disambiguated name, with an id prefix that is not its own."""
     digits = _ID.search(name)
     return digits is not None and not dataset.startswith(digits[1])
 

@@ -38,7 +38,7 @@ def doubt(statement: Statement, tables: Mapping[str, TableBounds], names: Mappin
     """Why a statement may be false although its proofs verify; empty where it cannot.
 
     Args:
-        tables: how far the numbers of its inputs go after the steps before it, and the types of its outputs.
+        tables: the bounds of its inputs after the preceding steps, and the types of its outputs.
     """
     grown = [name_of(names, each) for each in statement.inputs if tables[each].grown]
     remedy = f" A receipt that {listed(grown)} conforms to its types would rule that out." if grown else ""
@@ -70,7 +70,7 @@ def _ambiguous(statement: Statement, table: TableBounds) -> Iterator[str]:
 
 
 def _equality_tests(value: object) -> Iterator[Compare | IsIn]:
-    """Those of all predicates in a statement. Predicates are always about its first input."""
+    """The equality tests of all predicates in a statement. Predicates are always about its first input."""
     if isinstance(value, IsIn) or (isinstance(value, Compare) and value.op in ("==", "!=")):
         yield value
     elif isinstance(value, BaseModel):

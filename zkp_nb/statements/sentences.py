@@ -114,7 +114,7 @@ def _terms(document: object) -> Iterator[Mapping[str, Any]]:
 
 
 def stated(claim: Claim, subject: BoundTable) -> Statement:
-    """The statement of a claim. One that is false only of numbers as they were committed gets told that they are."""
+    """The statement of a claim. If the claim is false only for the numbers as committed, the error says so."""
     try:
         return claim.state(subject)
     except StatementFalse as error:
@@ -134,8 +134,8 @@ def stated(claim: Claim, subject: BoundTable) -> Statement:
 def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple[str, int]]:
     """Columns of an input of which a claim says more than their cells tell, and the digits that these have.
 
-    Those are the columns that it names, to compare them or to calculate with them. Where cells are only carried, the
-    frames may differ if an output holds exact numbers under the same name.
+    These are the columns that the claim compares or calculates with. If cells are only carried over, the frames may
+    still differ when an output holds exact numbers under the same name.
     """
     rounded = {name: digits for name, digits in _digits(records[dataset]).items() if digits is not None}
     if not rounded or claim.kind in _OF_NULLS:
@@ -148,7 +148,7 @@ def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple
 
 
 def _named(claim: Statement, exact: Container[str]) -> set[str]:
-    """Columns that are compared, or calculated with; texts that are none do no harm."""
+    """Columns that are compared or calculated with; strings that are not column names are harmless."""
     if claim.kind in _OF_CELLS:
         return set()
     if (compared := claim.compares(exact)) is not None:
@@ -161,13 +161,13 @@ def _named(claim: Statement, exact: Container[str]) -> set[str]:
 
 
 def _digits(record: DatasetRecord) -> Mapping[str, int | None]:
-    """The digits after the point to which columns were rounded; None of those that were not."""
+    """The decimal places to which columns were rounded; None for those that were not."""
     types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
     return {name: type_.scale if type_.rounded else None for name, type_ in types.items()}
 
 
 def _texts(document: object) -> Iterator[str]:
-    """Every text in a document, column names among them, but for those that are only asked for nulls."""
+    """Every string in a document, including column names, except columns that are only tested for nulls."""
     if isinstance(document, str):
         yield document
     elif isinstance(document, Mapping) and document.get("op") != "null":

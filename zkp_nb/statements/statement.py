@@ -95,7 +95,7 @@ class DocumentModel(Frozen):
         except ValidationError as error:
             raise _beyond_limits(getattr(self, "kind", None), error) from None
 
-    # Pydantic's mark of its own: without it, documents would be read by this function, and not as JSON.
+    # Pydantic's internal marker: without it, documents would be read by this function instead of as JSON.
     __init__.__pydantic_base_init__ = True  # type: ignore[attr-defined]
 
 
@@ -173,9 +173,7 @@ class Statement(DocumentModel):
 
     @property
     def made(self) -> tuple[str, ...]:
-        """The tables whose derivation it states, including those that one part produces and another
-        consumes.
-        """
+        """The tables whose derivation it states, including those that one part produces and another consumes."""
         return tuple(
             dict.fromkeys(each for part in self.parts for each in part.outputs if each not in part.inputs)
         )
@@ -304,9 +302,7 @@ class Statement(DocumentModel):
         return (self.compile,)
 
     def compile(self, builder: Builder) -> None:
-        """Adds the statement's constraints to the builder. Statements with several tasks override `tasks`
-        instead.
-        """
+        """Adds the statement's constraints to the builder. Statements with several tasks override `tasks` instead."""
         raise NotImplementedError
 
     def _source(self, records: Records) -> _Source:
@@ -333,9 +329,7 @@ class Compiled(NamedTuple):
 
 
 class _Source:
-    """What programs are derived from. Two are equal if they have the same canonical JSON and the same
-    records.
-    """
+    """What programs are derived from. Two are equal if they have the same canonical JSON and the same records."""
 
     def __init__(self, statement: Statement, records: Records) -> None:
         self.statement = statement
@@ -469,7 +463,7 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
     try:
         canonical = canonical or canonical_json(dict(document))
         statement = _class_of(kind).model_validate_json(to_json(fields))
-        # Bytes are compared, as Python holds 1, 1.0 and True for equal.
+        # Bytes are compared, because Python treats 1, 1.0 and True as equal.
         same = is_canonical_json_of(canonical, statement.document())
     except ValidationError as error:
         raise StatementError("The statement cannot be read.", why=first_complaint(error)) from None
@@ -499,7 +493,7 @@ def names_of(records: Records) -> dict[str, str]:
     }
     digits = 8
     while len(set(names.values())) < len(names):
-        # A dataset is called as another one is told apart, or ids were tried until they began alike.
+        # A name imitates a disambiguated one, or ids were brute-forced to share a prefix.
         digits += 1
         names = {dataset: f"{record.name} {dataset[:digits]}" for dataset, record in records.items()}
     return names

@@ -95,7 +95,7 @@ def assumption_text(use: ColumnUse, records: Records, names: Mapping[str, str]) 
 
 
 def check_results(statement: Statement, records: Records) -> None:
-    """Refuses sums that no cells of the declared types add up to.
+    """Rejects sums that cells of the declared types cannot add up to.
 
     Raises:
         StatementError: there is such a sum, so a column is not of its type.

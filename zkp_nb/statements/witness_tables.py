@@ -13,9 +13,9 @@ S = TypeVar("S", bound=Statement)
 
 
 class WitnessTables:
-    """The hidden tables of one statement.
+    """The witness tables of one statement.
 
-    They are committed last, once the statement is known to fit: what is committed stays.
+    They are committed last, once the statement is known to fit, because a commitment is permanent.
 
     Args:
         subject: what the claim is about; it commits them.
@@ -26,23 +26,23 @@ class WitnessTables:
         self._tried: list[BoundTable] = []
 
     def add(self, table: Table, name: str) -> BoundTable:
-        """One more, to state something with; it is not committed yet."""
+        """Adds a table for use in the statement; it is not committed yet."""
         self._tried.append(uncommitted(table, name, self._subject))
         return self._tried[-1]
 
     @property
     def ids(self) -> tuple[str, ...]:
-        """The witnesses of a statement about them, as long as they are not committed."""
+        """The provisional ids that the statement uses as its witnesses until the tables are committed."""
         return tuple(each.dataset_id for each in self._tried)
 
     def committed(self, statement: S, *others: BoundTable) -> S:
-        """The statement, which names them by `ids`, with the tables committed.
+        """Commits the tables, and returns the statement with their real ids in place of `ids`.
 
         Args:
-            others: what it names besides them and the subject.
+            others: the tables that it names besides these and the subject.
 
         Raises:
-            StatementError: nothing commits them, or the statement does not fit into proofs of 1,024 bytes.
+            StatementError: they cannot be committed here, or the statement does not fit into proofs of 1,024 bytes.
         """
         assert statement.witnesses == self.ids
         commit = self._subject.commit

@@ -1,6 +1,4 @@
-"""polars DataFrames to Arrow columns, through the PyCapsule interface for the types that polars exports
-faithfully.
-"""
+"""polars DataFrames to Arrow columns, through the PyCapsule interface for the types that polars exports faithfully."""
 
 from __future__ import annotations
 

@@ -107,7 +107,7 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceE
             roles, sentence = entry.named(), asserted_sentence(entry, names)
             inputs = roles["inputs"]
             made = tuple(each for each in roles["outputs"] if each not in inputs)
-            if not inputs:  # that nobody knows where a table came from is a fact about it
+            if not inputs:  # an unknown origin counts as a fact about the table
                 inputs, made = made, ()
             yield (inputs, made), ProvenanceEdge("asserted", "", inputs, made, sentence, ())
 
@@ -152,8 +152,8 @@ def ordered(
 
     Args:
         records: the record of every table that is named.
-        begin: ids of tables; only what derives from these alone is considered. The declared types of other
-            tables are no reason to trust a step, because a forger can commit any number of tables.
+        begin: ids of tables; only what derives from these alone is considered. What other tables state
+            about their own cells is no reason to trust a step, because a forger can commit any number of tables.
     """
     return _Ordering(said, records, names, begin).order
 
@@ -198,9 +198,7 @@ class _Ordering:
             self._known.setdefault(each, None)
 
     def _followed(self, waiting: Sequence[ProvenanceEdge]) -> list[ProvenanceEdge]:
-        """Follows all exact edges whose inputs are known or, if there is none, one other edge. Returns the
-        rest.
-        """
+        """Follows all exact edges whose inputs are known or, if there is none, one other edge. Returns the rest."""
         left, others = [], []
         for change in waiting:
             if not self._known.keys() >= {*change.inputs}:
@@ -213,7 +211,7 @@ class _Ordering:
             if others:
                 others.sort(key=lambda each: (not each.proven, each.grows))  # what says most goes first
                 self._follow(others.pop(0))
-            elif self._whole:  # they go in a circle, which the first one began
+            elif self._whole:  # they form a cycle; start it at the first one
                 self._begin(left[0].inputs)
                 return self._followed(left)
         return left + others

@@ -124,7 +124,7 @@ class Opening(Document):
 
         if record.id != self.dataset:
             raise ProofRejected(f"The opening is not of {_called(record)}, but of another table.")
-        # Where no proof speaks of the table, nobody has looked at its record: its depth may be any number.
+        # If no proof names the table, its record has not been validated: its depth may be any number.
         Source(record.id, record)
         if isinstance(table, (str, os.PathLike)):
             return self._check_file(table, record, verification_key, verifier)

@@ -18,7 +18,7 @@ _ID: Final = re.compile("[0-9a-fA-F]{64}")
 
 def malformed(name: object, pinned: object) -> str:
     """What is wrong with a pin; "" if nothing is."""
-    # No prefix will do: whoever makes both tables finds two with the same 16 digits in 2^32 trials.
+    # A prefix is not enough: a forger who makes both tables finds a 16-digit collision in 2^32 trials.
     if isinstance(name, str) and name and isinstance(pinned, str) and _ID.fullmatch(pinned):
         return ""
     return "A pin is the name of a table and all 64 digits of its id, as `zkp verify` prints them."

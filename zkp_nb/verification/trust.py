@@ -77,7 +77,7 @@ class Trust:
             return (
                 "Set-up with one contribution, by somebody whom you do not know: they could forge this proof."
             )
-        # Nothing shows that they are of as many people.
+        # Nothing proves that they come from different people.
         return (
             f"Set-up with {len(self.contributions)} contributions, none by anybody whom you know: "
             "whoever made them could forge this proof."
@@ -99,7 +99,7 @@ def trust_in(verification_key: bytes, verifier: Verifier = "auto") -> Trust:
     try:
         names = known_contributions()
     except SetupError:
-        names = {}  # Who has no list that can be read knows nobody: a fact about them, not about the key.
+        names = {}  # Without a readable list the reader knows nobody; that says nothing against the key.
     known = tuple(names[each.id] for each in contributions if each.id in names)
     return Trust("ceremony" if known else "strangers", contributions, known)
 
@@ -157,8 +157,7 @@ def know(contribution: str, name: str) -> None:
 
 
 def origin_of(verification_key: bytes) -> Origin:
-    """Who made the setup of a key, for a label. A setup with an invalid ceremony counts as made by one
-    party.
+    """Who made the setup of a key, for a label. A setup with an invalid ceremony counts as "dev".
     """
     try:
         return trust_in(verification_key).origin

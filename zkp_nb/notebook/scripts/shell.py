@@ -1,6 +1,4 @@
-"""The part of IPython's shell that tracking needs, for a script: its variables, its history and execution
-events.
-"""
+"""The part of IPython's shell that tracking needs, for a script: its variables, its history and execution events."""
 
 from __future__ import annotations
 

@@ -41,11 +41,11 @@ Found = Mapping[str | None, "ValueBound"]
 
 @dataclass(frozen=True)
 class ValueBound:
-    """What is known of some numbers: each is a whole number, divided by `unit` and by a divisor of its own row.
+    """A bound on some values: each is an integer divided by `unit` and by a divisor specific to its row.
 
     Attributes:
-        largest: the most that the whole numbers can be, without their sign.
-        divisor: the greatest divisor that a row can have; 1 where there is none.
+        largest: the greatest absolute value of the integers.
+        divisor: the greatest divisor that a row can have; 1 if there is none.
     """
 
     largest: int
@@ -64,13 +64,13 @@ class ValueBound:
         return ValueBound(self.largest * other.largest, self.unit * other.unit, self.divisor * other.divisor)
 
     def __or__(self, other: ValueBound) -> ValueBound:
-        """Of numbers that may be one kind or the other."""
+        """The bound on values that may be of either kind."""
         unit = lcm(self.unit, other.unit)
         largest = max(each.largest * (unit // each.unit) for each in (self, other))
         return ValueBound(largest, unit, max(self.divisor, other.divisor))
 
     def nearer(self, other: ValueBound) -> ValueBound:
-        """The lesser of two bounds of the same numbers."""
+        """The tighter of two bounds on the same values."""
         return other if self.goes_beyond(other) else self
 
     def goes_beyond(self, other: ValueBound) -> bool:
@@ -79,22 +79,22 @@ class ValueBound:
         return finer or self.largest * other.unit > other.largest * self.unit
 
     def summed(self, rows: int) -> ValueBound:
-        """Of sums over so many rows. Fractions of all kinds add up to anything modulo r."""
+        """The bound on sums over that many rows. Fractions with arbitrary divisors can sum to anything modulo r."""
         return self * (rows if self.divisor == 1 else FIELD_MODULUS)
 
     @property
     def comes_round(self) -> bool:
-        """Whether two of these numbers can be r apart, in their unit, and so count as equal; or so nearly that the one
-        seems to come right behind the other, as what ranges say is said modulo r, too.
+        """Whether these values can overflow: two of them can be r apart in their unit, and so count as equal, or so
+        nearly r apart that one seems to follow the other, because range checks also hold only modulo r.
         """
         return (self + self).largest >= FIELD_MODULUS - _NEAR
 
 
 class TableBounds:
-    """How far the numbers of a table go, by column.
+    """Bounds on the values of a table, by column.
 
     Args:
-        found: what is known of columns; the others hold what their types say.
+        found: the known bounds; other columns have the bounds of their types.
     """
 
     def __init__(self, source: Source, found: Mapping[str, ValueBound] | None = None) -> None:
@@ -114,23 +114,25 @@ class TableBounds:
         return any(self[column.name].goes_beyond(typed(column)) for column in self.source.columns)
 
     def cells(self, name: str) -> ValueBound:
-        """Of the cells of a column, which count its units."""
+        """The bound on the cells of a column, which count its units."""
         found, unit = self[name], self.source.column(name).unit
         common = gcd(found.unit, unit)
         return ValueBound(found.largest * (unit // common), found.unit // common, found.divisor)
 
     def total(self, *names: str, result: str) -> ValueBound:
-        """Of the sum of a column, or of the product of several, and of what a statement says that it is."""
+        """The bound on the sum of a column, or of a product of columns, and on the value that a statement gives for
+        it.
+        """
         product = reduce(ValueBound.__mul__, map(self.cells, names))
         return product.summed(self.rows) + ValueBound(decimal_digits(result))
 
     def narrowed(self, found: Mapping[str, ValueBound]) -> TableBounds:
-        """The same where columns are proven to go no further than that."""
+        """A copy with the tighter bounds that are proven for some columns."""
         nearer = {name: self[name].nearer(each) for name, each in found.items()}
         return TableBounds(self.source, self._found | nearer)
 
     def widened(self, other: TableBounds) -> TableBounds:
-        """The same table, whose numbers may go as far as `other` says, too; itself where that is no further."""
+        """A copy widened to cover the bounds of `other`; the object itself if they are no wider."""
         further = {
             name: self[name] | other[name]
             for name in self.source.names
@@ -140,33 +142,33 @@ class TableBounds:
 
 
 def decimal_digits(result: str) -> int:
-    """A result of a statement, which has all digits of its column, in cells and without its sign."""
+    """The absolute value, in cells, of a statement's result, which has all digits of its column."""
     return int(re.sub(r"[^0-9]", "", result))
 
 
 def typed(column: SourceColumn) -> ValueBound:
-    """What a column's type says; hashes are no numbers."""
+    """The bound that a column's type implies; hashes are not numbers."""
     return of_cells(column, *(column.type.interval() or (0, 0)))
 
 
 def of_cells(column: SourceColumn, *ends: int) -> ValueBound:
-    """Of a column whose cells lie between these."""
+    """The bound of a column whose cells lie between these values."""
     # Times are seconds, and so are dates, which may become times.
     return ValueBound(max(map(abs, ends)) * (_DAY if column.type.kind == "date" else 1), column.unit)
 
 
 def in_range(low: int, high: int) -> int:
-    """The largest number without its sign that a program takes for one from `low` to `high`, of 64 bits at most."""
+    """The largest absolute value that a program accepts as lying from `low` to `high`, for at most 64 bits."""
     return max(abs(low), abs(high)) + (1 << min((high - low).bit_length() + _LIMBS, _WIDEST))
 
 
 def ranged(column: SourceColumn, equation: ValueBound, largest: int | None = None) -> ValueBound:
-    """Of a calculated column whose cells are proven to lie in a range.
+    """The bound of a calculated column whose cells are proven to lie in a range.
 
     Args:
-        equation: how far its equation can go; where that comes round, a number in its range may be a false one.
-        largest: the most that the range allows; by default it is that of the column's type. A forger may declare a
-            type that says less than is proven.
+        equation: the bound of its equation; if that overflows, a value within the range may still be false.
+        largest: the maximum that the range allows; by default that of the column's type. A forger may declare
+            a type that says less than is proven.
     """
     if equation.comes_round:
         return equation
@@ -174,12 +176,12 @@ def ranged(column: SourceColumn, equation: ValueBound, largest: int | None = Non
 
 
 def of_any(*found: ValueBound) -> ValueBound:
-    """Of numbers that may be any of these."""
+    """The bound on values that may satisfy any of these bounds."""
     return reduce(or_, found)
 
 
 def distance(one: TableBounds, names: Sequence[str], other: TableBounds, others: Sequence[str]) -> ValueBound:
-    """How far values of two tables can be apart that are compared with each other, in the finer of their units."""
+    """The greatest distance between compared values of two tables, in the finer of their units."""
     return of_any(
         *(
             one[name]
@@ -193,14 +195,14 @@ def distance(one: TableBounds, names: Sequence[str], other: TableBounds, others:
 def follow(
     statement: Statement, tables: Mapping[str, TableBounds]
 ) -> tuple[dict[str, TableBounds], list[str | None]]:
-    """What a proven statement says of how far numbers go.
+    """Propagates bounds through a proven statement.
 
     Args:
-        tables: every input, and every output as its types have it, by dataset id.
+        tables: the bounds of every input, and those that the types of every output imply, by dataset id.
 
     Returns:
-        Each output; and the columns whose numbers may have come round, None for numbers that stand in none. From there
-        on such columns are taken to be of their types: it is said once.
+        The bounds of each output, and the columns that may have overflowed (None for values in no column).
+        Such columns then get the bounds of their types, so an overflow is reported once.
     """
     found = statement.reaches(tables)
     inputs = [tables[each] for each in statement.inputs]

@@ -91,7 +91,7 @@ class Chains:
             for columns, factors in zip((self._keys, known.columns), units, strict=True)
         )
         family.left(output, builder.operand("says", [*says, *key]) + delta * other, there)
-        # A row without a key is named by none: no other has the marks of its nulls.
+        # No row points to a row without a key: no other row has the same null flags.
         value = builder.operand("is so", [*is_so, *key]) + more + delta * index
         if given is None:
             family.right(output, value, named)
@@ -118,9 +118,7 @@ class Chains:
 
     @property
     def other(self) -> Places:
-        """The row that each row points to: itself for the first of a key, and arbitrary for rows without a
-        key.
-        """
+        """The row that each row points to: itself for the first of a key, and arbitrary for rows without a key."""
         return self._around[0]
 
     @property

@@ -89,9 +89,7 @@ def found_among(
     keys: Sequence[SourceColumn],
     side: SourceColumn,
 ) -> None:
-    """Looks up the keys of each table, with that table's mark, in the table of keys; null keys are
-    skipped.
-    """
+    """Looks up the keys of each table, with that table's mark, in the table of keys; null keys are skipped."""
     family = builder.family()
     tables = [*(columns for columns, _ in looked_up), keys]
     units = [common_units(columns) for columns in zip(*tables, strict=True)]

@@ -59,9 +59,7 @@ def sides(
 def marks(
     builder: Builder, source: Source, label: str, null: Expr, cells: Callable[[], Places]
 ) -> tuple[Expr, Expr]:
-    """The bits of two different non-null rows, where the column is 1 and 2. Their counts are not
-    constrained here.
-    """
+    """The bits of two different non-null rows, where the column is 1 and 2. Their counts are not constrained here."""
     place = builder.aux(source, label, cells)
     builder.require(source, place * (place - 1) * (place - 2))
     builder.require(source, null * place)

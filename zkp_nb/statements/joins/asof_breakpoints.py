@@ -1,6 +1,4 @@
-"""Computes from the data the breakpoints of an as-of join: the times at which another row becomes the
-nearest.
-"""
+"""Computes from the data the breakpoints of an as-of join: the times at which another row becomes the nearest."""
 
 from __future__ import annotations
 

@@ -355,7 +355,7 @@ class Builder(Draft):
         """Constrains both sides to have equal values at each position; they cover the same positions."""
         for source, value, _ in (left, right):
             self.check_home(source, value)
-        # Masks of their own keep it to the rows of the stretches.
+        # Separate masks restrict it to the rows of the stretches.
         self._sums[None, self._in_place.difference(self, (left, right)), self.constant(0)] = None
 
     def helper(self, number: int, numerator: Expr, denominator: Expr) -> Expr:
@@ -491,9 +491,7 @@ class Builder(Draft):
         return through if weighted is self.mask(source.extent) else weighted + self.below(source)
 
     def masked(self, source: Placed, expr: Expr) -> Expr:
-        """The table's mask times an expression of its cells, or just the expression if it is 0 beyond the
-        rows.
-        """
+        """The table's mask times an expression of its cells, or just the expression if it is 0 beyond the rows."""
         self.check_home(source, expr)
         return expr if self._is_confined(source.extent, expr) else self.mask(source.extent) * expr
 
@@ -521,9 +519,7 @@ class Builder(Draft):
                 )
 
     def _check_room(self) -> None:
-        """Rejects early what fits no proof with any limb width: the later work grows much faster than the
-        columns.
-        """
+        """Rejects early what fits no proof with any limb width: the later work grows much faster than the columns."""
         columns = len(self._operands) + len(self._aux)
         if columns > _HOPELESS:
             check_columns(columns)

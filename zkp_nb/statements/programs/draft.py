@@ -193,25 +193,21 @@ class Draft:
         return sum(len(operand.terms) for operand in self._operand_list)
 
     def least_elements_with(self, other: Draft) -> int:
-        """A lower bound on the proof elements that its columns take once another draft's tasks are added
-        to it.
-        """
+        """A lower bound on the proof elements that its columns take once another draft's tasks are added to it."""
         fractions = [*self._ranges.lookups, *(each for family in self._families for each in family.fractions)]
         degrees = sum(denominator.degree for _, denominator in fractions) + self.has_ranges
         helpers = -(-degrees // (MAX_DEGREE - 1)) or bool(other.has_ranges or other._families)
-        # Operands with challenges may turn out to be the same, and then the ranges of them, too.
+        # Operands with challenges may turn out to be equal, and then so do their range checks.
         more = other._plain - self._plain
         strange = len(more) == len(other._operands)
         aux = sum(strange or not of_ranges(each) for each in other._aux)
         aux += len(self._aux) + (self.has_ranges or other.has_ranges)
-        # What is in a denominator is opened.
+        # Columns in a denominator are opened.
         opened = {leaf for _, below in fractions for leaf in below.leaves if leaf.kind != "pub"}
         return len(self._operands) + len(more) + aux + helpers + len(opened)
 
     def _closed(self) -> tuple[Self, Fractions]:
-        """A draft completed with the range table's side, if anything is looked up, and all of its
-        fractions.
-        """
+        """A draft completed with the range table's side, if anything is looked up, and all of its fractions."""
         draft = self._twin()
         # No more is said to it than this and what is public.
         draft._aux, draft._public = self._aux.copy(), self._public.copy()

@@ -195,7 +195,7 @@ class Graph:
         return result
 
     def _two(self, kind: Kind, a: Expr, b: Expr) -> Expr:
-        key = (kind, a, b)  # expressions are equal where they are the same
+        key = (kind, a, b)  # expressions are compared by identity
         known = self._binary.get(key)
         if known is None:
             degree = a.degree + b.degree if kind == "*" else max(a.degree, b.degree)

@@ -46,9 +46,7 @@ _FRACTION_ON_COSET: Final = 2
 
 
 def lookup_cost(lookups: int, numbers: int, cells: int) -> int:
-    """The cost of committing to a helper that looks up one or more values per cell in a table of that
-    size.
-    """
+    """The cost of committing to a helper that looks up one or more values per cell in a table of that size."""
     return min(_HELPER * cells, _LOOKUP * cells * lookups + _HELPER * numbers)
 
 
@@ -255,9 +253,7 @@ class ByLanes:
         return self._cells >= _WORTHWHILE
 
     def spread(self, helpers: int) -> list[int] | None:
-        """The cheapest distribution of the fractions over that many helpers; None if it is not worth
-        computing.
-        """
+        """The cheapest distribution of the fractions over that many helpers; None if it is not worth computing."""
         count = len(self._shares)
         if not self.worthwhile or not 1 < helpers < count or comb(count - 1, helpers - 1) > _MOST_WAYS:
             return None
@@ -279,9 +275,7 @@ class ByLanes:
         return taken + _COLUMN * (sum(held) + lanes * len(sizes)) + _QUOTIENT * lanes * made + 2 * _PROOF
 
     def _helped(self, cuts: Sequence[int]) -> int | None:
-        """The cost of helpers that start at these fractions, and of columns on cosets; None if a degree is
-        too high.
-        """
+        """The cost of helpers that start at these fractions, and of columns on cosets; None if a degree is too high."""
         count = len(self._shares)
         bounds = list(pairwise((0, *cuts, count))) if count else []
         work = 0

@@ -29,9 +29,7 @@ _TOO_MANY: Final = "This takes more proofs than one receipt holds."
 
 
 class Pack:
-    """The task numbers of one program, and builders that compiled them with 16-bit limbs and with other
-    widths.
-    """
+    """The task numbers of one program, and builders that compiled them with 16-bit limbs and with other widths."""
 
     def __init__(self, builders: list[Builder], tasks: tuple[int, ...]) -> None:
         self.builders = builders
@@ -44,7 +42,7 @@ class Pack:
 
     def with_task(self, task: Task, alone: Pack) -> Pack | None:
         """The program with one more task; None if that does not fit, or costs more than two programs."""
-        # Limbs of fewer bits take fewer columns where a width is a multiple of theirs, and not of 16.
+        # Narrower limbs take fewer columns if a range's width is a multiple of theirs but not of 16.
         pairs = zip(self.builders, alone.builders, strict=True)
         least = min(mine.least_elements_with(its) for mine, its in pairs)
         if least > ELEMENTS or not self.arrangement.fits:

@@ -94,9 +94,7 @@ class InPlace:
         return twin
 
     def difference(self, builder: Builder, sides: Sequence[Side]) -> Expr:
-        """The weighted sum of the first side minus that of the second: 0 if their values agree at each
-        position.
-        """
+        """The weighted sum of the first side minus that of the second: 0 if their values agree at each position."""
         bits = block_bits(max(side.source.extent.rows for side in sides))
         left, right = (self._weighted(builder, side, bits) for side in sides)
         return left - right

@@ -307,9 +307,7 @@ class _Nodes:
 
 
 def _written(entries: Sequence[Entry]) -> Iterator[str]:
-    """Serializes the entries of a list. Such lists are long, so entries of equal length are handled
-    together.
-    """
+    """Serializes the entries of a list. Such lists are long, so entries of equal length are handled together."""
     for shape, alike in groupby(entries, lambda entry: tuple(map(len, entry))):
         some = list(alike)
         form = ",".join("[" + ",".join(['"%d"'] * count) + "]" for count in shape)

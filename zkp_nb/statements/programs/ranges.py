@@ -215,7 +215,7 @@ class Ranges:
         active = np.count_nonzero(weights)
         pieces = limbs(values if active == n else values * weights, width, self.limb_bits, room)
         spare = -width % self.limb_bits
-        # What a false claim leaves above the limb is cut off; no proof comes of it.
+        # For a false claim the excess bits are truncated; no valid proof results.
         looked_up = [piece[:n] for piece in pieces]
         if spare:
             kind = pieces[-1].dtype.type

@@ -104,9 +104,7 @@ class SourceColumn:
         self.source.usage.proven.add(self.source.dataset, self.name, properties)
 
     def how_exact(self, digits: int | None = None) -> str:
-        """Advice for an error message: how to turn a float column into exact numbers with that many
-        digits.
-        """
+        """Advice for an error message: how to turn a float column into exact numbers with that many digits."""
         table = self.source.table
         return how_exact(self.name, None if table is None else table.columns[self.number].data[0], digits)
 

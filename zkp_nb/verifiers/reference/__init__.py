@@ -10,7 +10,7 @@ from __future__ import annotations
 import sys
 
 # py_ecc raises the recursion limit of the whole process to 100,000, where runaway recursion in a notebook
-# ends its kernel and not in a RecursionError. Nothing here recurses deeper than a scalar has bits.
+# kills the kernel instead of raising RecursionError. Nothing here recurses deeper than a scalar has bits.
 _limit = sys.getrecursionlimit()
 from zkp_nb.verifiers.reference.verify import verify  # noqa: E402
 

@@ -128,9 +128,7 @@ def _of_order_r(point: G2Point) -> bool:
 
 
 def _windows(scalar: int, point: Projective) -> Iterator[tuple[int, Projective]]:
-    """Bit positions `k` and small odd multiples of a point which, each times `2^k`, sum to `scalar` times
-    the point.
-    """
+    """Bit positions `k` and small odd multiples of a point which, each times `2^k`, sum to `scalar` times the point."""
     odd = [*accumulate([_added(point, point)] * (2 ** (_WINDOW - 1) - 1), _added, initial=point)]
     while scalar:
         bit = (scalar & -scalar).bit_length() - 1

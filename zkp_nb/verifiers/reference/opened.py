@@ -37,7 +37,7 @@ def check_table(
     group, key = Bn254(), decode_key(bytes(verification_key))
     lanes = max(1, -(-len(columns[0]) // (depth - 3)))
     used = max(4, 1 << (lanes - 1).bit_length())
-    over_all = key.fold(depth, used)  # first, as a grid that no set-up has may be of any size
+    over_all = key.fold(depth, used)  # first, because a grid that is in no setup may have any size
     if len(opening) != 96:
         raise ProofRejected("The opening has a wrong length.")
     sent = [opening[start : start + 32] for start in (0, 32, 64)]

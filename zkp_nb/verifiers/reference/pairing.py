@@ -97,9 +97,7 @@ def _to_p(value: FQ12) -> FQ12:
 
 
 def _times_few(value: FQ12, terms: Mapping[int, int]) -> FQ12:
-    """The product with a sparse element, given by its powers of `w`; py_ecc would also multiply by the
-    zeros.
-    """
+    """The product with a sparse element, given by its powers of `w`; py_ecc would also multiply by the zeros."""
     coefficients = [*map(int, value.coeffs)]
     product = [0] * (12 + max(terms))
     for power, factor in terms.items():

@@ -188,9 +188,7 @@ def _below(program: Program) -> list[frozenset[int]]:
 
 
 def _linear(program: Program, below: Sequence[frozenset[int]]) -> tuple[bool, ...]:
-    """From the last column to the first: a column is linear if it is never multiplied by itself or a
-    linear column.
-    """
+    """From the last column to the first: a column is linear if it is never multiplied by itself or a linear column."""
     pairs = ((below[node.a], below[node.b]) for node in program.nodes if node.kind == "*")
     products = [(a, b) for a, b in pairs if a and b]
     linear: set[int] = set()
