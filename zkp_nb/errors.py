@@ -17,9 +17,16 @@ class ZkpError(Exception):
     """Base class of all errors of this package.
 
     Args:
-        what: what happened, one sentence.
-        why: the reason, one sentence; may be empty where `what` already says it.
-        todo: what the user can do next, one sentence; may be empty where nothing can be done.
+        what: what happened, in one sentence.
+        why: the cause, in one sentence; empty if `what` already gives it.
+        todo: what the user can do, in one sentence; empty if nothing can be done.
+
+    Examples:
+        >>> try:
+        ...     pd.DataFrame({"age": [17, 40, 65]}).zkp.history()
+        ... except zkp.ZkpError as error:
+        ...     print(error.todo)
+        Commit it first.
     """
 
     def __init__(self, what: str, *, why: str = "", todo: str = "") -> None:

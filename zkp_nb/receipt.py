@@ -29,14 +29,20 @@ class Timings:
 
 @dataclass(frozen=True)
 class Receipt:
-    """An entry of a ledger with all that an offline verifier needs.
+    """A ledger entry with everything that an offline verifier needs.
 
     Attributes:
-        file: the document that is saved.
-        sentence: what is claimed, in plain English; a line for each step.
-        status: "proven", "asserted" (said, not proven) or "committed".
-        timings: of the run that made it; empty for a receipt read back.
-        notes: what the owner's vault adds to `disclosed`; empty for anybody else.
+        file: the document that `save` writes.
+        sentence: the claim in plain English, one line per step.
+        status: "proven", "asserted" (stated without proof) or "committed".
+        timings: of the call that made it; empty for a receipt read from the ledger.
+        notes: what the owner's vault adds to `disclosed`; empty for everyone else.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> receipt = loans.zkp.prove(zkp.sum("age"))
+        >>> receipt.status, receipt.exact, len(receipt.proofs)
+        ('proven', True, 1)
     """
 
     file: ReceiptFile = field(repr=False)
@@ -47,7 +53,13 @@ class Receipt:
 
     @classmethod
     def of(cls, file: ReceiptFile, timings: Timings = Timings(), notes: Notes | None = None) -> Receipt:
-        """The receipt in a file that was checked already."""
+        """Returns the receipt for a receipt file. The file is not verified here.
+
+        Examples:
+            >>> file = pd.DataFrame({"age": [17, 40, 65]}).zkp.commit("loans").receipt.file
+            >>> zkp.Receipt.of(file).status
+            'committed'
+        """
         records = file.records()
         sentence = "\n".join(sentence_of(entry, records) for entry in file.entries)
         return cls(file, sentence, status_of(file.entry), timings, notes or Notes())
@@ -72,8 +84,9 @@ class Receipt:
 
     @property
     def proofs(self) -> tuple[bytes, ...]:
-        """One proof for each program of the statement, and of those of the steps before it, at most 1,024 bytes each;
-        empty where nothing is proven.
+        """The proofs, one per program of this statement and of the preceding steps, each at most 1,024 bytes.
+
+        Empty if nothing is proven.
         """
         return self.file.proofs
 
@@ -94,28 +107,39 @@ class Receipt:
 
     @property
     def datasets(self) -> tuple[DatasetRecord, ...]:
-        """Records of the datasets that the entry names, and the steps before it."""
+        """The records of the datasets that this entry and the preceding steps name."""
         return tuple(self.file.records().values())
 
     @property
     def origin(self) -> Origin:
-        """Who made the set-up, see `zkp_nb.verification.trust.Origin`; "dev" means that its maker could forge."""
+        """Who made the trusted setup; see `zkp_nb.verification.trust.Origin`. The maker of a "dev" setup can forge."""
         key = self.file.verification_key
         return "dev" if key is None else origin_of(base64.b64decode(key))
 
     def to_bytes(self) -> bytes:
-        """The bytes of the `.zkp` file."""
+        """Returns the content of the `.zkp` file.
+
+        Examples:
+            >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.commit("loans").receipt
+            >>> zkp.verify(receipt.to_bytes()).ok
+            True
+        """
         return self.file.to_bytes()
 
     def save(self, path: str | os.PathLike[str]) -> Path:
-        """Writes the receipt; `.zkp` is added to a name without a suffix.
+        """Writes the receipt and returns its path. `.zkp` is added if the name has no suffix.
 
-        With a name that ends in `.html` it is a page that holds the receipt and a verifier, 14 MiB: whoever opens it
-        in a browser sees what the receipt says, and that it is true, offline and with nothing installed.
+        A name that ends in `.html` gives a 14 MiB page with the receipt and a verifier. It shows and verifies the
+        receipt in a browser, offline and with nothing installed.
 
         Raises:
             ReceiptError: the file cannot be written.
-            PageError: parts of the page cannot be fetched, which is done once.
+            PageError: the components of the page, which are downloaded once, are unavailable.
+
+        Examples:
+            >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.commit("loans").receipt
+            >>> receipt.save("loans").name
+            'loans.zkp'
         """
         if Path(path).suffix.lower() == ".html":
             from zkp_nb.page.writing import write_page
@@ -130,7 +154,13 @@ class Receipt:
         ledger_keys: Collection[str] = (),
         pinned: Mapping[str, str] | None = None,
     ) -> Verdict:
-        """Checks everything again, as somebody else would; see `zkp_nb.verify`."""
+        """Verifies the receipt as a third party would, and returns the verdict; see `zkp_nb.verify`.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> loans.zkp.prove(zkp.sum("age")).verify().ok
+            True
+        """
         return verify(self.file, verifier=verifier, ledger_keys=ledger_keys, pinned=pinned)
 
 
@@ -139,9 +169,14 @@ class Dataset:
     """A committed frame.
 
     Attributes:
-        record: what everybody may see of it.
-        receipt: that its commitment is in the ledger.
-        omitted: a note on what the frame holds and the commitment does not; "" if there is nothing.
+        record: its public description: name, row count, schema and commitments.
+        receipt: shows that the commitment is in the ledger.
+        omitted: a note on any part of the frame that the commitment does not cover, or "".
+
+    Examples:
+        >>> dataset = pd.DataFrame({"age": [17, 40, 65]}).zkp.commit("loans")
+        >>> dataset.name, dataset.n_rows, dataset.columns
+        ('loans', 3, ('age',))
     """
 
     record: DatasetRecord = field(repr=False)
@@ -155,14 +190,17 @@ class Dataset:
 
     @property
     def name(self) -> str:
+        """The public name."""
         return self.record.name
 
     @property
     def n_rows(self) -> int:
+        """The number of rows."""
         return self.record.n_rows
 
     @property
     def columns(self) -> tuple[str, ...]:
+        """The public column names."""
         return tuple(column.name for column in self.record.columns)
 
     @property

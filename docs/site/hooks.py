@@ -54,6 +54,7 @@ def _claims() -> str:
     parts = [
         "# Claims",
         "Claims are written as `zkp.NAME(...)`. The [catalogue](../catalogue.md) lists their proof sizes and limits.",
+        "The examples assume `import pandas as pd` and `import zkp_nb as zkp`.",
     ]
     for name in claims.__all__:
         parts.append(f"::: {getattr(claims, name).__module__}.{name}")

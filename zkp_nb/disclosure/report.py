@@ -90,11 +90,17 @@ class Disclosure:
     Attributes:
         tables: names, row counts and schemas.
         steps: the kind of each statement.
-        constants: those of the statements.
-        results: of claims such as means and histograms.
-        code: of an asserted step, as it is logged: normally with its literals masked.
+        constants: the constants in the statements.
+        results: the results of claims such as means and histograms.
+        code: the logged code of an asserted step, normally with its literals masked.
         reasons: why a step is only asserted.
-        withheld: what was kept private, and what was logged instead. Known to the owner only.
+        withheld: what was kept private, and what was logged instead. Only the owner sees this.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> disclosure = loans.zkp.prove(zkp.between("age", 0, 120), dry_run=True)
+        >>> [constant.value for constant in disclosure.constants]
+        [0, 120]
     """
 
     tables: tuple[DisclosedTable, ...]

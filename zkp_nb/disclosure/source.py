@@ -49,6 +49,15 @@ class RevealedSource(Document):
         version: 1.
         code: the full source.
         salt: 32 bytes in hexadecimal.
+
+    Examples:
+        >>> project = zkp.Project("audit")
+        >>> df = pd.DataFrame({"age": [17, 40, 65]})
+        >>> receipt = project.prove(df**5 % 97, parents=df, code="out = df**5 % 97")
+        >>> source = zkp.RevealedSource.read(project.reveal(receipt).save("step.source"))
+        >>> source.check(receipt)
+        >>> source.code
+        'out = df**5 % 97'
     """
 
     version: Literal[1] = 1

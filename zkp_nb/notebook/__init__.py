@@ -13,7 +13,13 @@ __all__ = ["load_ipython_extension", "register_accessors"]
 
 
 def load_ipython_extension(shell: Any) -> None:
-    """Registers magics, accessors and cards with an IPython shell: what `%load_ext zkp_nb` does."""
+    """Registers the magics, accessors and cards with an IPython shell. `%load_ext zkp_nb` calls it.
+
+    Examples:
+        >>> zkp.load_ipython_extension(get_ipython())
+        >>> %zkp_track status
+        Tracking is off: no frame seen yet.
+    """
     from zkp_nb.notebook.graphcomm import open_comm
     from zkp_nb.notebook.magics import ZkpMagics
     from zkp_nb.notebook.shell import watch_cells

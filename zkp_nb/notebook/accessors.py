@@ -1,8 +1,7 @@
 """`df.zkp` for pandas and polars frames.
 
-Registered with whichever of the two is loaded by then, and with the other as soon as the user imports it:
-nothing the user did not import is imported. pandas 3 makes an accessor anew at each access, so an accessor
-keeps nothing but its frame.
+pandas 3 creates a new accessor on each access, so an accessor holds nothing but its frame. The session is imported on
+first use, which keeps `import zkp_nb` light.
 """
 
 from __future__ import annotations
@@ -24,7 +23,13 @@ if TYPE_CHECKING:
 
 
 class ZkpAccessor:
-    """What a frame can do with its project: `df.zkp`."""
+    """The `df.zkp` namespace of pandas and polars frames. It works on the session's project.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> loans.zkp.commit().name
+        'loans'
+    """
 
     def __init__(self, frame: object) -> None:
         self._frame = frame
@@ -40,17 +45,24 @@ class ZkpAccessor:
         widths: Mapping[str, int | str] | None = None,
         quiet: bool = False,
     ) -> Dataset:
-        """Commits this frame and logs its record.
+        """Commits this frame, logs its record and returns the dataset.
 
         Args:
-            name: what the record calls it; by default the variable that holds it, where there is a notebook.
-            scales: decimal places of columns of numbers, `{"score": 6}`. Floats that have no last digit are rounded,
-                which the type of their column says; they have sums and means then.
-            widths: bits of columns of numbers, `{"age": 8}`; narrower ones have smaller and faster proofs.
-            quiet: no progress bar.
+            name: the public name of the dataset; by default the variable that holds the frame.
+            scales: decimal places of numeric columns, such as `{"score": 6}`. Floats are rounded to them, so that sums
+                and means can be proven. The column's type records the rounding.
+            widths: bit widths of numeric columns, such as `{"age": 8}`. Narrower columns give smaller and faster
+                proofs.
+            quiet: hide the progress bar.
 
         Raises:
-            ZkpError: a column cannot be committed, or a file cannot be written; the sentence says which.
+            ZkpError: a column cannot be committed, or a file cannot be written.
+
+        Examples:
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = df.zkp.commit("loans", widths={"age": 8})
+            >>> dataset.name, dataset.n_rows
+            ('loans', 3)
         """
         from zkp_nb.notebook import session
 
@@ -90,19 +102,27 @@ class ZkpAccessor:
         quiet: bool = False,
         dry_run: bool = False,
     ) -> Receipt | Disclosure:
-        """Proves claims about this frame, or, without any, how it came to be.
+        """Returns a receipt that proves claims about this frame or, without claims, how it was derived.
 
         Args:
-            claims: such as `zkp.mean("income")`; none to find out how the frame was made.
-            parents: a frame, or a list of them, to look for its origin among; by default those that the notebook's code
-                made it from, and where it names none that is committed, all that are.
-            name: what its record calls it, where it is committed now.
-            quiet: no progress bar.
-            dry_run: log and prove nothing, and return what the receipt would disclose.
+            claims: such as `zkp.mean("income")`.
+            parents: the frame or frames that it may be derived from. By default the committed frames that the
+                notebook's code used, or else all committed frames.
+            name: the public name of the dataset, if this call commits it.
+            quiet: hide the progress bar.
+            dry_run: prove and log nothing, and return what the receipt would disclose.
 
         Raises:
             StatementFalse: a claim does not hold for the data.
-            ZkpError: see there.
+            ZkpError: any other failure; the message names the cause.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> adults = loans[loans.age >= 18]
+            >>> print(adults.zkp.prove(zkp.filter("age >= 18"), parents=loans))
+            `adults` is exactly the rows of `loans` with age >= 18, in any order. [proven]
+            >>> adults.zkp.prove(zkp.mean("age"), dry_run=True).steps
+            ('mean',)
         """
         from zkp_nb.notebook import session
 
@@ -119,32 +139,48 @@ class ZkpAccessor:
         return session.dry_run(proving) if dry_run else proving()
 
     def save_opening(self, path: str | PathLike[str], *, quiet: bool = False) -> Path:
-        """Writes what lets whoever is given this table see that it is the committed one.
+        """Writes the opening of this frame's commitment and returns its path.
 
-        They check with `zkp verify RECEIPT --table FILE --opening PATH`. Give it to those who may see the table, and
-        to nobody else: it lets guesses about the table be tried.
+        With it, a recipient of the table can check that it is the committed one: `zkp verify RECEIPT --table FILE
+        --opening PATH`. Share it only with people who may see the table, because it lets its holder test guesses about
+        the content.
 
         Args:
-            path: `.opening` is added to a name without a suffix.
-            quiet: no progress bar.
+            path: `.opening` is added if the name has no suffix.
+            quiet: hide the progress bar.
 
         Raises:
-            StatementError: the frame was never committed here.
+            StatementError: the frame was never committed in this project.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = loans.zkp.commit()
+            >>> opening = loans.zkp.save_opening("loans")
+            >>> zkp.verify(dataset.receipt, table=loans, opening=opening).ok
+            True
         """
         from zkp_nb.notebook import session
 
         return session.opening(self._frame, quiet=quiet).save(path)
 
     def adopt(self, receipt: str | PathLike[str], opening: str | PathLike[str]) -> Dataset:
-        """Takes up this frame as the table that somebody else committed and gave you: proofs then start from theirs.
+        """Returns this frame as the dataset that someone else committed, so that your proofs continue from theirs.
 
         Args:
-            receipt: a `.zkp` file of theirs that speaks of the table.
+            receipt: their `.zkp` file, which names the table.
             opening: the `.opening` file that came with the table.
 
         Raises:
-            ReceiptError: it is not that table, or the receipt does not hold.
-            SetupError: it was committed under another set-up.
+            ReceiptError: the frame is a different table, or the receipt is invalid.
+            SetupError: the table was committed under another trusted setup.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> owner = zkp.Project("owner")
+            >>> receipt = owner.commit(loans, "loans").receipt.save("loans.zkp")
+            >>> opening = owner.opening(loans).save("loans.opening")
+            >>> loans.zkp.adopt(receipt, opening).id == owner.dataset(loans).id
+            True
         """
         from zkp_nb.notebook import session
 
@@ -152,10 +188,16 @@ class ZkpAccessor:
             return session.project().adopt(self._frame, receipt, opening)
 
     def history(self) -> list[Receipt]:
-        """Every receipt that names this frame's content, oldest first.
+        """Returns every receipt that names this frame's content, oldest first.
 
         Raises:
-            StatementError: the frame was never committed here.
+            StatementError: the frame was never committed in this project.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = loans.zkp.prove(zkp.sum("age"))
+            >>> [each.status for each in loans.zkp.history()]
+            ['committed', 'proven']
         """
         from zkp_nb.notebook import session
 
@@ -163,10 +205,16 @@ class ZkpAccessor:
             return session.project().history(self._frame)
 
     def graph(self) -> GraphView:
-        """What this frame came from and what came from it, as a graph that can be shown.
+        """Returns the provenance graph of this frame's ancestors and descendants. A notebook draws it.
 
         Raises:
-            StatementError: the frame was never committed here.
+            StatementError: the frame was never committed in this project.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = loans.zkp.commit()
+            >>> print(loans.zkp.graph())
+            ● loans [committed] Nothing is said about its origin.
         """
         from zkp_nb.notebook import session
 
@@ -174,10 +222,15 @@ class ZkpAccessor:
 
 
 def of(table: object) -> ZkpAccessor:
-    """What `df.zkp` is to a frame of pandas or polars, for any other table: `zkp.of(dataset).commit()`.
+    """Returns the `df.zkp` accessor for a table that is not a pandas or polars frame.
 
     Args:
-        table: dataset of Hugging Face or pyarrow, Arrow table, relation of DuckDB, or whatever else exports Arrow.
+        table: a Hugging Face or pyarrow dataset, an Arrow table, a DuckDB relation, or any object that exports Arrow.
+
+    Examples:
+        >>> import pyarrow as pa
+        >>> zkp.of(pa.table({"age": [17, 40, 65]})).commit("loans").n_rows
+        3
     """
     return ZkpAccessor(table)
 

@@ -61,7 +61,14 @@ class ZkpMagics(Magics):
     @argument("-q", "--quiet", action="store_true", help="no progress bar")
     @line_magic
     def zkp_commit(self, line: str) -> Dataset:
-        """Commit a frame and log its record: `%zkp_commit loans`."""
+        """Commits a frame, logs its record and returns the dataset.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = %zkp_commit loans --width age=8
+            >>> dataset.name, dataset.n_rows
+            ('loans', 3)
+        """
         given = _read(self.zkp_commit, line)
         frame = self._variable(given.frame)
         name = unquoted(given.name) if given.name else given.frame
@@ -83,10 +90,17 @@ class ZkpMagics(Magics):
     @argument("--dry-run", action="store_true", help="log nothing, and show what the receipt would disclose")
     @line_magic
     def zkp_prove(self, line: str) -> Receipt | Disclosure:
-        """Prove how a frame came to be, or claims about it.
+        """Returns a receipt that proves how a frame was derived, or claims about it.
 
-        `%zkp_prove adults` finds the parent and the strongest statement that holds. `%zkp_prove train test`
-        proves a split. `%zkp_prove adults mean("income")` proves a fact.
+        `%zkp_prove adults` finds the parent and the strongest statement that holds. `%zkp_prove train test` proves a
+        split. `%zkp_prove adults mean("income")` proves a fact.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> adults = loans[loans.age >= 18]
+            >>> receipt = %zkp_prove adults --from loans --where "age >= 18"
+            >>> receipt.exact
+            True
         """
         given = _read(self.zkp_prove, line)
         names = [word for word in given.words if "(" not in word]
@@ -126,7 +140,15 @@ class ZkpMagics(Magics):
     )
     @line_magic
     def zkp_verify(self, line: str) -> Verdict:
-        """Check a receipt again, as somebody else would: `%zkp_verify adults.zkp`."""
+        """Verifies a receipt as a third party would, and returns the verdict.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> path = loans.zkp.prove(zkp.sum("age")).save("sum.zkp")
+            >>> verdict = %zkp_verify sum.zkp
+            >>> verdict.ok
+            True
+        """
         given = _read(self.zkp_verify, line)
         found = self._shell.user_ns.get(given.receipt)
         receipt = found.receipt if isinstance(found, Dataset) else found
@@ -151,7 +173,15 @@ class ZkpMagics(Magics):
     @argument("limit", nargs="?", type=int, default=50, help="how many entries, the newest first")
     @line_magic
     def zkp_log(self, line: str) -> LogView:
-        """Show the newest entries of the log: `%zkp_log 20`."""
+        """Returns the newest entries of the log.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = %zkp_commit loans
+            >>> log = %zkp_log 20
+            >>> print(log)
+            0  ● `loans` is committed: 3 rows, 1 column. [committed]
+        """
         given = _read(self.zkp_log, line)
         if given.limit < 1:
             raise ZkpError("The number of entries to show must be at least 1.")
@@ -162,7 +192,18 @@ class ZkpMagics(Magics):
     @argument("switch", nargs="?", choices=("on", "off", "status", "wait"), default="status")
     @line_magic
     def zkp_track(self, line: str) -> TrackingStatus:
-        """Follow frames from cell to cell: `%zkp_track on`, `off`, `status`; `wait` until all is proven."""
+        """Controls tracking, which proves each cell's changes in the background, and returns its status.
+
+        `wait` blocks until every step found so far is logged.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> status = %zkp_track on
+            >>> %zkp_track wait
+            Tracking is on: 1 committed.
+            >>> %zkp_track off
+            Tracking is off: 1 committed.
+        """
         switch = _read(self.zkp_track, line).switch
         tracking = tracker(self._shell)
         {"on": tracking.start, "off": tracking.stop, "wait": tracking.wait}.get(switch, lambda: None)()
@@ -173,7 +214,16 @@ class ZkpMagics(Magics):
     @argument("result", nargs="?", help="variable that gets the result")
     @cell_magic
     def zkp_sql(self, line: str, cell: str) -> object:
-        """Run the cell as a SQL query over the notebook's frames: `%%zkp_sql result`."""
+        """Runs the cell as a SQL query over the notebook's frames and returns the result.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> %%zkp_sql adults
+            ... SELECT * FROM loans WHERE age >= 18
+               age
+            0   40
+            1   65
+        """
         name = _read(self.zkp_sql, line).result
         if name is not None and not name.isidentifier():
             raise ZkpError(f"{name} is not a valid variable name.", todo="Write %%zkp_sql result.")
@@ -187,7 +237,15 @@ class ZkpMagics(Magics):
     @argument("frame", nargs="?", help="variable; the graph shows what it came from and what came from it")
     @line_magic
     def zkp_graph(self, line: str) -> GraphView:
-        """Show where frames came from: `%zkp_graph`, or `%zkp_graph adults`."""
+        """Returns the provenance graph of the project, or of one frame.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = %zkp_commit loans
+            >>> graph = %zkp_graph loans
+            >>> print(graph)
+            ● loans [committed] Nothing is said about its origin.
+        """
         given = _read(self.zkp_graph, line)
         return self._shown(session.graph(None if given.frame is None else self._variable(given.frame)))
 

@@ -92,11 +92,17 @@ def connect(
     prover: Literal["local", "remote"] = "local",
     tell: Callable[[str], object] = print,
 ) -> Project:
-    """From here on this session's ledger is that of a server; see `Project.connect`.
+    """Switches this session to a server's ledger and returns the project. See `Project.connect` for the arguments.
 
     Raises:
-        LedgerError: the server cannot be reached or refuses.
-        LedgerInconsistent: it shows another log than before, or one that shrank or forked.
+        LedgerError: the server is unreachable or refuses the request.
+        LedgerInconsistent: its log was replaced, shrank or forked since the last connection.
+
+    Examples:
+        >>> project = zkp.connect(url, token)
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> loans.zkp.commit().receipt.ledger_id == project.ledger_id
+        True
     """
     registration.refresh()
     connected = _read_by_code(Project.connect(url, token, prover=prover, tell=tell))
@@ -110,12 +116,18 @@ def connect(
 
 
 def set_disclosure(*, label_rows: int = Policy.label_rows, publish: Collection[str] = ()) -> Policy:
-    """Sets what this session may publish from here on; without arguments, the defaults. See docs/disclosure.md.
+    """Sets what this session may publish from now on, and returns the policy. No arguments restore the defaults.
+
+    See docs/disclosure.md.
 
     Args:
-        label_rows: a value that at least this many rows share is a label, and may be shown.
-        publish: "code" logs the full source of asserted steps; "values" lets private cell values appear in
-            statements and names.
+        label_rows: a value that occurs in at least this many rows counts as a label and may be published.
+        publish: "code" logs the full source of asserted steps; "values" allows private cell values in statements and
+            names.
+
+    Examples:
+        >>> zkp.set_disclosure(label_rows=50).label_rows
+        50
     """
     policy = Policy(label_rows, publish)
     # Steps that tracking has found but not yet logged were run under the old settings.
@@ -127,7 +139,15 @@ def set_disclosure(*, label_rows: int = Policy.label_rows, publish: Collection[s
 
 
 def reveal(receipt: AnyReceipt) -> RevealedSource:
-    """The source code of an asserted step, from this session's vault; see `Project.reveal`."""
+    """Returns the source code of an asserted step from this session's vault; see `Project.reveal`.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> mixed = loans.assign(age=loans.age**5 % 97)
+        >>> receipt = zkp.Project.open().prove(mixed, parents=loans, code="mixed = scramble(loans)")
+        >>> zkp.reveal(receipt).code
+        'mixed = scramble(loans)'
+    """
     with lock:
         return project().reveal(receipt)
 

@@ -109,23 +109,28 @@ def is_project(folder: Path) -> bool:
 
 
 class Project:
-    """Vault, ledger and the session's known tables, in one folder.
+    """A folder with a vault and a ledger, and the tables committed to them in this session.
 
     Args:
-        folder: made on first use, readable by its owner alone; holds nothing else.
+        folder: created on first use and readable only by its owner. It must hold nothing else.
         prover: where proofs are made; by default in this process.
         ledger: where they are logged; by default in the folder.
 
     Attributes:
-        variable_of: the variable that holds a frame, None where that is not known. Records call a frame so that
-            is committed without a name, such as a parent.
-        written_of: what the user wrote in the code that made a variable's value; nothing where no code is known.
-        parentage: knows which tables a frame may have come from.
-        published: models that claims told this ledger's readers since the project was opened.
+        variable_of: returns the variable that holds a frame, or None. It names frames committed without a name.
+        written_of: returns the literals that the user wrote in the code that produced a variable.
+        parentage: finds the tables that a frame may be derived from.
+        published: the models that claims have disclosed since the project was opened.
 
     Raises:
-        VaultError, LedgerError: the folder's files cannot be opened or are damaged, or it holds other things.
-        LedgerInconsistent: the ledger is not the one that was seen here before.
+        VaultError, LedgerError: the folder's files cannot be opened or are damaged, or it holds other files.
+        LedgerInconsistent: the ledger is not the one seen here before.
+
+    Examples:
+        >>> project = zkp.Project("audit")
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> print(project.prove(loans, [zkp.sum("age")], name="loans"))
+        The sum of age in `loans` is 122. [proven]
     """
 
     def __init__(
@@ -151,10 +156,15 @@ class Project:
 
     @classmethod
     def open(cls, folder: str | Path | None = None) -> Project:
-        """The project in `folder`, in `$ZKP_NB_PROJECT`, or in `.zkp` of the working directory.
+        """Returns the project in `folder`, else in `$ZKP_NB_PROJECT`, else in `.zkp` in the working directory.
 
-        Where `$ZKP_NB_SERVER` names a server, the project is on its ledger, with the token `$ZKP_NB_TOKEN` and
-        the prover `$ZKP_NB_PROVER`; see `connect`.
+        If `$ZKP_NB_SERVER` is set, the project uses that server's ledger, with the token `$ZKP_NB_TOKEN` and the prover
+        `$ZKP_NB_PROVER`; see `connect`.
+
+        Examples:
+            >>> project = zkp.Project.open()
+            >>> project.folder.name
+            '.zkp'
         """
         server = os.environ.get("ZKP_NB_SERVER")
         if not server:
@@ -172,18 +182,23 @@ class Project:
         folder: str | Path | None = None,
         tell: Callable[[str], object] = print,
     ) -> Project:
-        """A project on the ledger of a server; openings stay in the local folder's vault.
+        """Returns a project that logs to a server's ledger. Openings stay in the local vault.
 
         Args:
-            url: of the server, "https://ledger.example.org".
-            token: a JWT or an API key; None where the server lets everybody read.
+            url: the server's address, such as "https://ledger.example.org".
+            token: a JWT or an API key; None for a server that allows anonymous reading.
             prover: "local", or "remote" to prove on the server, which then sees the rows.
-            folder: as for `open`.
-            tell: is given one sentence before the first rows are uploaded.
+            folder: as in `open`.
+            tell: called with a notice before the first rows are uploaded.
 
         Raises:
-            LedgerError: the server cannot be reached or refuses, or there is no such prover.
-            LedgerInconsistent: it shows another log than before, or one that shrank or forked.
+            LedgerError: the server is unreachable or refuses the request, or `prover` is unknown.
+            LedgerInconsistent: its log was replaced, shrank or forked since the last connection.
+
+        Examples:
+            >>> project = zkp.Project.connect(url, token)
+            >>> project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans").receipt.verify().ok
+            True
         """
         if prover not in ("local", "remote"):
             raise LedgerError(f"There is no prover {prover!r}.", todo='Choose "local" or "remote".')
@@ -204,7 +219,7 @@ class Project:
 
     @property
     def policy(self) -> Policy:
-        """What may be published beyond the user's literals and claims; it can be replaced."""
+        """The disclosure policy: what may be published beyond the user's literals and claims. It can be assigned."""
         return self._gate.policy
 
     @policy.setter
@@ -212,7 +227,14 @@ class Project:
         self._gate.policy = policy
 
     def origin_of_setup(self, srs_id: str) -> Origin:
-        """Who made a set-up; one of which nothing is known here is its maker's own."""
+        """Returns who made a trusted setup; "dev" for one that is unknown here.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> dataset = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.origin_of_setup(dataset.record.srs_id)
+            'dev'
+        """
         key = self._key_of(srs_id)
         return "dev" if key is None else origin_of(key)
 
@@ -227,7 +249,14 @@ class Project:
         return self._ledger.id
 
     def close(self) -> None:
-        """Releases the files."""
+        """Closes the vault, the ledger and the prover.
+
+        Examples:
+            >>> zkp.Project("audit").close()
+            >>> project = zkp.Project("audit")  # it can be opened again
+            >>> project.log()
+            []
+        """
         for part in (self._prover, self._ledger, self._vault, self._logs):
             part.close()
 
@@ -243,22 +272,29 @@ class Project:
         written: Written | None = None,
         progress: Progress | None = None,
     ) -> Dataset:
-        """Commits a frame and logs its record. Content that is known already is not committed twice.
+        """Commits a frame, logs its record and returns the dataset. Content is never committed twice.
 
         Args:
-            frame: pandas or polars DataFrame, or an Arrow table.
-            name: what the record calls it; by default the variable that holds it. Where another content has that
-                name, its next version: "loans, version 2". Where there is no variable, "data", "data 2" and so on.
-            scales: decimal places of columns of numbers. Floats that have no last digit are rounded, which the type
-                of their column says; they have sums and means then.
-            widths: bits of columns of numbers (8, 16, 32, or a name such as "uint16"); everybody may see them,
-                and narrower columns have smaller and faster proofs.
-            written: what the user wrote in the code that made the frame; by default what `written_of` says.
+            frame: a pandas or polars DataFrame, or an Arrow table.
+            name: the public name; by default the variable that holds the frame, or else "data", "data 2" and so on. A
+                name that other content has gets a version: "loans, version 2".
+            scales: decimal places of numeric columns. Floats are rounded to them, so that sums and means can be proven.
+                The column's type records the rounding.
+            widths: bit widths of numeric columns (8, 16, 32, or a name such as "uint16"). They are public. Narrower
+                columns give smaller and faster proofs.
+            written: the literals in the code that produced the frame; by default from `written_of`.
             progress: see `zkp_nb.progress`.
 
         Raises:
-            TableError: a column cannot be committed; the sentence names it.
-            SetupError, VaultError, LedgerError: see there. Nothing is lost: run it again.
+            TableError: a column cannot be committed; the message names it.
+            SetupError, VaultError, LedgerError: the trusted setup or the storage failed. It is safe to retry.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans").name
+            'loans'
+            >>> project.commit(pd.DataFrame({"age": [40, 65]}), "loans").name
+            'loans, version 2'
         """
         self._tables.make_room()
         dataset = self._dataset(*self._commit(frame, name, scales, widths, progress, written))
@@ -315,17 +351,34 @@ class Project:
         return replace(content, table=public, known=known)
 
     def dataset(self, frame: object) -> Dataset | None:
-        """The committed dataset with this frame's content, None where there is none; of several that of the variable
-        that holds the frame, else the newest.
+        """Returns the committed dataset with this frame's content, or None.
+
+        If there are several, it is the one of the variable that holds the frame, or else the newest.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> project.dataset(df) is None
+            True
+            >>> project.commit(df, "loans").id == project.dataset(df).id
+            True
         """
         record = self._tables.find(frame, self.variable_of(frame))
         return None if record is None else self._dataset(record)
 
     def opening(self, frame: object, progress: Progress | None = None) -> Opening:
-        """What lets whoever is given a committed frame, or the frame of a dataset, see that it is the committed one.
+        """Returns the opening of a frame or dataset, with which a recipient can check the table against its
+        commitment.
 
         Raises:
-            StatementError: the frame was never committed here.
+            StatementError: the frame was never committed in this project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = project.commit(df, "loans").receipt
+            >>> zkp.verify(receipt, table=df, opening=project.opening(df)).ok
+            True
         """
         if isinstance(frame, Dataset):
             dataset_id = self._resolve(frame)
@@ -341,15 +394,22 @@ class Project:
         )
 
     def adopt(self, frame: object, receipt: AnyReceipt, opening: AnyOpening) -> Dataset:
-        """Takes up a frame as the dataset that somebody else committed: what is proven here then starts from theirs.
+        """Returns a frame as the dataset that someone else committed, so that proofs here continue from theirs.
 
         Args:
-            receipt: of theirs, which names the dataset: a `.zkp` file, its bytes, or an object.
+            receipt: their receipt that names the dataset: a `.zkp` file, its bytes, or an object.
             opening: the `.opening` file that came with the frame.
 
         Raises:
-            ReceiptError: the receipt does not hold, or the frame is not the table that it speaks of.
-            SetupError: it was committed under another set-up, so that nothing can be proven about it here.
+            ReceiptError: the receipt is invalid, or the frame is not the table that it names.
+            SetupError: the table was committed under another trusted setup.
+
+        Examples:
+            >>> theirs, ours = zkp.Project("theirs"), zkp.Project("ours")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = theirs.commit(df, "loans")
+            >>> ours.adopt(df, dataset.receipt, theirs.opening(df)).id == dataset.id
+            True
         """
         # Read once: what is taken up is what was checked, even where somebody writes to the files meanwhile.
         file, held = read_receipt(receipt), Opening.read(opening)
@@ -366,8 +426,15 @@ class Project:
         return self._dataset(record)
 
     def values(self, dataset_id: str, column: str) -> npt.NDArray[np.float64] | list[str | None] | None:
-        """The numbers of a column, NaN where null, or its texts, where these are few; None where it has others, or they
-        are not at hand.
+        """Returns a committed column: floats with NaN for null, or strings if it has few distinct ones.
+
+        The result is None for other columns, and for a table that is not in memory.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> dataset = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.values(dataset.id, "age")
+            array([17., 40., 65.])
         """
         columns = self._tables[dataset_id].table.columns if dataset_id in self._tables else ()
         found = next((each for each in columns if each.name == column), None)
@@ -378,7 +445,16 @@ class Project:
         return found.known_texts() if found.type.kind == "text" else None
 
     def ids_of(self, digest: bytes) -> list[str]:
-        """Ids of the datasets with the content of this digest, also of those whose proof is still being made."""
+        """Returns the ids of the datasets with this content digest, including those whose proof is in progress.
+
+        Examples:
+            >>> from zkp_nb.table import from_frame
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = project.commit(df, "loans")
+            >>> project.ids_of(from_frame(df).digest) == [dataset.id]
+            True
+        """
         return self._vault.datasets_of(digest)
 
     def _dataset(self, record: DatasetRecord, seconds: float | None = None) -> Dataset:
@@ -423,30 +499,38 @@ class Project:
         dry_run: bool = False,
         progress: Progress | None = None,
     ) -> Receipt | Disclosure:
-        """Proves claims about a frame, or how it came to be.
+        """Returns a receipt that proves claims about a frame or, without claims, how it was derived.
 
         Args:
-            frame: the frame; committed first where it is not known.
-            claims: what is claimed; empty to find the strongest statement that holds between the frame and
-                one of its parents, or several from step to step. Where none holds, the change is logged as
-                asserted. Of a frame without parents it is proven that it conforms to its schema.
-            name: for the frame's record, where it is committed now.
-            parents: a frame or dataset, or a list of them, to look for the origin among; by default those that the
-                notebook's code made the frame from, and where it says nothing of them, all that this session knows.
-            chosen: ids of the parents that rows and columns are known to be chosen from; by default all that are named,
-                or those that the code names so. Of any other parent a choice is proven only where the rows tell it:
-                few rows, or rows that repeat the same values, may be there by chance.
-            hints: statements to try when the origin is looked for; each is checked against the data.
-            code: the code that made the frame. For an asserted change it goes to the vault, and its shape to the log.
-            written: what the user wrote in that code; other constants may be public only if they are labels or
-                aggregates. By default the constants of the hints.
-            dry_run: log and prove nothing, and return what the receipt would disclose.
+            frame: committed first if it is new.
+            claims: if empty, the strongest statement or chain of statements that links the frame to a parent is proven.
+                If there is none, the change is logged as asserted. A frame without parents is proven to conform to its
+                schema.
+            name: the public name of the dataset, if this call commits it.
+            parents: the frames or datasets that it may be derived from. By default those that the notebook's code used,
+                or else all that this session knows.
+            chosen: ids of the parents that rows and columns are known to be selected from; by default those in
+                `parents`, or those that the code selects from. For any other parent, a selection is proven only if the
+                match is unlikely to be a coincidence.
+            hints: claims to try in the search; each is checked against the data.
+            code: the code that produced the frame. For an asserted change, the vault keeps it and the log gets it with
+                literals masked.
+            written: the literals in that code; by default the constants of the hints. Other constants are published
+                only if they are labels or aggregates.
+            dry_run: prove and log nothing, and return what the receipt would disclose.
             progress: see `zkp_nb.progress`.
 
         Raises:
             StatementFalse: a claim does not hold.
-            StatementError: a claim cannot be made about this frame.
-            TableError, SetupError, LedgerError: see there.
+            StatementError: a claim does not apply to this frame.
+            TableError, SetupError, LedgerError: as in `commit`.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> loans = project.commit(df, "loans")
+            >>> print(project.prove(df[df.age >= 18], [zkp.filter("age >= 18")], name="adults", parents=loans))
+            `adults` is exactly the rows of `loans` with age >= 18, in any order. [proven]
         """
         if dry_run:
             with self.dry_run() as dry:
@@ -520,8 +604,17 @@ class Project:
 
     @contextmanager
     def dry_run(self) -> Iterator[Project]:
-        """A throwaway copy of this project, to see what receipts would disclose. Nothing that it does is kept, and
-        its receipts have no valid proofs.
+        """Yields a temporary copy of this project, for previewing what receipts would disclose.
+
+        Nothing done in the copy is kept, and its receipts have no valid proofs.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> with project.dry_run() as dry:
+            ...     dry.prove(pd.DataFrame({"age": [17, 40, 65]}), [zkp.mean("age")]).disclosed.steps
+            ('mean',)
+            >>> project.log()
+            []
         """
         with throwaway(self._vault, self.folder) as (vault, ledger):
             dry = copy.copy(self)
@@ -671,11 +764,16 @@ class Project:
     # -- looking back -------------------------------------------------------------------------
 
     def history(self, frame: object) -> list[Receipt]:
-        """Every receipt that names this frame's content, in whatever types it was committed, oldest first; or those
-        that name this dataset.
+        """Returns every receipt that names a dataset, or a frame's content under any column types, oldest first.
 
         Raises:
-            StatementError: the frame was never committed here.
+            StatementError: the frame was never committed in this project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> [each.status for each in project.history(loans)]
+            ['committed']
         """
         ids = [frame.id] if isinstance(frame, Dataset) else self._tables.datasets_of(frame)
         if not ids:
@@ -686,7 +784,16 @@ class Project:
         return [self._receipt(index) for index in sorted(found)]
 
     def log(self, limit: int = 50) -> list[LogLine]:
-        """The newest entries of the ledger, newest first; one that this version cannot read says so."""
+        """Returns the latest entries of the ledger, newest first.
+
+        An entry that this version cannot read has the status "unreadable".
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> [(line.index, line.status) for line in project.log()]
+            [(0, 'committed')]
+        """
         lines = listing(self._ledger, max(0, self._ledger.size - limit), limit, self._log_line)
         return [
             LogLine(each.index, each.logged_at, "unreadable", each.reason)
@@ -703,28 +810,59 @@ class Project:
         return LogLine(logged.index, logged.logged_at, status_of(entry), sentence_of(entry, records), exact)
 
     def receipt(self, index: int) -> Receipt:
-        """The receipt of an entry of the ledger.
+        """Returns the receipt of the ledger entry at an index.
 
         Raises:
             LedgerError: there is no such entry.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.receipt(loans.index).status
+            'committed'
         """
         return self._receipt(index)
 
     def reveal(self, receipt: AnyReceipt) -> RevealedSource:
-        """The source code of an asserted step, with the salt that lets a reader check it against the receipt.
+        """Returns the source code of an asserted step, with the salt that lets a reader check it against the
+        receipt.
 
         Raises:
             ReceiptError: the receipt has no hidden source code.
             VaultError: it was made in another project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = project.prove(df**5 % 97, parents=df, code="out = df**5 % 97")
+            >>> project.reveal(receipt).code
+            'out = df**5 % 97'
         """
         return self._gate.reveal(read_receipt(receipt).entry)
 
     def source_of(self, receipt: Receipt) -> str | None:
-        """The source code of an asserted step; None for any other receipt, or one of another project."""
+        """Returns the source code of an asserted step; None for any other receipt, or one from another project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = project.prove(df**5 % 97, parents=df, code="out = df**5 % 97")
+            >>> receipt.status, project.source_of(receipt)
+            ('asserted', 'out = df**5 % 97')
+        """
         return self._gate.source_of(receipt.file.entry)
 
     def hidden_columns(self, dataset: Dataset) -> dict[str, str]:
-        """The real names of a dataset's hidden columns, by the names in its record. They are private."""
+        """Returns the private names of a dataset's hidden columns, keyed by their public aliases.
+
+        A column name is hidden if it would disclose a cell value, as after a pivot on a private column.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.hidden_columns(loans)
+            {}
+        """
         return {alias: real for real, alias in self._gate.naming_of(dataset.id).hidden.items()}
 
     def _receipt(self, index: int, **seconds: float | None) -> Receipt:

@@ -22,15 +22,22 @@ def trace(
     verifier: Verifier = "auto",
     ledger_keys: Collection[str] = (),
 ) -> Trace:
-    """Verifies receipts, offline and without the data, and says where the tables that they speak of came from.
+    """Verifies receipts, offline and without the data, and returns the provenance of their tables.
 
     Args:
-        receipts: paths of receipts or of folders that hold some, receipt objects, or several of these;
-            or receipts by the names under which they shall be spoken of.
-        verifier, ledger_keys: as for `zkp_nb.verify`.
+        receipts: one or several receipt objects, paths of receipts or folders of receipts; or a mapping from display
+            names to receipts.
+        verifier, ledger_keys: as in `zkp_nb.verify`.
 
     Raises:
-        ReceiptError: a folder holds no receipts.
+        ReceiptError: a folder contains no receipts.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> adults = loans[loans.age >= 18]
+        >>> path = adults.zkp.prove(zkp.filter("age >= 18"), parents=loans).save("adults.zkp")
+        >>> zkp.trace("adults.zkp").came_from("adults", "loans").ok
+        True
     """
     if isinstance(receipts, Mapping):
         given = dict(receipts)

@@ -28,11 +28,11 @@ Origin = Callable[[str], ProvenanceEdge | None]
 
 @dataclass(frozen=True)
 class Checked:
-    """A receipt, and what a verifier says about it.
+    """A receipt and its verdict.
 
     Attributes:
-        name: its path, or its place among those that were given.
-        file: what it holds; None where it does not verify, as nothing in it counts then.
+        name: its path, or its position among the given receipts.
+        file: its content; None if it does not verify.
     """
 
     name: str
@@ -42,13 +42,13 @@ class Checked:
 
 @dataclass(frozen=True)
 class Table:
-    """A table that receipts speak of.
+    """A table that receipts name.
 
     Attributes:
-        name: what its owner calls it; where others are called the same, with digits of its id.
-        parents: ids of the tables that it came from; empty where nothing is said of that: it is a source.
-        steps: how it came from them, the first one first. What stands between two steps was made for a proof alone.
-        facts: what else is said about it.
+        name: its owner's name for it, followed by digits of its id if several tables share the name.
+        parents: ids of the tables it was derived from; empty for a source.
+        steps: the derivation, in order. Tables between two steps are intermediate tables made for a proof.
+        facts: other statements about it.
     """
 
     id: str
@@ -60,12 +60,12 @@ class Table:
 
     @property
     def rows(self) -> int:
-        """How many it has."""
+        """The number of rows."""
         return self.record.n_rows
 
     @property
     def grade(self) -> Literal["committed", "asserted", "weak", "proven"]:
-        """How far its own steps are shown; "proven" only if all are exact."""
+        """How well its own steps are established; "proven" only if all are exact."""
         if not self.steps:
             return "committed"
         if not all(each.proven for each in self.steps):
@@ -75,15 +75,22 @@ class Table:
 
 @dataclass(frozen=True)
 class Answer:
-    """Whether a table came from others.
+    """The result of `Trace.came_from`. It is truthy if `ok` is.
 
     Attributes:
-        ok: it did, from them alone, and every step is proven.
-        sentence: the answer in words.
-        tables: those on the way, each after those that it came from.
-        begins: ids of those that were named, of which it does not matter where they came from.
-        exact: it is ok, and every step is proven and exact: none left the prover a choice of rows or values.
-        assumptions: column types that the receipts of these steps rely on without proving them; see `Verdict`.
+        ok: the table was derived from the sources alone, and every step is proven.
+        sentence: the answer in plain English.
+        tables: the tables along the derivation, parents first.
+        begins: ids of the sources that were named; their own origin is not examined.
+        exact: `ok`, and no step left the prover a choice of rows or values.
+        assumptions: column types that these steps rely on without proving them; see `Verdict`.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> first = loans.head(2)
+        >>> answer = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans)).came_from("first", "loans")
+        >>> answer.ok, answer.exact
+        (True, True)
     """
 
     ok: bool
@@ -102,13 +109,20 @@ class Answer:
 
 @dataclass(frozen=True, eq=False)
 class Trace:
-    """How tables hang together, by receipts that were verified.
+    """The provenance graph that a set of verified receipts establishes.
 
     Attributes:
-        receipts: all that were given, those that do not verify among them.
-        records: of every table that the others speak of, by id.
-        names: what the tables are called here, by id: where two have one name, with digits of their ids.
-        order: what is said of them.
+        receipts: all given receipts, including those that do not verify.
+        records: the record of each table that a valid receipt names, by id.
+        names: display names by id. Tables that share a name get digits of their ids.
+        order: the statements about the tables.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> first = loans.head(2)
+        >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+        >>> [each.name for each in trace.sources], [each.name for each in trace.results]
+        (['loans'], ['first'])
     """
 
     receipts: tuple[Checked, ...]
@@ -124,31 +138,38 @@ class Trace:
 
     @property
     def ok(self) -> bool:
-        """Whether every receipt verifies, and every step has a proof against which nothing speaks."""
+        """Whether every receipt verifies, and every step is proven and uncontested."""
         return not words.complaint(self)
 
     @cached_property
     def tables(self) -> tuple[Table, ...]:
-        """Every table, after those that it came from. Tables that were made for a proof alone are steps."""
+        """All tables, parents first. Intermediate tables made for a proof are folded into steps."""
         parents = {parent for change in self.order.origins.values() for parent in change.inputs}
         return self._tables(self.order, [each for each in self.records if each not in parents])
 
     @property
     def sources(self) -> tuple[Table, ...]:
-        """The tables of whose origin nothing is said."""
+        """The tables whose origin no receipt states."""
         return tuple(each for each in self.tables if not each.steps)
 
     @property
     def results(self) -> tuple[Table, ...]:
-        """The tables that came from others, and from which nothing came."""
+        """The derived tables from which nothing else was derived."""
         parents = {parent for each in self.tables for parent in each.parents}
         return tuple(each for each in self.tables if each.steps and each.id not in parents)
 
     def table(self, name: str) -> Table:
-        """The table of a name, or whose id begins with at least 16 digits: one with the same 8 is made in minutes.
+        """Returns the table with this name, id or id prefix.
+
+        A prefix needs at least 16 digits, because a table that matches 8 can be forged in minutes.
 
         Raises:
-            ZkpError: there is none, or there are several.
+            ZkpError: no table matches, or several do.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> zkp.trace(loans.zkp.commit().receipt).table("loans").rows
+            3
         """
         whole = [each for each in self.tables if each.id == name]
         digits = len(name) >= words.SHORT and re.fullmatch("[0-9a-f]+", name)
@@ -174,15 +195,22 @@ class Trace:
         )
 
     def came_from(self, table: str, *sources: str, allow_asserted: bool = False) -> Answer:
-        """Whether a table came from others, and from nothing else.
+        """Returns whether a table was derived from the given sources and nothing else.
 
         Args:
             table: its name or id.
-            sources: names or ids; by default the sources to which receipts lead back.
-            allow_asserted: take steps for granted that are only asserted, and rows that were appended.
+            sources: names or ids; by default the sources that the receipts lead back to.
+            allow_asserted: accept asserted steps and appended rows.
 
         Raises:
-            ZkpError: a name is unknown, or fits several tables.
+            ZkpError: a name is unknown or matches several tables.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> trace.came_from("first", "loans").ok, trace.came_from("loans", "first").ok
+            (True, False)
         """
         wanted, named = self.table(table).id, tuple(self.table(each).id for each in sources)
         order = self.order
@@ -216,16 +244,32 @@ class Trace:
         return {each.name: each.verdict.assumptions for each in self.receipts}
 
     def above(self, table: str) -> tuple[str, ...]:
-        """Ids of a table and all that it came from."""
+        """Returns the ids of a table's ancestors and its own, parents first. `table` is an id.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> [trace.names[each] for each in trace.above(trace.table("first").id)]
+            ['loans', 'first']
+        """
         return tuple(_upward([table], self.order.origins.get))
 
     def roots(self, table: str, *cut: str) -> tuple[str, ...]:
-        """Ids of the tables to which receipts lead back from one, no further than to some."""
+        """Returns the ids of the sources of a table, going no further back than those in `cut`. Arguments are ids.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> [trace.names[each] for each in trace.roots(trace.table("first").id)]
+            ['loans']
+        """
         return _way(table, lambda each: None if each in cut else self.order.origins.get(each))[1]
 
     @property
     def apart(self) -> tuple[Checked, ...]:
-        """The receipts that speak of no table of which another one does."""
+        """The receipts that share no table with any other receipt."""
         held = [(each, {*each.file.records()}) for each in self.receipts if each.file]
         spoken = Counter(table for _, tables in held for table in tables)
         return tuple(

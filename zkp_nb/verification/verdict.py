@@ -85,21 +85,27 @@ class Check:
 
 @dataclass(frozen=True)
 class Verdict:
-    """What a verifier says about a receipt.
+    """The result of verifying a receipt. It is truthy if `ok` is.
 
     Attributes:
-        ok: every check holds. For status "asserted" or "committed" this says that the entry is in the log, no more.
-        status: "proven", "asserted" or "committed"; "" where the receipt cannot be read.
-        sentence: what is claimed, in plain English, a line for each step; "" where it cannot be told.
-        checks: in the order in which they were made; the last is the one that failed, where one did.
-        origin: who made the set-up, see `zkp_nb.verification.trust.Origin`; "" where nothing relies on it.
-        log_known: whether the key that signed the checkpoint is one that the caller named.
-        head: the log's key and its signed checkpoint; None where the entry is not in it.
-        tables: the ids of the datasets that the sentence names, by these names, tables between two steps among them.
-            Anybody may call a table as another one is called: receipts speak of the same one where its id is the same.
+        ok: all checks passed. For an "asserted" or "committed" receipt this means only that the entry is in the log.
+        status: "proven", "asserted" or "committed"; "" if the receipt cannot be read.
+        sentence: the claim in plain English, one line per step; "" if it cannot be determined.
+        checks: in the order they ran. If one failed, it is the last.
+        origin: who made the trusted setup (`zkp_nb.verification.trust.Origin`); "" if nothing relies on it.
+        log_known: whether the caller knows the key that signed the checkpoint.
+        head: the log's key and signed checkpoint; None if the entry is not in the log.
+        tables: dataset ids by the names in the sentence, including intermediate tables. Anyone can reuse a name: two
+            receipts are about the same table only if the ids are equal.
         assumptions: column types that the proofs rely on without proving them, one sentence each. Only receipts of
-            format version 1 can have any: whoever committed the table could have made their sentence false.
+            format version 1 can have any; whoever committed the table could have made such a receipt's claim false.
         weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.statements.exactness`.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> verdict = zkp.verify(loans.zkp.prove(zkp.sum("age")))
+        >>> verdict.ok, verdict.status, list(verdict.tables)
+        (True, 'proven', ['loans'])
     """
 
     ok: bool
@@ -128,7 +134,7 @@ class Verdict:
 
     @property
     def failure(self) -> str:
-        """Why the receipt is refused, one sentence; "" where it is not."""
+        """Why the receipt was rejected, in one sentence; "" if it was accepted."""
         return next((check.detail for check in self.checks if not check.ok), "")
 
     def __str__(self) -> str:
@@ -255,20 +261,27 @@ def verify(
     opening: AnyOpening | None = None,
     pinned: Mapping[str, str] | None = None,
 ) -> Verdict:
-    """Checks a receipt, offline and without the data.
+    """Returns the verdict on a receipt, checked offline and without the data.
+
+    A missing, damaged or forged receipt gives a verdict that is not ok, never an exception.
 
     Args:
-        receipt: a path to a `.zkp` file, its bytes, or a receipt object.
-        verifier: "native", "reference" (plain Python), "both", or "auto": native where it is installed.
-        ledger_keys: verifier keys (C2SP vkey lines) that the caller knows, beside those on the user's own list. Where
-            there are any, a receipt of another log is refused.
-        table: a frame that the caller has, or the path of its file; the receipt must speak of it.
-        opening: the `.opening` file that came with the table, which tells whether it is the committed one.
-        pinned: ids that the caller knew beforehand, by table name; a receipt that has no table of that name, or
-            another one, is refused.
+        receipt: the path of a `.zkp` file, its bytes, or a receipt object.
+        verifier: "native", "reference" (plain Python), "both", or "auto", which is native if that is installed.
+        ledger_keys: trusted log keys (C2SP vkey lines), in addition to the user's own list. If any are given, a receipt
+            from another log is rejected.
+        table: a frame, or the path of its file, that the receipt must be about.
+        opening: the `.opening` file that came with `table`, which ties it to its commitment.
+        pinned: expected dataset ids by table name. A receipt that lacks such a table, or has another under that name,
+            is rejected.
 
-    Returns:
-        The verdict. A receipt that is missing, damaged or forged is a verdict that is not ok, never an exception.
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> path = loans.zkp.prove(zkp.sum("age")).save("sum.zkp")
+        >>> zkp.verify("sum.zkp").ok
+        True
+        >>> zkp.verify("missing.zkp").ok
+        False
     """
     checks: list[Check] = []
     status: Status | Literal[""] = ""

@@ -36,18 +36,23 @@ _results: Final[dict[int, tuple[Callable[[], object], str, Mapping[str, Callable
 
 
 def sql(query: str, /, **tables: object) -> Any:
-    """Runs a SQL query over frames and gives back a frame of the same kind; `prove()` then proves how it came to be.
+    """Returns the result of a SQL query over frames, as a frame of the same library as the first table.
 
-        top = zkp.sql("SELECT city, AVG(price) AS price FROM sales GROUP BY city", sales=sales)
-        top.zkp.prove()
+    The result remembers its query, so `prove()` can prove how it was derived.
 
     Args:
-        query: one that reads, in the SQL of polars.
-        tables: the frames that it names: pandas, polars or Arrow. In a notebook its variables are found by themselves.
+        query: a read-only query in the SQL dialect of polars.
+        tables: the pandas, polars or Arrow frames that it names. Global variables are found automatically.
 
     Raises:
         ColumnMissing: the query names a column that its tables lack.
-        StatementError: it cannot be read or run, changes something, or names a table that nobody knows.
+        StatementError: the query cannot be parsed or run, is not read-only, or names an unknown table.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> adults = zkp.sql("SELECT * FROM loans WHERE age >= 18", loans=loans)
+        >>> adults.zkp.prove().exact
+        True
     """
     import polars as pl
 

@@ -1,10 +1,10 @@
-"""What a user writes: claims, by the names of everyday work.
+"""The public claims, named after the usual DataFrame operations.
 
     df.zkp.prove(zkp.mean("income"))
     adults.zkp.prove(zkp.filter("age >= 18"))
 
-A claim looks at data only when it is stated about a subject: `claim.state(subject)` computes results,
-checks that the claim holds, and gives the statement that can be proven.
+A claim reads data only in `claim.state(subject)`, which computes the results, checks that the claim holds, and
+returns the statement to prove. The examples in the docstrings run in tests/test_examples.py.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Claims of those who look into a table or over the parts of one: groups, rates, keys, single rows."""
+"""Claims for audits: group statistics, dependencies, single rows, splits and folds."""
 
 from __future__ import annotations
 
@@ -37,12 +37,19 @@ __all__ = [
 
 
 def group_extremes(by: Keys, values: Keys, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
-    """The least and greatest values of columns in every group of the frame's rows with the same key.
+    """Claims the minimum and maximum of columns in each group.
 
     Args:
         by: key columns.
-        values: columns with an order: numbers, dates, times.
-        known: the values of key columns of text, where the frame is not at hand.
+        values: columns of numbers, dates or times.
+        known: the possible values of string columns. Needed if the frame is not in memory, since a committed table
+            holds only hashes of strings.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 2], "price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.group_extremes("shop", "price")))
+        The least and greatest price of each group of `df` by shop, groups without values aside, are 1 (price 10 and
+        20 of 2 values); 2 (price 60 and 60 of 1 value). [proven]
     """
     keys, columns, named = column_names(by), column_names(values), known_values(known)
     return Claim(
@@ -54,12 +61,20 @@ def group_extremes(by: Keys, values: Keys, *, known: Mapping[str, Iterable[objec
 def group_rates(
     by: Keys, outcome: str | Predicate, *, known: Mapping[str, Iterable[object]] | None = None
 ) -> Claim:
-    """How many rows of every group have an outcome: the rates that measures of group fairness compare.
+    """Claims how many rows of each group have an outcome: the rates that group fairness metrics compare.
 
     Args:
-        by: key columns, such as the protected attribute.
-        outcome: a predicate, written as for `filter`.
-        known: the values of key columns of text, where the frame is not at hand.
+        by: key columns, such as a protected attribute.
+        outcome: a predicate, written as in `filter`.
+        known: the possible values of string columns. Needed if the frame is not in memory, since a committed table
+            holds only hashes of strings.
+
+    Examples:
+        >>> df = pd.DataFrame({"group": ["a", "a", "b", "b"], "score": [70, 40, 80, 90]})
+        >>> print(df.zkp.prove(zkp.group_rates("group", "score >= 50")))
+        Of the rows of `df` by group, those with score >= 50 (comparisons of nulls count as no) are 1 of 2 (50 %)
+        for a; 2 of 2 (100 %) for b; lowest and highest rate are 50 percentage points apart, and the lowest is 50 %
+        of the highest. [proven]
     """
     read = reading.read_predicate(outcome) if isinstance(outcome, str) else outcome
     text = outcome if isinstance(outcome, str) else trees.predicate_text(outcome)
@@ -70,10 +85,15 @@ def group_rates(
 
 
 def sum_between(column: str, low: object, high: object) -> Claim:
-    """The sum of a column lies between two bounds, both included; the sum itself is not shown.
+    """Claims that the sum of a column lies between two bounds, inclusive, without disclosing the sum.
 
     Args:
         low, high: exact numbers.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.sum_between("price", 50, 100)))
+        The sum of price in `df` is between 50 and 100. [proven]
     """
     return Claim(
         call("sum_between", column, low, high),
@@ -82,7 +102,15 @@ def sum_between(column: str, low: object, high: object) -> Claim:
 
 
 def mean_between(column: str, low: object, high: object) -> Claim:
-    """The mean of a column without nulls lies between two bounds, both included; the mean itself is not shown."""
+    """Claims that the mean of a column lies between two bounds, inclusive, without disclosing the mean.
+
+    The column must have no nulls.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.mean_between("price", 25, 50)))
+        The mean of price in `df` is between 25 and 50. [proven]
+    """
     return Claim(
         call("mean_between", column, low, high),
         lambda subject: within.state_within(subject, "mean", column, low, high),
@@ -90,11 +118,16 @@ def mean_between(column: str, low: object, high: object) -> Claim:
 
 
 def determines(columns: Keys, dependents: Keys) -> Claim:
-    """Rows with the same values in some columns have the same in others, as a zip code has one city.
+    """Claims a functional dependency: rows that agree in `columns` also agree in `dependents`.
 
     Args:
-        columns: the key; rows with a null in it are left out.
-        dependents: the columns that it determines.
+        columns: the key. Rows with a null in it are skipped.
+        dependents: the columns that the key determines.
+
+    Examples:
+        >>> df = pd.DataFrame({"zip": [10001, 10001, 94103], "city": ["NYC", "NYC", "SF"]})
+        >>> print(df.zkp.prove(zkp.determines("zip", "city")))
+        Rows of `df` with the same zip have the same city, rows with a null zip aside. [proven]
     """
     key, others = column_names(columns), column_names(dependents)
     return Claim(
@@ -104,11 +137,16 @@ def determines(columns: Keys, dependents: Keys) -> Claim:
 
 
 def contains(*rows: Mapping[str, object], **values: object) -> Claim:
-    """The frame has a row with these values; everybody sees them, and nobody where it is.
+    """Claims that the frame has a row with these values. The values are disclosed; the row's position is not.
 
     Args:
-        rows: the values of a row by column, several rows of the same columns.
-        values: one row.
+        rows: several rows, each a mapping from the same columns to values.
+        values: a single row.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [7, 3, 5]})
+        >>> print(df.zkp.prove(zkp.contains(id=3)))
+        `df` has a row with id = 3. [proven]
     """
     given = (*rows, values) if values else rows
     return Claim(
@@ -118,7 +156,13 @@ def contains(*rows: Mapping[str, object], **values: object) -> Claim:
 
 
 def lacks(*rows: Mapping[str, object], **values: object) -> Claim:
-    """The frame has no row with these values; see `contains`."""
+    """Claims that the frame has no row with these values. The arguments are those of `contains`.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [7, 3, 5]})
+        >>> print(df.zkp.prove(zkp.lacks(id=4)))
+        No row of `df` has id = 4. [proven]
+    """
     given = (*rows, values) if values else rows
     return Claim(
         call("lacks", *rows, **values), lambda subject: presence.state_rows(presence.Lacks, subject, given)
@@ -126,11 +170,16 @@ def lacks(*rows: Mapping[str, object], **values: object) -> Claim:
 
 
 def opening(rows: int | Sequence[int], *columns: str) -> Claim:
-    """Values of the frame, shown to everybody, are those committed in these places.
+    """Claims the values at given positions of the committed frame, and discloses them.
 
     Args:
-        rows: numbers of rows, from 0.
-        columns: by default all.
+        rows: row positions, from 0.
+        columns: by default all columns.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.opening(1, "price")))
+        In `df`, rows counted from 0, row 1 has price = 20. [proven]
     """
     numbers = (rows,) if isinstance(rows, int) else tuple(rows)
     return Claim(
@@ -139,12 +188,18 @@ def opening(rows: int | Sequence[int], *columns: str) -> Claim:
 
 
 def rows_without(other: object) -> Claim:
-    """The frame is the rows of its parent that are not rows of another frame, each as often as in the parent.
+    """Claims that the frame has the rows of its parent that do not occur in another frame.
 
-    Rows are compared whole, and a null equals a null. What is kept of equal rows is all of them, as an anti join on
-    all columns does; SQL's EXCEPT keeps one: `drop_duplicates` is a step of its own. Where the other frame holds
-    rows of the parent only, and a column or two tell all rows of the parent apart, the sentence says so, and no table
-    is made for the proof.
+    Whole rows are compared, and null equals null. Duplicates are kept, as in an anti join on all columns; for SQL's
+    EXCEPT, add a `drop_duplicates` step. If `other` is a subset of the parent and one or two columns are a unique key
+    of the parent, the sentence says so and the proof needs no witness table.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 3, 4]})
+        >>> test = df.iloc[[1]]
+        >>> out = df.drop(test.index)
+        >>> out.zkp.prove(zkp.rows_without(test), parents=df).status
+        'proven'
     """
 
     def state(subject: BoundTable) -> Statement:
@@ -158,12 +213,18 @@ def rows_without(other: object) -> Claim:
 
 
 def stratified_split(label: str, *others: object, tolerance: object) -> Claim:
-    """Each row of the parent is in exactly one of the parts, and each class has about the share that it has there.
+    """Claims that frames partition a parent, and that each part has about the parent's class proportions.
 
     Args:
-        label: the column of classes.
-        others: the other parts, 1 to 19 frames or datasets; all parts, where this frame is the whole.
-        tolerance: the most by which the share of a class in a part differs from that in the parent, such as 0.01.
+        label: the class column.
+        others: the other 1 to 19 parts, as frames or datasets; or all parts if this frame is the whole.
+        tolerance: the largest difference between a class's share in a part and in the parent, such as 0.01.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 3, 4, 5, 6], "label": [0, 1, 0, 1, 0, 1]})
+        >>> train, test = df.iloc[:4], df.iloc[4:]
+        >>> df.zkp.prove(zkp.stratified_split("label", train, test, tolerance=0.01)).status
+        'proven'
     """
     return Claim(
         f"stratified_split({label!r}, <{len(others)} other frames>, tolerance={tolerance!r})",
@@ -172,12 +233,18 @@ def stratified_split(label: str, *others: object, tolerance: object) -> Claim:
 
 
 def folds(*others: object, rests: Sequence[object] = (), key: Keys | None = None) -> Claim:
-    """Each row of the parent is in exactly one fold: this frame or one of the others.
+    """Claims that cross-validation folds partition a parent: each of its rows is in exactly one fold.
 
     Args:
-        others: the other folds, 1 to 19 frames or datasets; all folds, where this frame is the whole.
-        rests: for each fold, this one first where it is one, the rows outside of it, on which a model is trained.
-        key: columns whose values are in one fold only, such as the patient, as in scikit-learn's `GroupKFold`.
+        others: the other 1 to 19 folds, as frames or datasets; or all folds if this frame is the whole.
+        rests: the training set of each fold, that is, the rows outside it. If this frame is a fold, its training set
+            comes first.
+        key: columns whose values must not span folds, such as a patient id, as in scikit-learn's `GroupKFold`.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 3, 4, 5, 6]})
+        >>> df.zkp.prove(zkp.folds(df.iloc[:2], df.iloc[2:4], df.iloc[4:])).status
+        'proven'
     """
     names, outside = None if key is None else column_names(key), tuple(rests)
 

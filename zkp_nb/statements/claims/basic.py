@@ -32,29 +32,67 @@ from zkp_nb.statements.statement import Statement
 
 
 def sum(*columns: str) -> Claim:
-    """The sums of columns of numbers, exactly; nulls count as nothing."""
+    """Claims the exact sums of numeric columns. Nulls are skipped.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.sum("price")))
+        The sum of price in `df` is 90. [proven]
+    """
     return Claim(call("sum", *columns), lambda subject: sums.state_sums(subject, columns))
 
 
 def mean(*columns: str) -> Claim:
-    """The means of columns of numbers over the values that are not null, as exact sums and counts."""
+    """Claims the means of numeric columns, as exact sums and counts. Nulls are skipped.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.mean("price")))
+        The mean of price in `df` is 30 (sum 90 over 3 values). [proven]
+    """
     return Claim(call("mean", *columns), lambda subject: sums.state_means(subject, columns))
 
 
 def variance(*columns: str, ddof: int = 1) -> Claim:
-    """The variances of columns of numbers: of a sample with ddof=1, of a population with ddof=0."""
+    """Claims the variances of numeric columns.
+
+    Args:
+        ddof: 1 for the sample variance, 0 for the population variance.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.variance("price")))
+        The sample variance of price in `df` is 700 (sum 90, sum of squares 4,100, 3 values). [proven]
+    """
     text = call("variance", *columns, ddof=ddof)
     return Claim(text, lambda subject: sums.state_variances(subject, columns, ddof, "variance"))
 
 
 def std(*columns: str, ddof: int = 1) -> Claim:
-    """The standard deviations of columns of numbers; what is proven is exact, the root is for people."""
+    """Claims the standard deviations of numeric columns.
+
+    The proof covers exact sums; the square root is computed from them for display.
+
+    Args:
+        ddof: 1 for a sample, 0 for a population.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 30]})
+        >>> print(df.zkp.prove(zkp.std("price")))
+        The sample standard deviation of price in `df` is 10 (sum 60, sum of squares 1,400, 3 values). [proven]
+    """
     text = call("std", *columns, ddof=ddof)
     return Claim(text, lambda subject: sums.state_variances(subject, columns, ddof, "standard deviation"))
 
 
 def weighted_mean(weight: str, *columns: str) -> Claim:
-    """The means of columns of numbers, weighted by another column, over the rows in which both have values."""
+    """Claims the means of numeric columns, weighted by the column `weight`. Rows with a null in either are skipped.
+
+    Examples:
+        >>> df = pd.DataFrame({"units": [3, 1], "price": [10, 30]})
+        >>> print(df.zkp.prove(zkp.weighted_mean("units", "price")))
+        In `df`, weighted by units, the mean of price is 15 (sum 60 over weights of 4 in 2 rows). [proven]
+    """
     return Claim(
         call("weighted_mean", weight, *columns),
         lambda subject: weighted.state_weighted(subject, weight, columns),
@@ -62,35 +100,69 @@ def weighted_mean(weight: str, *columns: str) -> Claim:
 
 
 def skewness(*columns: str, bias: bool = False) -> Claim:
-    """The skewness of columns of numbers, as exact sums of powers.
+    """Claims the skewness of numeric columns, as exact sums of powers.
 
     Args:
-        bias: of the values as they are (scipy's default); else corrected for being a sample, as in pandas.
+        bias: False corrects for sample bias, as pandas does; True does not, as scipy by default.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 30, 80]})
+        >>> print(df.zkp.prove(zkp.skewness("price")))
+        In `df`, the sample skewness of price is about 1.59707798293 (sums of powers 140, 7,800 and 548,000 over 4
+        values). [proven]
     """
     text = call("skewness", *columns, bias=bias)
     return Claim(text, lambda subject: moments.state_shape(moments.Skewness, subject, columns, bias))
 
 
 def kurtosis(*columns: str, bias: bool = False) -> Claim:
-    """The excess kurtosis of columns of numbers, 0 for a normal distribution; see `skewness`."""
+    """Claims the excess kurtosis of numeric columns, which is 0 for a normal distribution.
+
+    Args:
+        bias: as in `skewness`.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 30, 80]})
+        >>> print(df.zkp.prove(zkp.kurtosis("price")))
+        In `df`, the sample kurtosis of price is about 2.70392390012 (sums of powers 140, 7,800, 548,000 and
+        41,940,000 over 4 values). [proven]
+    """
     text = call("kurtosis", *columns, bias=bias)
     return Claim(text, lambda subject: moments.state_shape(moments.Kurtosis, subject, columns, bias))
 
 
 def nulls(*columns: str) -> Claim:
-    """How many nulls the columns hold; of every column where none is named."""
+    """Claims the number of nulls in each column; in all columns if none is named.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, None, 60]})
+        >>> print(df.zkp.prove(zkp.nulls("price")))
+        In `df` price has 1 null. [proven]
+    """
     return Claim(call("nulls", *columns), lambda subject: sums.state_nulls(subject, columns))
 
 
 def between(column: str, low: object = None, high: object = None) -> Claim:
-    """Every value of the column that is not null lies between two constants, both included."""
+    """Claims that every non-null value of a column lies between `low` and `high`, inclusive.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [18, 40, 65]})
+        >>> print(df.zkp.prove(zkp.between("age", 18, 99)))
+        Every value of age in `df` that is not null lies between 18 and 99, both included. [proven]
+    """
     return Claim(
         call("between", column, low, high), lambda subject: bounds.state_between(subject, column, low, high)
     )
 
 
 def minimum(*columns: str) -> Claim:
-    """The least values of columns that are not null."""
+    """Claims the minimum of each column. Nulls are skipped.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [18, 40, 65]})
+        >>> print(df.zkp.prove(zkp.minimum("age")))
+        The minimum of age in `df` is 18. [proven]
+    """
     return Claim(
         call("minimum", *columns),
         lambda subject: extremes.state_extremes(subject, columns, extremes.Minimum),
@@ -98,7 +170,13 @@ def minimum(*columns: str) -> Claim:
 
 
 def maximum(*columns: str) -> Claim:
-    """The greatest values of columns that are not null."""
+    """Claims the maximum of each column. Nulls are skipped.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [18, 40, 65]})
+        >>> print(df.zkp.prove(zkp.maximum("age")))
+        The maximum of age in `df` is 65. [proven]
+    """
     return Claim(
         call("maximum", *columns),
         lambda subject: extremes.state_extremes(subject, columns, extremes.Maximum),
@@ -106,35 +184,57 @@ def maximum(*columns: str) -> Claim:
 
 
 def min_max(*columns: str) -> Claim:
-    """The least and greatest values of columns that are not null, several columns in one proof."""
+    """Claims the minimum and maximum of each column, in one proof. Nulls are skipped.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [18, 40, 65]})
+        >>> print(df.zkp.prove(zkp.min_max("age")))
+        The values of `df` go, for age from 18 to 65. [proven]
+    """
     return Claim(call("min_max", *columns), lambda subject: extremes.state_min_max(subject, columns))
 
 
 def quantile(column: str, *shares: float | str | Decimal, method: quantiles.Method = "linear") -> Claim:
-    """Quantiles of a column among its values that are not null.
+    """Claims quantiles of a column. Nulls are skipped.
 
     Args:
         shares: numbers between 0 and 1.
-        method: "linear" goes between two values in proportion, as pandas does; "nearest-rank" is the least
-            value that a share of at least p of all values does not exceed.
+        method: "linear" interpolates, as pandas does. "nearest-rank" takes the smallest value that is greater than or
+            equal to at least that share of the values.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 30, 40, 50]})
+        >>> print(df.zkp.prove(zkp.quantile("price", 0.25)))
+        Among the 5 values of price in `df`, the 0.25-quantile is 20 (linear). [proven]
     """
     text = call("quantile", column, *shares, method=method)
     return Claim(text, lambda subject: quantiles.state_quantiles(subject, column, shares, method))
 
 
 def median(column: str) -> Claim:
-    """The median of a column among its values that are not null; of an even number of them, between two."""
+    """Claims the median of a column. Nulls are skipped; for an even count it is the mean of the middle two.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.median("price")))
+        Among the 3 values of price in `df`, the median is 20 (linear). [proven]
+    """
     return Claim(
         call("median", column), lambda subject: quantiles.state_quantiles(subject, column, (0.5,), "linear")
     )
 
 
 def value_counts(column: str, values: Iterable[object] | None = None) -> Claim:
-    """Every value of a column with the number of rows that hold it, nulls included.
+    """Claims each distinct value of a column and its number of rows, nulls included.
 
     Args:
-        values: all values that may occur; needed for text and bytes where the frame is not at hand, such as
-            for a dataset, as a committed table holds hashes of them alone.
+        values: all values that may occur. Needed for strings and bytes if the frame is not in memory, since a committed
+            table holds only their hashes.
+
+    Examples:
+        >>> df = pd.DataFrame({"state": ["CA", "NY", "CA"]})
+        >>> print(df.zkp.prove(zkp.value_counts("state")))
+        The values of state in `df`, with their numbers of rows, are CA (2) and NY (1). [proven]
     """
     given = None if values is None else tuple(values)
     text = (
@@ -144,7 +244,13 @@ def value_counts(column: str, values: Iterable[object] | None = None) -> Claim:
 
 
 def histogram(column: str, edges: Sequence[object]) -> Claim:
-    """How many values of a column lie in each bin; a bin holds its lower edge, the last one both."""
+    """Claims the number of values in each bin. A bin includes its lower edge; the last includes both edges.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [17, 40, 65]})
+        >>> print(df.zkp.prove(zkp.histogram("age", [0, 18, 100])))
+        Of the values of age in `df`, 1 in [0, 18) and 2 in [18, 100]. [proven]
+    """
     given = tuple(edges)
     return Claim(
         call("histogram", column, list(given)),
@@ -153,37 +259,72 @@ def histogram(column: str, edges: Sequence[object]) -> Claim:
 
 
 def share(predicate: str | Predicate) -> Claim:
-    """How many rows satisfy a predicate, and of how many; written as for `filter`."""
+    """Claims how many rows satisfy a predicate, which is written as in `filter`.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [17, 40, 65]})
+        >>> print(df.zkp.prove(zkp.share("age >= 18")))
+        2 of the 3 rows of `df` (about 66.67 %) have age >= 18. [proven]
+    """
     read = reading.read_predicate(predicate) if isinstance(predicate, str) else predicate
     text = predicate if isinstance(predicate, str) else trees.predicate_text(predicate)
     return Claim(call("share", text), lambda subject: distribution.state_share(subject, read))
 
 
 def covariance(*columns: str, ddof: int = 1) -> Claim:
-    """The covariance of every pair of columns, over the rows in which both have values."""
+    """Claims the covariance of each pair of columns, over the rows where neither is null.
+
+    Args:
+        ddof: 1 for a sample, 0 for a population.
+
+    Examples:
+        >>> df = pd.DataFrame({"x": [1, 2, 3], "y": [2, 4, 9]})
+        >>> print(df.zkp.prove(zkp.covariance("x", "y")))
+        In `df`, the sample covariance of x and y is 3.5 (3 rows). [proven]
+    """
     text = call("covariance", *columns, ddof=ddof)
     return Claim(text, lambda subject: association.state_covariances(subject, columns, ddof))
 
 
 def correlation(*columns: str) -> Claim:
-    """Pearson's correlation of every pair of columns; what is proven is exact, the quotient is for people."""
+    """Claims the Pearson correlation of each pair of columns.
+
+    The proof covers exact sums; the coefficient is computed from them for display.
+
+    Examples:
+        >>> df = pd.DataFrame({"x": [1, 2, 3], "y": [2, 4, 9]})
+        >>> print(df.zkp.prove(zkp.correlation("x", "y")))
+        In `df`, to 12 significant digits, the Pearson correlation of x and y is 0.970725343394 (3 rows). [proven]
+    """
     return Claim(
         call("correlation", *columns), lambda subject: association.state_correlations(subject, columns)
     )
 
 
 def unique(*columns: str) -> Claim:
-    """No two rows have the same values in the columns; rows with a null in one of them are left out."""
+    """Claims that no two rows have the same values in these columns. Rows with a null in one of them are skipped.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [7, 3, 5]})
+        >>> print(df.zkp.prove(zkp.unique("id")))
+        No value of id occurs twice in `df`, nulls aside. [proven]
+    """
     return Claim(call("unique", *columns), lambda subject: keys.state_unique(subject, columns))
 
 
 def in_key(column: str | Sequence[str], other: object, key: str | Sequence[str] | None = None) -> Claim:
-    """Every value of the column that is not null occurs in a column of another frame, as a foreign key does.
+    """Claims referential integrity: every non-null value of a column occurs in a key column of another frame.
 
     Args:
-        column: one column, or several that are looked up together.
+        column: one column, or several that form a composite key.
         other: the frame or dataset that holds the key.
-        key: its columns; by default those of the same names.
+        key: its key columns; by default those with the same names.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 2, 1]})
+        >>> shops = pd.DataFrame({"shop": [1, 2, 3, 4]})
+        >>> print(df.zkp.prove(zkp.in_key("shop", shops)))
+        Every value of shop in `df` that is not null occurs in shop of `shops`. [proven]
     """
     names = column_names(column)
     named = names if key is None else column_names(key)
@@ -197,16 +338,28 @@ def in_key(column: str | Sequence[str], other: object, key: str | Sequence[str] 
 
 
 def not_null(*columns: str) -> Claim:
-    """The columns have no nulls; all columns where none is named."""
+    """Claims that the columns contain no nulls; all columns if none is named.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [18, 40, 65]})
+        >>> print(df.zkp.prove(zkp.not_null("age")))
+        age in `df` has no nulls. [proven]
+    """
     return Claim(call("not_null", *columns), lambda subject: schema.state_not_null(subject, columns))
 
 
 def conforms(rules: Mapping[str, object] | None = None) -> Claim:
-    """Columns hold what their types and the rules allow.
+    """Claims that the values of columns fit their types and the given rules.
 
     Args:
-        rules: by column, a pair of bounds, a list or set of allowed values, None for what the type allows, or
-            a mapping with some of `low`, `high`, `allowed`, `nullable`. By default every column by its type.
+        rules: for each column, a pair of bounds, a list or set of allowed values, None to check only the type, or a
+            mapping with any of `low`, `high`, `allowed` and `nullable`. By default all columns are checked against
+            their types.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [18, 40, 65]})
+        >>> print(df.zkp.prove(zkp.conforms({"age": (0, 120)})))
+        In `df`, this column is as declared: age int64, at least 0, at most 120, never null. [proven]
     """
     given = None if rules is None else dict(rules)
     text = call("conforms") if given is None else call("conforms", given)
@@ -214,35 +367,72 @@ def conforms(rules: Mapping[str, object] | None = None) -> Claim:
 
 
 def sorted_by(*columns: str, descending: bool | Sequence[bool] = False) -> Claim:
-    """The rows are in the order of the columns, the first of which counts most; nulls last.
+    """Claims that the rows are sorted by these columns, in order of priority, with nulls last.
 
     Args:
-        descending: for all columns, or a list with one for each.
+        descending: one flag for all columns, or a list with one per column.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [18, 40, 65]})
+        >>> print(df.zkp.prove(zkp.sorted_by("age")))
+        The rows of `df` are in ascending order of age, nulls last. [proven]
     """
     text = call("sorted_by", *columns, descending=descending)
     return Claim(text, lambda subject: order.state_sorted(subject, columns, descending))
 
 
 def profile(*columns: str) -> Claim:
-    """Nulls, least and greatest values, means, standard deviations and distinctness, wherever they exist."""
+    """Claims summary statistics: null counts, minima, maxima, means, standard deviations and uniqueness.
+
+    Each column gets the statistics that apply to it.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [20, 40, 60]})
+        >>> print(df.zkp.prove(zkp.profile("age")))
+        In `df` age has 0 nulls. The values of `df` go, for age from 20 to 60. The sample standard deviation of age
+        in `df` is 20 (sum 120, sum of squares 5,600, 3 values). No value of age occurs twice in `df`, nulls aside.
+        [proven]
+    """
     return Claim(call("profile", *columns), lambda subject: profiles.state_profile(subject, columns))
 
 
 def same_rows() -> Claim:
-    """The frame has exactly the rows of its parent, in any order."""
+    """Claims that the frame has exactly the rows of its parent, in any order.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [40, 17, 65]})
+        >>> out = df.sort_values("age")
+        >>> out.zkp.prove(zkp.same_rows(), parents=df).status
+        'proven'
+    """
     return Claim("same_rows()", of_a_parent(subsets.state_same_rows))
 
 
 def rows_of() -> Claim:
-    """Every row of the frame is a row of its parent, used at most once; nothing is said about which."""
+    """Claims that the frame's rows are a subset of its parent's, each used at most once.
+
+    This is a weak claim: it does not say which rows were chosen.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [40, 17, 65]})
+        >>> out = df.iloc[[0, 2]]
+        >>> out.zkp.prove(zkp.rows_of(), parents=df).status
+        'proven'
+    """
     return Claim("rows_of()", of_a_parent(subsets.state_rows_of))
 
 
 def filter(predicate: str | Predicate) -> Claim:
-    """The frame is exactly the rows of its parent that satisfy the predicate, in any order.
+    """Claims that the frame has exactly the rows of its parent that satisfy a predicate, in any order.
 
     Args:
-        predicate: text such as `"18 <= age < 65 and state in ['CA', 'NY']"`, or built with `col`.
+        predicate: a string such as `"18 <= age < 65 and state in ['CA', 'NY']"`, or an expression built with `col`.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [17, 40, 65]})
+        >>> out = df[df.age >= 18]
+        >>> out.zkp.prove(zkp.filter("age >= 18"), parents=df).status
+        'proven'
     """
     read = reading.read_predicate(predicate) if isinstance(predicate, str) else predicate
     text = predicate if isinstance(predicate, str) else trees.predicate_text(predicate)
@@ -251,12 +441,18 @@ def filter(predicate: str | Predicate) -> Claim:
 
 
 def derive(column: str | None = None, formula: str | Col | None = None, /, **formulas: str | Col) -> Claim:
-    """The frame has the rows of its parent in the same order, with columns calculated, renamed or left out.
+    """Claims that the frame is its parent, row by row, with columns computed, renamed or dropped.
 
     Args:
-        column, formula: one column and its formula; for names that are no Python names.
-        formulas: by column, text such as `"price * quantity - 2.5"` or built with `col`; a column's name
-            alone renames. Columns that are not mentioned are the parent's of the same name.
+        column, formula: one column and its formula, for a name that is not a Python identifier.
+        formulas: for each column, a string such as `"price * quantity - 2.5"` or an expression built with `col`. A bare
+            column name is a rename. Columns not mentioned must equal the parent's.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20], "units": [3, 1]})
+        >>> out = df.assign(total=df.price * df.units)
+        >>> out.zkp.prove(zkp.derive(total="price * units"), parents=df).status
+        'proven'
     """
     if (column is None) != (formula is None):
         raise StatementError(
@@ -275,17 +471,30 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
 
 
 def select() -> Claim:
-    """The frame has the rows of its parent in the same order, and some of its columns."""
+    """Claims that the frame has some of its parent's columns, with the same rows in the same order.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2], "age": [40, 65]})
+        >>> out = df[["age"]]
+        >>> out.zkp.prove(zkp.select(), parents=df).status
+        'proven'
+    """
     return Claim("select()", of_a_parent(lambda parent, child: derived.state_derive(parent, child, {})))
 
 
 def split(*others: object) -> Claim:
-    """Each row of the parent is in exactly one of this frame and the others; or each row of this frame in one of them.
+    """Claims that frames partition a parent: each of its rows is in exactly one part.
 
-    `train.zkp.prove(zkp.split(test))` and `loans.zkp.prove(zkp.split(train, test))` say the same.
+    `train.zkp.prove(zkp.split(test))` and `loans.zkp.prove(zkp.split(train, test))` are equivalent.
 
     Args:
-        others: the other parts, 1 to 5 frames or datasets; all parts, 2 to 6, where this frame is the whole.
+        others: the other 1 to 5 parts, as frames or datasets; or all 2 to 6 parts if this frame is the whole.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 3, 4]})
+        >>> train, test = df.iloc[:3], df.iloc[3:]
+        >>> df.zkp.prove(zkp.split(train, test)).status
+        'proven'
     """
     return Claim(f"split(<{len(others)} other frames>)", of_parts(others, subsets.state_split))
 

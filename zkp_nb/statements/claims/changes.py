@@ -1,4 +1,4 @@
-"""Claims about how a frame came to be, where that takes more than one parent or a rule for its values."""
+"""Claims about table transformations: concatenation, sampling, grouping, reshaping and joins."""
 
 from __future__ import annotations
 
@@ -61,10 +61,16 @@ Total = str | tuple[str, str | float]
 
 
 def concat(*frames: object) -> Claim:
-    """The frame has the rows of all the frames, in their order where it has.
+    """Claims that the frame is the concatenation of other frames. If it keeps their row order, that is proven too.
 
     Args:
         frames: 2 to 8 frames or datasets.
+
+    Examples:
+        >>> jan = pd.DataFrame({"price": [10, 20]})
+        >>> feb = pd.DataFrame({"price": [60]})
+        >>> pd.concat([jan, feb]).zkp.prove(zkp.concat(jan, feb)).status
+        'proven'
     """
 
     def state(subject: BoundTable) -> Statement:
@@ -74,11 +80,18 @@ def concat(*frames: object) -> Claim:
 
 
 def labelled_concat(*frames: object, into: str) -> Claim:
-    """The frame has the rows of all the frames in their order, and says where each is from.
+    """Claims that the frame concatenates other frames in order, with a column that labels each row's source.
 
     Args:
         frames: 2 to 8 frames or datasets.
-        into: a column that has one value beside the rows of each frame, which the proof then tells.
+        into: the label column, which is constant for each source frame. The labels are disclosed.
+
+    Examples:
+        >>> jan = pd.DataFrame({"price": [10, 20]})
+        >>> feb = pd.DataFrame({"price": [60]})
+        >>> out = pd.concat([jan.assign(month=1), feb.assign(month=2)])
+        >>> out.zkp.prove(zkp.labelled_concat(jan, feb, into="month")).status
+        'proven'
     """
 
     def state(subject: BoundTable) -> Statement:
@@ -88,10 +101,16 @@ def labelled_concat(*frames: object, into: str) -> Claim:
 
 
 def side_by_side(*frames: object) -> Claim:
-    """The frame has columns of all the frames, row by row: `pd.concat([a, b], axis=1)`.
+    """Claims that the frame combines the columns of other frames, row by row.
 
     Args:
-        frames: 2 to 8 frames or datasets with as many rows.
+        frames: 2 to 8 frames or datasets of equal length.
+
+    Examples:
+        >>> ages = pd.DataFrame({"age": [40, 65]})
+        >>> incomes = pd.DataFrame({"income": [50, 30]})
+        >>> pd.concat([ages, incomes], axis=1).zkp.prove(zkp.side_by_side(ages, incomes)).status
+        'proven'
     """
 
     def state(subject: BoundTable) -> Statement:
@@ -101,56 +120,93 @@ def side_by_side(*frames: object) -> Claim:
 
 
 def append() -> Claim:
-    """The frame begins with the rows of its parent, in their order; rows were only appended."""
+    """Claims that the frame starts with the rows of its parent, in order: rows were only appended.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20]})
+        >>> out = pd.concat([df, pd.DataFrame({"price": [60]})])
+        >>> out.zkp.prove(zkp.append(), parents=df).status
+        'proven'
+    """
     return Claim("append()", of_a_parent(together.state_append))
 
 
 def slice(start: int | None = None, end: int | None = None) -> Claim:
-    """The frame is a piece of its parent, in the same order: `df.head(10)` is `zkp.slice(0, 10)`, `df.tail(10)` is
-    `zkp.slice(-10)`.
+    """Claims that the frame is a contiguous range of its parent's rows, in order.
+
+    `df.head(10)` is `slice(0, 10)`, and `df.tail(10)` is `slice(-10)`.
 
     Args:
-        start: the number of the first row, from 0; a negative one counts from the end.
-        end: that of the first row behind the piece, likewise; by default it goes to the end.
+        start: the position of the first row, from 0. A negative position counts from the end.
+        end: the position after the last row; by default the end of the parent.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> out = df.head(2)
+        >>> out.zkp.prove(zkp.slice(0, 2), parents=df).status
+        'proven'
     """
     state = of_a_parent(lambda parent, child: slicing.state_slice(parent, child, start, end))
     return Claim(call("slice", start, end), state)
 
 
 def sample(seed: str) -> Claim:
-    """The frame is the rows of its parent, 1,000 at most, that a public seed draws.
-
-    To draw them: `df.iloc[zkp.sample_rows(len(df), 100, seed)]`.
+    """Claims that the frame is the random sample of its parent that a public seed selects, up to 1,000 rows.
 
     Args:
-        seed: a text that nobody could choose to their liking; see `sample_rows`.
+        seed: a string that the prover could not choose freely; see `sample_rows`.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": range(10)})
+        >>> out = df.iloc[zkp.sample_rows(len(df), 3, "beacon round 4711")]
+        >>> out.zkp.prove(zkp.sample("beacon round 4711"), parents=df).status
+        'proven'
     """
     state = of_a_parent(lambda parent, child: sampling.state_sample(parent, child, seed))
     return Claim(call("sample", seed), state)
 
 
 def drop_nulls(*columns: str) -> Claim:
-    """The frame is the rows of its parent without nulls in the columns; in any where none is named."""
+    """Claims that the frame is its parent without the rows that have a null in these columns, by default in any.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, None, 60]})
+        >>> out = df.dropna()
+        >>> out.zkp.prove(zkp.drop_nulls("price"), parents=df).status
+        'proven'
+    """
     state = of_a_parent(lambda parent, child: missing.state_drop_nulls(parent, child, columns))
     return Claim(call("drop_nulls", *columns), state)
 
 
 def drop_duplicates(*subset: str) -> Claim:
-    """The frame is its parent without duplicates.
+    """Claims that the frame is its parent without duplicate rows.
 
     Args:
-        subset: rows that agree in these columns are duplicates, and one of them is kept; by default whole rows.
+        subset: the columns to compare; by default all. One row of each set of duplicates is kept.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 1]})
+        >>> out = df.drop_duplicates()
+        >>> out.zkp.prove(zkp.drop_duplicates(), parents=df).status
+        'proven'
     """
     state = of_a_parent(lambda parent, child: duplicates.state_drop_duplicates(parent, child, subset))
     return Claim(call("drop_duplicates", *subset), state)
 
 
 def class_balance(label: str, *others: object, values: Iterable[object] | None = None) -> Claim:
-    """How many rows have each value of the label, in this frame and in others, such as the parts of a split.
+    """Claims the number of rows in each class, for this frame and optionally others, such as the parts of a split.
 
     Args:
+        label: the class column.
         others: frames or datasets.
-        values: the labels, where they are text and a part is a dataset, whose frame is not at hand.
+        values: the class labels. Needed if they are strings and a part is a dataset whose frame is not in memory.
+
+    Examples:
+        >>> df = pd.DataFrame({"label": [0, 1, 1]})
+        >>> print(df.zkp.prove(zkp.class_balance("label")))
+        By label, `df` has 2 rows with 1 (about 66.67 %) and 1 row with 0 (about 33.33 %). [proven]
     """
     known = None if values is None else list(values)
 
@@ -162,12 +218,18 @@ def class_balance(label: str, *others: object, values: Iterable[object] | None =
 
 
 def grouped(by: Keys, **totals: Total) -> Claim:
-    """The frame is its parent, grouped: one row for each key, with totals.
+    """Claims that the frame is a group-by of its parent: one row per key, with aggregates.
 
     Args:
-        by: key columns, of the same names in both frames.
-        totals: by column of the frame, `(column, function)` as in pandas, the function `"sum"`, `"count"`,
-            `"mean"`, `"median"`, `"min"`, `"max"` or `"var"`; or `(column, 0.9)` for a quantile; or `"size"`.
+        by: key columns, with the same names in both frames.
+        totals: for each output column, `(column, function)` as in pandas' named aggregation, with `"sum"`, `"count"`,
+            `"mean"`, `"median"`, `"min"`, `"max"` or `"var"`; `(column, 0.9)` for a quantile; or `"size"`.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 2], "price": [10, 20, 60]})
+        >>> out = df.groupby("shop", as_index=False).agg(total=("price", "sum"))
+        >>> out.zkp.prove(zkp.grouped("shop", total=("price", "sum")), parents=df).status
+        'proven'
     """
     keys, aggregates = _key(by), _aggregates(totals)
     state = of_a_parent(lambda parent, child: grouptables.state_group_table(parent, child, keys, aggregates))
@@ -175,14 +237,19 @@ def grouped(by: Keys, **totals: Total) -> Claim:
 
 
 def with_totals(by: Keys, **totals: Total) -> Claim:
-    """The frame is its parent, row by row, with totals over all rows that have the same key.
+    """Claims that the frame is its parent, row by row, with aggregates over each row's group.
 
-    `df.groupby("state").income.transform("sum")` of pandas and `pl.sum("income").over("state")` of polars are
-    `with_totals("state", total=("income", "sum"))`.
+    This is `groupby(...).transform(...)` in pandas and `.over(...)` in polars.
 
     Args:
-        by: key columns; where one is null, the totals are null.
+        by: key columns. A null key gives null aggregates.
         totals: as in `grouped`.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 2], "price": [10, 20, 60]})
+        >>> out = df.assign(total=df.groupby("shop").price.transform("sum"))
+        >>> out.zkp.prove(zkp.with_totals("shop", total=("price", "sum")), parents=df).status
+        'proven'
     """
     keys, aggregates = _key(by), _aggregates(totals)
     state = of_a_parent(lambda parent, child: withtotals.state_with_totals(parent, child, keys, aggregates))
@@ -226,14 +293,20 @@ def pivot(
     function: pivoting.Function | None = None,
     columns: Mapping[Any, str] | None = None,
 ) -> Claim:
-    """The frame is its parent as a pivot table: `pivot_table(index=by, columns=across, values=values, fill_value=0)`.
+    """Claims that the frame is a pivot table of its parent, with 0 in empty cells.
 
     Args:
-        by: key columns, of the same names in both frames.
-        across: the column whose values became columns, 12 at most.
-        values: what is added up or counted; the rows where it is not given.
-        function: "sum", "count" or "size"; by default the sum of the values, or the number of rows.
-        columns: the frame's column for each value; by default they are named as the values are.
+        by: key columns, with the same names in both frames.
+        across: the column whose values become columns, at most 12.
+        values: the column to sum or count; omit it to count rows.
+        function: "sum", "count" or "size". The default is "sum" with `values` and "size" without.
+        columns: the output column for each value of `across`; by default the value is the name.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 2], "item": ["tea", "jam", "tea"], "price": [10, 20, 60]})
+        >>> out = df.pivot_table("price", index="shop", columns="item", aggfunc="sum", fill_value=0).reset_index()
+        >>> out.zkp.prove(zkp.pivot("shop", "item", "price"), parents=df).status
+        'proven'
     """
     keys, named = _key(by), None if columns is None else dict(columns)
     chosen: pivoting.Function = function or ("size" if values is None else "sum")
@@ -246,13 +319,19 @@ def pivot(
 
 
 def unstack(by: Keys, across: str, value: str, *, columns: Mapping[Any, str] | None = None) -> Claim:
-    """The frame is its parent made wide: `pivot(index=by, columns=across, values=value)`; null where there is no value.
+    """Claims that the frame is its parent reshaped from long to wide, with null in empty cells.
 
     Args:
-        by: key columns, of the same names in both frames.
-        across: the column whose values became columns, 100 at most.
-        value: the column whose values stand in them.
-        columns: the frame's column for each value of `across`; by default they are named as the values are.
+        by: key columns, with the same names in both frames.
+        across: the column whose values become columns, at most 100.
+        value: the column that fills the cells.
+        columns: the output column for each value of `across`; by default the value is the name.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 2, 2], "item": ["tea", "jam"] * 2, "price": [10, 20, 60, 30]})
+        >>> out = df.pivot(index="shop", columns="item", values="price").reset_index()
+        >>> out.zkp.prove(zkp.unstack("shop", "item", "price"), parents=df).status
+        'proven'
     """
     keys, named = _key(by), None if columns is None else dict(columns)
     state = of_a_parent(
@@ -264,12 +343,18 @@ def unstack(by: Keys, across: str, value: str, *, columns: Mapping[Any, str] | N
 def melt(
     variable: str = "variable", value: str = "value", *, labels: Mapping[str, object] | None = None
 ) -> Claim:
-    """The frame is its parent made long: `melt` of pandas, `unpivot` of polars.
+    """Claims that the frame is its parent reshaped from wide to long: `melt` in pandas, `unpivot` in polars.
 
     Args:
-        variable: the frame's column of the names of the parent's columns.
-        value: that of their values. All other columns are the parent's.
-        labels: by column of the parent what it is called there, where that is not its name.
+        variable: the output column that holds the parent's column names.
+        value: the output column that holds their values. All other columns come from the parent.
+        labels: for each melted column, its label in `variable`; by default its name.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 2], "tea": [10, 60], "jam": [20, 30]})
+        >>> out = df.melt("shop")
+        >>> out.zkp.prove(zkp.melt(), parents=df).status
+        'proven'
     """
     named = None if labels is None else dict(labels)
     state = of_a_parent(lambda parent, child: melting.state_melt(parent, child, variable, value, named))
@@ -277,12 +362,20 @@ def melt(
 
 
 def group_by(by: Keys, values: Keys = (), *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
-    """The groups of the frame's rows with the same key: their sizes, and the sums and means of columns.
+    """Claims the size of each group, and the sums and means of columns in it.
+
+    The results are disclosed. To prove a grouped frame without disclosing it, use `grouped`.
 
     Args:
         by: key columns.
-        values: columns of numbers.
-        known: the values of key columns of text, of which a committed table holds hashes.
+        values: numeric columns.
+        known: the possible values of string columns. Needed if the frame is not in memory, since a committed table
+            holds only hashes of strings.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 2], "price": [10, 20, 60]})
+        >>> print(df.zkp.prove(zkp.group_by("shop", "price")))
+        The groups of `df` by shop are 1 (2 rows, price sum 30, mean 15); 2 (1 row, price sum 60, mean 60). [proven]
     """
     keys, added, named = column_names(by), column_names(values), known_values(known)
     return Claim(
@@ -291,31 +384,62 @@ def group_by(by: Keys, values: Keys = (), *, known: Mapping[str, Iterable[object
 
 
 def left_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
-    """The frame is its parent with the columns of the row of `right` that has its key, or nulls.
+    """Claims that the frame is the left join of its parent with `right`.
 
     Args:
-        right: the other frame or dataset, in which no key occurs twice.
+        right: the other frame or dataset. Its keys must be unique.
         on: key columns of the parent.
-        right_on: those of `right`; by default those of the same names.
+        right_on: key columns of `right`; by default those with the same names.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 3], "price": [10, 20, 60]})
+        >>> shops = pd.DataFrame({"shop": [1, 2], "city": ["Oslo", "Rome"]})
+        >>> out = df.merge(shops, on="shop", how="left")
+        >>> out.zkp.prove(zkp.left_join(shops, "shop"), parents=df).status
+        'proven'
     """
     return _join("left_join", joins.LeftJoin, right, on, right_on)
 
 
 def inner_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
-    """The frame is the rows of its parent whose key is in `right`, with the columns of that row; see `left_join`."""
+    """Claims that the frame is the inner join of its parent with `right`. The arguments are those of `left_join`.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 3], "price": [10, 20, 60]})
+        >>> shops = pd.DataFrame({"shop": [1, 2], "city": ["Oslo", "Rome"]})
+        >>> out = df.merge(shops, on="shop")
+        >>> out.zkp.prove(zkp.inner_join(shops, "shop"), parents=df).status
+        'proven'
+    """
     return _join("inner_join", joins.InnerJoin, right, on, right_on)
 
 
 def right_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
-    """The frame is the rows of `right`, each with every row of its parent that has its key, or nulls; see `left_join`.
+    """Claims that the frame is the right join of its parent with `right`. The arguments are those of `left_join`.
 
-    `customers.merge(orders, on="id", how="left")` is `right_join(customers, "id")` of `orders`, as customers differ.
+    Use it also for a one-to-many left join: `customers.merge(orders, on="id", how="left")` is `right_join(customers,
+    "id")` with the parent `orders`.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 3], "item": ["tea", "jam", "tea"]})
+        >>> shops = pd.DataFrame({"shop": [1, 2], "city": ["Oslo", "Rome"]})
+        >>> out = df.merge(shops, on="shop", how="right")
+        >>> out.zkp.prove(zkp.right_join(shops, "shop"), parents=df).status
+        'proven'
     """
     return _join("right_join", outerjoins.RightJoin, right, on, right_on)
 
 
 def outer_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
-    """The frame is a `left_join`, and the rows of `right` whose key no row of its parent has, with nulls."""
+    """Claims that the frame is the full outer join of its parent with `right`. See `left_join` for the arguments.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 3], "item": ["tea", "jam", "tea"]})
+        >>> shops = pd.DataFrame({"shop": [1, 2], "city": ["Oslo", "Rome"]})
+        >>> out = df.merge(shops, on="shop", how="outer")
+        >>> out.zkp.prove(zkp.outer_join(shops, "shop"), parents=df).status
+        'proven'
+    """
     return _join("outer_join", outerjoins.OuterJoin, right, on, right_on)
 
 
@@ -330,16 +454,23 @@ def asof_join(
     tolerance: object = None,
     allow_exact_matches: bool = True,
 ) -> Claim:
-    """The frame is its parent with the columns of the nearest row of `right` that is no later, or nulls.
+    """Claims an as-of join: each row of the parent gets the latest row of `right` that is not later, or nulls.
 
     Args:
         right: the other frame or dataset.
-        on: the column of times, or of numbers.
-        by: key columns that both rows have the same values in.
-        right_on, right_by: those of `right`; by default those of the same names.
-        direction: "forward" for the nearest row that is no earlier.
-        tolerance: how far away it may be at most.
-        allow_exact_matches: whether a row at the very time counts.
+        on: the time or numeric column to match on.
+        by: key columns that must be equal in both rows.
+        right_on, right_by: the corresponding columns of `right`; by default those with the same names.
+        direction: "forward" matches the first row that is not earlier.
+        tolerance: the largest distance between matched rows.
+        allow_exact_matches: whether a row with the same time matches.
+
+    Examples:
+        >>> df = pd.DataFrame({"time": [2, 5, 9]})
+        >>> quotes = pd.DataFrame({"time": [1, 4], "price": [10, 20]})
+        >>> out = pd.merge_asof(df, quotes, on="time")
+        >>> out.zkp.prove(zkp.asof_join(quotes, "time"), parents=df).status
+        'proven'
     """
     ours = (*column_names(by), on)
     theirs = (*column_names(by if right_by is None else right_by), right_on or on)
@@ -357,26 +488,49 @@ def asof_join(
 
 
 def semi_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
-    """The frame is the rows of its parent whose key occurs in `right`."""
+    """Claims that the frame has the rows of its parent whose key occurs in `right`.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 3]})
+        >>> members = pd.DataFrame({"id": [2, 3, 4, 5]})
+        >>> out = df[df.id.isin(members.id)]
+        >>> out.zkp.prove(zkp.semi_join(members, "id"), parents=df).status
+        'proven'
+    """
     return _semi_join("semi_join", right, on, right_on, anti=False)
 
 
 def anti_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
-    """The frame is the rows of its parent whose key does not occur in `right`."""
+    """Claims that the frame has the rows of its parent whose key does not occur in `right`.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 3]})
+        >>> blocked = pd.DataFrame({"id": [2, 4]})
+        >>> out = df[~df.id.isin(blocked.id)]
+        >>> out.zkp.prove(zkp.anti_join(blocked, "id"), parents=df).status
+        'proven'
+    """
     return _semi_join("anti_join", right, on, right_on, anti=True)
 
 
 def flag_known(
     into: str, other: object, on: Keys, other_on: Keys | None = None, *, anti: bool = False
 ) -> Claim:
-    """A column of the frame says whether another frame has the key of each row: `df["known"] = df.id.isin(other.id)`.
+    """Claims that a column tells whether each row's key occurs in another frame, as `isin` does.
 
     Args:
-        into: the frame's column, of true and false or of 1 and 0. All other columns are its parent's.
-        other: frame or dataset.
+        into: the output column, Boolean or 0/1. Other columns must be unchanged.
+        other: the other frame or dataset.
         on: key columns of the parent.
-        other_on: those of the other frame; by default those of the same names.
-        anti: it says whether the other frame lacks the key, as `~df.id.isin(other.id)` does.
+        other_on: key columns of `other`; by default those with the same names.
+        anti: the column is true where the key does not occur.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [1, 2, 3]})
+        >>> members = pd.DataFrame({"id": [2, 4]})
+        >>> out = df.assign(member=df.id.isin(members.id))
+        >>> out.zkp.prove(zkp.flag_known("member", members, "id"), parents=df).status
+        'proven'
     """
     ours, theirs = _keys(on, other_on)
 
@@ -389,12 +543,18 @@ def flag_known(
 
 
 def disjoint_keys(other: object, on: Keys, other_on: Keys | None = None) -> Claim:
-    """No key of the frame occurs in another frame: no person in both the training and the test data.
+    """Claims that no key of the frame occurs in another frame, for example to rule out train-test leakage.
 
     Args:
-        other: frame or dataset.
+        other: the other frame or dataset.
         on: key columns of this frame.
-        other_on: those of the other; by default those of the same names.
+        other_on: key columns of `other`; by default those with the same names.
+
+    Examples:
+        >>> df = pd.DataFrame({"patient": [1, 2, 3]})
+        >>> test = pd.DataFrame({"patient": [4, 5]})
+        >>> print(df.zkp.prove(zkp.disjoint_keys(test, "patient")))
+        No patient of `df` occurs in `test`, nulls aside. [proven]
     """
     ours, theirs = _keys(on, other_on)
 

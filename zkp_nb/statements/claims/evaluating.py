@@ -1,4 +1,4 @@
-"""Claims of those who ask how good a model is, and whether a difference is more than chance."""
+"""Claims about model metrics and statistical tests."""
 
 from __future__ import annotations
 
@@ -24,12 +24,20 @@ __all__ = [
 
 
 def confusion(label: str, predicted: str, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
-    """How often each label was predicted as what; accuracy, and precision, recall and F1 of each class.
+    """Claims a confusion matrix, with the accuracy and each class's precision, recall and F1.
 
     Args:
-        label: the column of what is true.
-        predicted: the column of predictions.
-        known: the values of columns of text, where the frame is not at hand.
+        label: the column of true labels.
+        predicted: the column of predicted labels.
+        known: the possible values of string columns. Needed if the frame is not in memory, since a committed table
+            holds only hashes of strings.
+
+    Examples:
+        >>> df = pd.DataFrame({"label": [0, 0, 1, 1], "guess": [0, 1, 1, 1]})
+        >>> print(df.zkp.prove(zkp.confusion("label", "guess")))
+        In `df`, guess is label in 3 of the 4 rows: accuracy 75 %; 0: precision 100 %, recall 50 % and F1 about
+        66.67 %; 1: precision about 66.67 %, recall 100 % and F1 80 %. The rows by label and guess are 0, 0 (1); 0,
+        1 (1); 1, 1 (2). [proven]
     """
     named = known_values(known)
     return Claim(
@@ -41,12 +49,18 @@ def confusion(label: str, predicted: str, *, known: Mapping[str, Iterable[object
 
 
 def prediction_errors(actual: str, predicted: str, *, absolute: bool = False) -> Claim:
-    """How far predictions of a number are off: mean error, root mean squared error and R2.
+    """Claims the mean error, root mean squared error and R2 of numeric predictions.
 
     Args:
-        actual: the column of what is true.
-        predicted: the column of predictions, an exact number: floats are committed rounded, with `scales`.
-        absolute: the mean absolute error, too; its proof takes several times as long.
+        actual: the column of true values.
+        predicted: the column of predictions. It must hold exact numbers: commit floats with `scales` to round them.
+        absolute: also claim the mean absolute error, which takes several times as long to prove.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 30], "guess": [12, 18, 33]})
+        >>> print(df.zkp.prove(zkp.prediction_errors("price", "guess")))
+        As a prediction of price in `df`, guess has a mean error of 1, a root mean squared error of about 2.38048
+        and an R2 of 0.915 (3 rows; errors are guess less price). [proven]
     """
     return Claim(
         call("prediction_errors", actual, predicted, absolute=absolute),
@@ -55,11 +69,17 @@ def prediction_errors(actual: str, predicted: str, *, absolute: bool = False) ->
 
 
 def regression(target: str, on: str | Sequence[str]) -> Claim:
-    """The least squares regression of a column on others and a constant, with standard errors and R2.
+    """Claims an ordinary least squares fit with an intercept: coefficients, standard errors and R2.
 
     Args:
-        target: the column that is explained.
-        on: the columns that explain it, up to 40 of numbers or flags.
+        target: the dependent column.
+        on: up to 40 numeric or Boolean explanatory columns.
+
+    Examples:
+        >>> df = pd.DataFrame({"x": [1, 2, 3, 4], "y": [3, 5, 8, 9]})
+        >>> print(df.zkp.prove(zkp.regression("y", on="x")))
+        The least squares regression of y in `df` has the coefficients 1 (standard error about 0.724569) for the
+        constant and 2.1 (standard error about 0.264575) for x, and an R2 of about 0.969231 (4 rows). [proven]
     """
     names = column_names(on)
     return Claim(
@@ -69,11 +89,17 @@ def regression(target: str, on: str | Sequence[str]) -> Claim:
 
 
 def auc(outcome: str | Predicate, score: str) -> Claim:
-    """The area under the ROC curve: how often a score is greater where the outcome is there than where it is not.
+    """Claims the area under the ROC curve of a score.
 
     Args:
-        outcome: a column of flags, or of 0 and 1; or a predicate, written as for `filter`.
-        score: the column of scores, floats as they are.
+        outcome: a Boolean or 0/1 column, or a predicate written as in `filter`.
+        score: the column of scores. Floats need no rounding.
+
+    Examples:
+        >>> df = pd.DataFrame({"sick": [False, False, True, True], "score": [0.1, 0.4, 0.35, 0.8]})
+        >>> print(df.zkp.prove(zkp.auc("sick", "score")))
+        The area under the ROC curve (AUC) of score in `df` is 0.75 for sick == True, which 2 of the 4 rows with a
+        score have; equal scores count half. [proven]
     """
     read = reading.read_predicate(outcome) if isinstance(outcome, str) else outcome
     text = outcome if isinstance(outcome, str) else trees.predicate_text(outcome)
@@ -81,12 +107,19 @@ def auc(outcome: str | Predicate, score: str) -> Claim:
 
 
 def t_test(column: str, by: str, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
-    """Welch's t-test, whether the means of a column in two groups differ by more than chance.
+    """Claims Welch's t-test for the difference between the means of two groups.
 
     Args:
-        column: whose means are compared.
-        by: a column of two values, which makes the groups.
-        known: the values of a key column of text, where the frame is not at hand.
+        column: the numeric column to compare.
+        by: a column with two distinct values, which define the groups.
+        known: the possible values of string columns. Needed if the frame is not in memory, since a committed table
+            holds only hashes of strings.
+
+    Examples:
+        >>> df = pd.DataFrame({"arm": ["a", "a", "b", "b"], "days": [4, 6, 9, 13]})
+        >>> print(df.zkp.prove(zkp.t_test("days", by="arm")))
+        By arm in `df`, the mean of days is 5 for a (2 values) and 11 for b (2 values), a difference of -6; Welch's
+        t is about -2.68328 with about 1.47059 degrees of freedom, two-sided p about 0.157963. [proven]
     """
     named = known_values(known)
     return Claim(
@@ -95,11 +128,19 @@ def t_test(column: str, by: str, *, known: Mapping[str, Iterable[object]] | None
 
 
 def chi_squared(first: str, second: str, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
-    """Pearson's chi-squared test, whether two columns of few values are independent.
+    """Claims Pearson's chi-squared test for the independence of two categorical columns.
 
     Args:
-        first, second: the columns.
-        known: the values of columns of text, where the frame is not at hand.
+        first, second: columns with few distinct values.
+        known: the possible values of string columns. Needed if the frame is not in memory, since a committed table
+            holds only hashes of strings.
+
+    Examples:
+        >>> df = pd.DataFrame({"arm": [0, 0, 0, 1, 1, 1], "cured": [0, 0, 1, 0, 1, 1]})
+        >>> print(df.zkp.prove(zkp.chi_squared("arm", "cured")))
+        Pearson's chi-squared of arm and cured in `df` is about 0.666667 with 1 degree of freedom (6 rows), without
+        a correction for continuity; p about 0.414216. The rows by arm and cured are 0, 0 (2); 0, 1 (1); 1, 0 (1);
+        1, 1 (2). [proven]
     """
     named = known_values(known)
     return Claim(

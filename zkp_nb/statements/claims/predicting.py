@@ -28,14 +28,22 @@ class NotPublished(StatementError):
 
 
 def predicted(column: str, model: object, *, method: Method = "predict") -> Claim:
-    """A column of the frame is what a model of scikit-learn predicts from others. The proof tells everybody the model.
+    """Claims that a column holds the predictions of a scikit-learn model. The receipt discloses the model.
 
     Args:
-        column: the predictions. Floats are committed rounded, mostly to seven digits, and the statement says so.
-        model: a decision tree, a small forest or boosting, or a linear model; in a pipeline also with scalers, an
-            imputer or a one-hot encoder before it. Its leaves were fitted to ten rows or more each.
-        method: what made them: "predict", or for a model of two classes "decision_function", or `[:, 1]` of
-            "predict_proba" of trees.
+        column: the predictions. Floats are committed rounded, usually to seven digits, and the statement says so.
+        model: a decision tree, a small forest or boosting model, or a linear model, optionally in a pipeline after
+            scalers, an imputer or a one-hot encoder. Each leaf must have been fitted to at least ten rows.
+        method: "predict"; or, for a binary classifier, "decision_function" or (trees only) "predict_proba", of which
+            the column is `[:, 1]`.
+
+    Examples:
+        >>> from sklearn.tree import DecisionTreeClassifier
+        >>> df = pd.DataFrame({"age": range(20, 40)})
+        >>> model = DecisionTreeClassifier().fit(df, [0] * 10 + [1] * 10)
+        >>> out = df.assign(risk=model.predict(df))
+        >>> out.zkp.prove(zkp.predicted("risk", model), parents=df).status
+        'proven'
     """
     steps = steps_of(column, model, method)
 

@@ -64,10 +64,16 @@ __all__ = [
 
 
 def fill_nulls(values: Mapping[str, object] | None = None, /, **named: object) -> Claim:
-    """The frame is its parent, row by row, with constants in place of the nulls of some columns.
+    """Claims that the frame is its parent, row by row, with nulls replaced by constants.
 
     Args:
-        values, named: the constant of each column.
+        values, named: the constant for each column.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, None, 60]})
+        >>> out = df.fillna({"price": 0})
+        >>> out.zkp.prove(zkp.fill_nulls(price=0), parents=df).status
+        'proven'
     """
     given = {**(values or {}), **named}
     if not given:
@@ -79,11 +85,17 @@ def fill_nulls(values: Mapping[str, object] | None = None, /, **named: object) -
 
 
 def flag(into: str, predicate: str | Predicate) -> Claim:
-    """A column of the frame says whether a predicate holds: `df["late"] = df.landed > df.planned`.
+    """Claims that a column tells whether each row satisfies a predicate.
 
     Args:
-        into: the frame's column, of true and false or of 1 and 0. All other columns are the parent's.
+        into: the output column, Boolean or 0/1. Other columns must be unchanged.
         predicate: as in `filter`.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [17, 40, 65]})
+        >>> out = df.assign(adult=df.age >= 18)
+        >>> out.zkp.prove(zkp.flag("adult", "age >= 18"), parents=df).status
+        'proven'
     """
     asked = read_predicate(predicate) if isinstance(predicate, str) else predicate
     return Claim(
@@ -95,13 +107,20 @@ def flag(into: str, predicate: str | Predicate) -> Claim:
 
 
 def choose(into: str, *cases: tuple[str | Predicate, object], otherwise: object = None) -> Claim:
-    """A column of the frame has one value or another: `df["pay"] = np.where(df.hours > 40, df.hours * 2, df.hours)`.
+    """Claims that a column is a conditional expression, like `np.where` or SQL's CASE WHEN.
 
     Args:
-        into: the frame's column. All other columns are the parent's.
-        cases: up to 12 pairs of a predicate, as in `filter`, and the value where it is the first that holds:
-            `col("hours") * 2`, or a constant. Without any the column is `otherwise` in all rows.
-        otherwise: the value where none of them holds.
+        into: the output column. Other columns must be unchanged.
+        cases: up to 12 pairs of a predicate, as in `filter`, and a value: a constant or an expression such as
+            `col("hours") * 2`. The first predicate that holds decides.
+        otherwise: the value where no predicate holds, or in all rows if there are no cases.
+
+    Examples:
+        >>> df = pd.DataFrame({"hours": [30, 45]})
+        >>> out = df.assign(pay=df.hours.mask(df.hours > 40, df.hours * 2))
+        >>> claim = zkp.choose("pay", ("hours > 40", zkp.col("hours") * 2), otherwise=zkp.col("hours"))
+        >>> out.zkp.prove(claim, parents=df).status
+        'proven'
     """
     given = [
         (read_predicate(test) if isinstance(test, str) else test, formula_of(value)) for test, value in cases
@@ -117,7 +136,14 @@ def choose(into: str, *cases: tuple[str | Predicate, object], otherwise: object 
 
 
 def clip(column: str, low: object = None, high: object = None) -> Claim:
-    """The frame is its parent, row by row, with values of the column below or above a bound set to the bound."""
+    """Claims that the frame is its parent, row by row, with a column clipped to the bounds `low` and `high`.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [17, 40, 99]})
+        >>> out = df.assign(age=df.age.clip(18, 65))
+        >>> out.zkp.prove(zkp.clip("age", 18, 65), parents=df).status
+        'proven'
+    """
     state = of_a_parent(lambda parent, child: rewriting.state_clip(parent, child, {column: (low, high)}))
     return Claim(
         call("clip", column, low, high),
@@ -128,11 +154,17 @@ def clip(column: str, low: object = None, high: object = None) -> Claim:
 
 
 def replace(column: str, values: Mapping[Any, object], *, others: str = "keep") -> Claim:
-    """The frame is its parent, row by row, with values of the column replaced by a public dictionary.
+    """Claims that the frame is its parent, row by row, with a column's values replaced by a public mapping.
 
     Args:
-        values: 1 to 12 pairs of old and new value; the new one may be None.
-        others: what becomes of values that are not in it: "keep" as in pandas' `replace`, "null" as in its `map`.
+        values: 1 to 12 pairs of old and new value. A new value may be None.
+        others: "keep" leaves unmapped values unchanged, like `replace` in pandas; "null" makes them null, like `map`.
+
+    Examples:
+        >>> df = pd.DataFrame({"code": [1, 2, 99]})
+        >>> out = df.replace({"code": {99: 0}})
+        >>> out.zkp.prove(zkp.replace("code", {99: 0}), parents=df).status
+        'proven'
     """
     if others not in ("keep", "null"):
         raise StatementError(
@@ -151,7 +183,17 @@ def replace(column: str, values: Mapping[Any, object], *, others: str = "keep") 
 
 
 def cast(*columns: str) -> Claim:
-    """The frame is its parent, row by row, with the same values in other types; all columns whose type differs."""
+    """Claims that the frame is its parent, row by row, with the same values in other types.
+
+    Args:
+        columns: by default all columns whose type differs.
+
+    Examples:
+        >>> df = pd.DataFrame({"paid": [True, False, True]})
+        >>> out = df.astype({"paid": "int64"})
+        >>> out.zkp.prove(zkp.cast("paid"), parents=df).status
+        'proven'
+    """
     state = of_a_parent(lambda parent, child: rewriting.state_cast(parent, child, columns))
     return Claim(call("cast", *columns), state)
 
@@ -164,18 +206,23 @@ def parsed(
     missing: Sequence[str] | None = None,
     into: str | None = None,
 ) -> Claim:
-    """Columns of the frame are the numbers, dates or times that texts of its parent say: `pd.to_datetime(df.day)`,
-    `df.price.str.replace("$", "").astype(float)`.
+    """Claims that columns hold the numbers, dates or times parsed from the parent's strings.
 
-    A public rule says which texts there are, of up to 16,384. What is not given is found out, with wide bounds.
+    A public format and bounds define the set of valid strings, at most 16,384. Omitted arguments are inferred, with
+    wide bounds. The keyword arguments require exactly one column.
 
     Args:
-        columns: what is read; all texts that became numbers or dates where none is named. The arguments below are for
-            one column.
-        formats: in which it is written: `"${:,.2f}"`, `"{} months"`, `"%d.%m.%Y"`, `"%b %Y"`.
-        low, high: the least and the greatest value, both included; of times days.
-        missing: texts that mean null.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        columns: the string columns; by default all that became numbers or dates.
+        formats: one or several, such as `"${:,.2f}"`, `"{} months"`, `"%d.%m.%Y"` or `"%b %Y"`.
+        low, high: the smallest and largest value, inclusive. For times, give days.
+        missing: strings that mean null.
+        into: the output column; by default the string column is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"term": ["36 months", "60 months"]})
+        >>> out = df.assign(term=df.term.str.removesuffix(" months").astype(int))
+        >>> out.zkp.prove(zkp.parsed("term", formats="{} months", low=1, high=60), parents=df).status
+        'proven'
     """
     given = {"formats": formats, "low": low, "high": high, "missing": missing, "into": into}
     # Bounds may be anything, also what compares itself cell by cell.
@@ -205,12 +252,18 @@ def parsed(
 
 
 def rounded(*columns: str, digits: int = 0, rule: scaling.Rule = "nearest") -> Claim:
-    """The frame is its parent, row by row, with numbers rounded.
+    """Claims that the frame is its parent, row by row, with numbers rounded.
 
     Args:
-        columns: what is rounded; all decimal columns with more digits where none is named.
-        digits: after the point; -2 rounds to hundreds.
-        rule: "nearest" (ties either way), "down" or "up".
+        columns: by default all decimal columns that have more digits.
+        digits: decimal places; -2 rounds to hundreds.
+        rule: "nearest" (a tie may go either way), "down" or "up".
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [1.26, 2.71]})
+        >>> out = df.round(1)
+        >>> out.zkp.prove(zkp.rounded("price", digits=1), parents=df).status
+        'proven'
     """
     state = of_a_parent(lambda parent, child: scaling.state_rounded(parent, child, columns, digits, rule))
     return Claim(call("rounded", *columns, digits=digits, rule=rule), state, changes=columns)
@@ -226,15 +279,20 @@ def scaled(
     rule: scaling.Rule = "nearest",
     into: str | None = None,
 ) -> Claim:
-    """A column of the frame is `(column * multiply + add) / divide` of its parent's, rounded.
+    """Claims that a column is `(column * multiply + add) / divide`, rounded.
 
-    `x // 10` of pandas is `scaled("x", divide=10, rule="down")`; scaling to [0, 1], or by mean and standard deviation,
-    is a subtraction and a division by constants, which everybody sees.
+    This covers floor division, min-max scaling and standardization. The constants are disclosed.
 
     Args:
-        multiply, add, divide: exact numbers, the last above 0.
-        digits, rule: how it is rounded, as in `rounded`.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        multiply, add, divide: exact numbers; `divide` must be positive.
+        digits, rule: as in `rounded`.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [17, 40, 65]})
+        >>> out = df.assign(decade=df.age // 10)
+        >>> out.zkp.prove(zkp.scaled("age", divide=10, rule="down", into="decade"), parents=df).status
+        'proven'
     """
     part = scaling.scaled_column(column, into, multiply, add, divide, digits=digits, rule=rule)
     state = of_a_parent(lambda parent, child: scaling.state_scaled(parent, child, [part]))
@@ -248,13 +306,19 @@ def scaled(
 
 
 def quotient(left: str, right: str, *, into: str, multiply: object = 1, digits: int) -> Claim:
-    """A column of the frame is `left / right * multiply` of its parent's, rounded: `(df.km / df.hours).round(1)`.
+    """Claims that a column is `left / right * multiply`, rounded.
 
     Args:
-        left, right: columns of exact numbers; the divisor is above 0 wherever neither is null.
+        left, right: columns of exact numbers. `right` must be positive wherever neither is null.
+        into: the output column. Other columns must be unchanged.
         multiply: an exact number.
-        digits: after the point. A value just between two may go either way.
-        into: the frame's column. All other columns are the parent's.
+        digits: decimal places. A tie may go either way.
+
+    Examples:
+        >>> df = pd.DataFrame({"km": [100, 50], "hours": [3, 4]})
+        >>> out = df.assign(speed=(df.km / df.hours).round(1))
+        >>> out.zkp.prove(zkp.quotient("km", "hours", into="speed", digits=1), parents=df).status
+        'proven'
     """
     state = of_a_parent(
         lambda parent, child: quotients.state_quotient(parent, child, left, right, into, multiply, digits)
@@ -269,12 +333,18 @@ def quotient(left: str, right: str, *, into: str, multiply: object = 1, digits: 
 
 
 def root(column: str, *, into: str | None = None, digits: int) -> Claim:
-    """A column of the frame is the square root of its parent's, rounded: `np.sqrt(df.area).round(2)`.
+    """Claims that a column is the square root of another, rounded.
 
     Args:
-        column: exact numbers, none below 0.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
-        digits: after the point. A value just between two may go either way.
+        column: non-negative exact numbers.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+        digits: decimal places. A tie may go either way.
+
+    Examples:
+        >>> df = pd.DataFrame({"area": [2, 9]})
+        >>> out = df.assign(side=(df.area**0.5).round(2))
+        >>> out.zkp.prove(zkp.root("area", into="side", digits=2), parents=df).status
+        'proven'
     """
     target = into or column
     state = of_a_parent(lambda parent, child: roots.state_root(parent, child, column, target, digits))
@@ -287,11 +357,17 @@ def root(column: str, *, into: str | None = None, digits: int) -> Claim:
 
 
 def remainder(column: str, divide: object, *, into: str | None = None) -> Claim:
-    """A column of the frame is what division of its parent's leaves, `x % 10`: at least 0, less than the divisor.
+    """Claims that a column is `column % divide`, which is at least 0 and less than the divisor.
 
     Args:
-        divide: above 0.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        divide: a positive number.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"id": [17, 40, 65]})
+        >>> out = df.assign(bucket=df.id % 10)
+        >>> out.zkp.prove(zkp.remainder("id", 10, into="bucket"), parents=df).status
+        'proven'
     """
     part = scaling.scaled_column(column, into, divide=divide, rule="remainder")
     state = of_a_parent(lambda parent, child: scaling.state_scaled(parent, child, [part]))
@@ -304,12 +380,18 @@ def remainder(column: str, divide: object, *, into: str | None = None) -> Claim:
 
 
 def lag(column: str, periods: int = 1, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
-    """A column of the frame is its parent's of some rows before, null where there is none: `shift`.
+    """Claims that a column is another one shifted by some rows, with nulls at the edge: `shift`.
 
     Args:
-        periods: how many rows; of rows after, where negative.
-        within: key columns; only rows with the same key are looked at, and one row before or after.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        periods: the number of rows to look back; negative to look ahead.
+        within: key columns to group by. `periods` must then be 1 or -1; see `place_lag` for more.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> out = df.assign(before=df.price.shift())
+        >>> out.zkp.prove(zkp.lag("price", into="before"), parents=df).status
+        'proven'
     """
     if within:
         return _in_groups("lag", within, column, into, "lag" if periods > 0 else "lead", periods)
@@ -319,8 +401,15 @@ def lag(column: str, periods: int = 1, *, within: str | Sequence[str] = (), into
 def difference(
     column: str, periods: int = 1, *, within: str | Sequence[str] = (), into: str | None = None
 ) -> Claim:
-    """A column of the frame is its parent's minus that of some rows before: `diff`. Arguments as of `lag`; within keys,
-    it is of one row before.
+    """Claims that a column is each value minus the value some rows earlier: `diff`.
+
+    The arguments are those of `lag`. With `within`, `periods` must be 1.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> out = df.assign(change=df.price.diff())
+        >>> out.zkp.prove(zkp.difference("price", into="change"), parents=df).status
+        'proven'
     """
     if within:
         if periods < 0:
@@ -334,13 +423,19 @@ def difference(
 def place_lag(
     column: str, periods: int, *, within: str | Sequence[str], place: str, into: str | None = None
 ) -> Claim:
-    """A column of the frame is its parent's of some rows before with the same key: `df.groupby("shop").price.shift(7)`.
+    """Claims that a column is another one shifted by several rows within each group.
 
     Args:
-        periods: how many rows before.
-        within: key columns, up to three.
-        place: a column that counts the rows of each key, as `running_count` makes it.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        periods: the number of rows to look back.
+        within: up to three key columns.
+        place: a column that numbers the rows of each group; see `running_count`.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 1, 2, 1], "n": [0, 1, 0, 2], "price": [10, 20, 30, 60]})
+        >>> out = df.assign(before=df.groupby("shop").price.shift(2))
+        >>> out.zkp.prove(zkp.place_lag("price", 2, within="shop", place="n", into="before"), parents=df).status
+        'proven'
     """
     keys, target = column_names(within), into or column
     state = of_a_parent(
@@ -355,22 +450,35 @@ def place_lag(
 
 
 def running_count(within: str | Sequence[str], *, into: str) -> Claim:
-    """A column of the frame counts the rows of the same key before each: `groupby(...).cumcount()`.
+    """Claims that a column numbers the rows of each group from 0: `cumcount`.
 
     Args:
         within: key columns.
-        into: the frame's column. All other columns are the parent's.
+        into: the output column. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"shop": [1, 2, 1]})
+        >>> out = df.assign(n=df.groupby("shop").cumcount())
+        >>> out.zkp.prove(zkp.running_count("shop", into="n"), parents=df).status
+        'proven'
     """
     return _in_groups("running_count", within, None, into, "running-count")
 
 
 def codes(by: str | Sequence[str], *, into: str) -> Claim:
-    """A column of the frame numbers the different keys of its parent from 0 on, in any order: `pd.factorize`,
-    `df.groupby("state").ngroup()`. Nobody sees which key has which number.
+    """Claims that a column numbers the distinct keys from 0, in any order: `pd.factorize` or `ngroup`.
+
+    Which key has which number is not disclosed.
 
     Args:
         by: key columns.
-        into: the frame's column, null or -1 where a key is null. All other columns are the parent's.
+        into: the output column, null or -1 for a null key. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"state": ["NY", "CA", "NY"]})
+        >>> out = df.assign(code=df.groupby("state").ngroup())
+        >>> out.zkp.prove(zkp.codes("state", into="code"), parents=df).status
+        'proven'
     """
     keys = column_names(by)
     state = of_a_parent(lambda parent, child: numbering.state_codes(parent, child, keys, into))
@@ -379,17 +487,30 @@ def codes(by: str | Sequence[str], *, into: str) -> Claim:
 
 
 def running_max(column: str, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
-    """A column of the frame has the greatest value of its parent's column up to each row: `cummax`. Nulls stay.
+    """Claims that a column is the cumulative maximum of another: `cummax`. Nulls stay null.
 
     Args:
-        within: key columns; only rows with the same key are looked at, and none may have a null in the column.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        within: key columns to group by. `column` must then have no nulls.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [20, 10, 60]})
+        >>> out = df.assign(high=df.price.cummax())
+        >>> out.zkp.prove(zkp.running_max("price", into="high"), parents=df).status
+        'proven'
     """
     return _running_extreme("running_max", column, within, into, greatest=True)
 
 
 def running_min(column: str, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
-    """A column of the frame has the least value of its parent's column up to each row; else as `running_max`."""
+    """Claims that a column is the cumulative minimum of another: `cummin`. See `running_max` for the arguments.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [20, 10, 60]})
+        >>> out = df.assign(low=df.price.cummin())
+        >>> out.zkp.prove(zkp.running_min("price", into="low"), parents=df).status
+        'proven'
+    """
     return _running_extreme("running_min", column, within, into, greatest=False)
 
 
@@ -421,14 +542,19 @@ def rank(
     descending: bool = False,
     within: str | Sequence[str] = (),
 ) -> Claim:
-    """A column of the frame has the ranks of one of its parent's, from 1 on; nulls have none.
+    """Claims that a column holds the ranks of another, starting at 1. Nulls have no rank.
 
     Args:
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
-        method: which rank equal values have: "average" (as in pandas where none is named), "min" or "max" of theirs,
-            "dense" for ranks without gaps, or "first", by the order of their rows.
-        descending: the greatest value has the first rank.
-        within: key columns; values are ranked among rows with the same key.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+        method: how ties are ranked, as in pandas: "average", "min", "max", "dense" or "first".
+        descending: give rank 1 to the largest value.
+        within: key columns; values are ranked within each group.
+
+    Examples:
+        >>> df = pd.DataFrame({"score": [70, 90, 70]})
+        >>> out = df.assign(place=df.score.rank(method="min"))
+        >>> out.zkp.prove(zkp.rank("score", into="place", method="min"), parents=df).status
+        'proven'
     """
     keys = column_names(within)
     target = into or column
@@ -499,21 +625,33 @@ def _shift(name: str, column: str, periods: int, into: str | None, *, difference
 
 
 def ffill(column: str, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
-    """A column of the frame is its parent's, with the last value before in place of nulls.
+    """Claims that a column's nulls are filled with the previous non-null value.
 
     Args:
-        within: key columns; only rows with the same key are looked at.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        within: key columns to group by.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, None, 60]})
+        >>> out = df.ffill()
+        >>> out.zkp.prove(zkp.ffill("price"), parents=df).status
+        'proven'
     """
     return _filled_along("ffill", column, within, into, forward=True)
 
 
 def bfill(column: str, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
-    """A column of the frame is its parent's, with the next value after in place of nulls.
+    """Claims that a column's nulls are filled with the next non-null value.
 
     Args:
-        within: key columns; only rows with the same key are looked at.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        within: key columns to group by.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, None, 60]})
+        >>> out = df.bfill()
+        >>> out.zkp.prove(zkp.bfill("price"), parents=df).status
+        'proven'
     """
     return _filled_along("bfill", column, within, into, forward=False)
 
@@ -536,10 +674,16 @@ def _filled_along(
 
 
 def absolute(column: str, *, into: str | None = None) -> Claim:
-    """A column of the frame is one of its parent's without its sign: `df.error.abs()`.
+    """Claims that a column is the absolute value of another.
 
     Args:
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"error": [-3, 4]})
+        >>> out = df.assign(size=df.error.abs())
+        >>> out.zkp.prove(zkp.absolute("error", into="size"), parents=df).status
+        'proven'
     """
     target = into or column
     state = of_a_parent(lambda parent, child: magnitudes.state_magnitude(parent, child, column, target))
@@ -550,12 +694,17 @@ def absolute(column: str, *, into: str | None = None) -> Claim:
 def time_floor(
     column: str, unit: timefloors.TimeUnit | timefloors.Month, *, into: str | None = None
 ) -> Claim:
-    """A column of the frame is a time of its parent's, cut off at the start of its month, day, hour, minute or second:
-    `df.when.dt.floor("D")`, or `df.when.dt.date`.
+    """Claims that a column is a timestamp truncated to a unit: `dt.floor` or `dt.date`.
 
     Args:
         unit: "month", "day", "hour", "minute" or "second".
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"when": pd.to_datetime(["2024-03-01 08:30", "2024-03-02 17:45"])})
+        >>> out = df.assign(day=df.when.dt.floor("D"))
+        >>> out.zkp.prove(zkp.time_floor("when", "day", into="day"), parents=df).status
+        'proven'
     """
     target = into or column
     state = of_a_parent(
@@ -570,12 +719,18 @@ def time_floor(
 
 
 def time_part(column: str, part: timeparts.TimePart, *, into: str | None = None) -> Claim:
-    """A column of the frame is a part of a time of its parent's: `df.when.dt.hour`.
+    """Claims that a column is a component of a timestamp, such as `dt.hour`.
 
     Args:
-        part: "year", "quarter", "month", "day", "yearday" (from 1 on), "hour", "minute", "second", or "weekday", which
-            counts from Monday, 0 as in pandas or 1 as in polars.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        part: "year", "quarter", "month", "day", "yearday" (from 1), "hour", "minute", "second" or "weekday" (Monday is
+            0 as in pandas, or 1 as in polars).
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"when": pd.to_datetime(["2024-03-01 08:30", "2024-03-02 17:45"])})
+        >>> out = df.assign(hour=df.when.dt.hour)
+        >>> out.zkp.prove(zkp.time_part("when", "hour", into="hour"), parents=df).status
+        'proven'
     """
     target = into or column
     state = of_a_parent(lambda parent, child: timeparts.state_time_part(parent, child, column, target, part))
@@ -588,11 +743,17 @@ def time_part(column: str, part: timeparts.TimePart, *, into: str | None = None)
 
 
 def running_sum(column: str, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
-    """A column of the frame is the sum of its parent's over all rows up to each: `cumsum`.
+    """Claims that a column is the cumulative sum of another: `cumsum`.
 
     Args:
-        within: key columns; only rows with the same key are added up.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        within: key columns to group by.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> out = df.assign(total=df.price.cumsum())
+        >>> out.zkp.prove(zkp.running_sum("price", into="total"), parents=df).status
+        'proven'
     """
     if within:
         return _in_groups("running_sum", within, column, into, "running-sum")
@@ -609,12 +770,18 @@ def running_sum(column: str, *, within: str | Sequence[str] = (), into: str | No
 
 
 def rolling_sum(column: str, window: int, *, partial: bool = False, into: str | None = None) -> Claim:
-    """A column of the frame is the sum of its parent's over the last rows: `rolling(window).sum()`.
+    """Claims that a column is the sum of another over a moving window: `rolling(window).sum()`.
 
     Args:
-        window: how many rows, the row itself among them.
-        partial: rows with fewer before them have the sum of what there is (`min_periods=1`); else they are null.
-        into: the frame's column; by default that of the same name. All other columns are the parent's.
+        window: the number of rows, including the current one.
+        partial: sum incomplete windows at the start, as with `min_periods=1`. By default they are null.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+
+    Examples:
+        >>> df = pd.DataFrame({"price": [10, 20, 60]})
+        >>> out = df.assign(recent=df.price.rolling(2).sum())
+        >>> out.zkp.prove(zkp.rolling_sum("price", 2, into="recent"), parents=df).status
+        'proven'
     """
     target = into or column
     state = of_a_parent(
@@ -638,13 +805,20 @@ def cut(
     into: str | None = None,
     right: bool = True,
 ) -> Claim:
-    """A column of the frame holds the bin of each value of its parent's column; the rest is the parent's.
+    """Claims that a column holds the label of each value's bin: `pd.cut`.
 
     Args:
-        edges: ascending; every value lies within. None, or infinity, is no bound.
-        labels: one for each bin.
-        into: the column of labels; by default that of the same name.
-        right: bins hold their upper edge and not their lower one, as in pandas.
+        edges: ascending bin edges that cover all values. None or infinity leaves an end open.
+        labels: one per bin.
+        into: the output column; by default `column` is replaced. Other columns must be unchanged.
+        right: bins include their upper edge and exclude the lower one, as in pandas.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [12, 40, 65]})
+        >>> edges, labels = [0, 17, 120], ["minor", "adult"]
+        >>> out = df.assign(group=pd.cut(df.age, edges, labels=labels))
+        >>> out.zkp.prove(zkp.cut("age", edges, labels, into="group"), parents=df).status
+        'proven'
     """
     bins, words, target = tuple(edges), tuple(labels), into or column
     state = of_a_parent(

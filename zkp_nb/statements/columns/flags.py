@@ -61,11 +61,17 @@ FLAGS: Final = flags({}, first_dropped=False)
 
 
 def one_hot(column: str, flags: Mapping[Any, str] | None = None, *, others: Sequence[object] = ()) -> Claim:
-    """The frame has a flag for each value of its parent's column: `pd.get_dummies`, `to_dummies`.
+    """Claims that the frame one-hot encodes a column of its parent: `pd.get_dummies` or `to_dummies`.
 
     Args:
-        flags: the frame's column for each value; by default those named `<column>_<value>`.
-        others: values that have no flag, as with `drop_first=True`; there are none besides these and those with flags.
+        flags: the indicator column for each value; by default the columns named `<column>_<value>`.
+        others: values without an indicator, as with `drop_first=True`. No further values may occur.
+
+    Examples:
+        >>> df = pd.DataFrame({"state": ["CA", "NY", "CA"]})
+        >>> out = pd.get_dummies(df, columns=["state"])
+        >>> out.zkp.prove(zkp.one_hot("state"), parents=df).status
+        'proven'
     """
     known = None if flags is None else dict(flags)
     without = tuple(others)

@@ -337,7 +337,13 @@ def _operand(side: object) -> Formula:
 
 
 def col(name: str) -> Col:
-    """The column of that name, to be used in a predicate or formula."""
+    """Returns a reference to a column, for building predicates and formulas.
+
+    Examples:
+        >>> df = pd.DataFrame({"age": [17, 40, 65]})
+        >>> print(df.zkp.prove(zkp.share(zkp.col("age") >= 18)))
+        2 of the 3 rows of `df` (about 66.67 %) have age >= 18. [proven]
+    """
     return Col(Reference(op="column", name=name))
 
 

@@ -27,19 +27,23 @@ MAX_SEED: Final = 200
 
 @checked
 def sample_rows(rows: int, size: int, seed: str) -> list[int]:
-    """The numbers of the rows, from 0 and ascending, that a seed chooses; each set of that size is equally likely.
+    """Returns the ascending row positions that a seed selects. Every subset of that size is equally likely.
 
-    Numbers of 8 bytes, big-endian, are taken from the stream SHAKE-256(label, seed, 0 byte, decimal number of rows);
-    one beyond the largest multiple of `rows` is passed over, as is one whose rest modulo `rows` was there before.
+    Positions are 8-byte big-endian integers from the stream SHAKE-256(label, seed, a zero byte, `rows` in decimal),
+    modulo `rows`. Integers beyond the largest multiple of `rows` and repeated positions are skipped.
 
     Args:
-        rows: of the table.
-        size: of the sample, 1 to `rows`.
-        seed: a text that nobody could choose to their liking, such as a draw of a public beacon that is newer than the
-            commitment and was agreed on before.
+        rows: the number of rows in the table.
+        size: the sample size, from 1 to `rows`.
+        seed: a string that the prover could not choose freely, such as an agreed round of a public randomness beacon
+            that is later than the commitment.
 
     Raises:
-        StatementError: the table has fewer rows, or the seed is empty or longer than 200 bytes.
+        StatementError: the table has too few rows, or the seed is empty or longer than 200 bytes.
+
+    Examples:
+        >>> zkp.sample_rows(100, 3, "beacon round 4711")
+        [15, 77, 95]
     """
     encoded = seed.encode("utf-8", "surrogatepass")
     if not 1 <= len(encoded) <= MAX_SEED or b"\x00" in encoded:

@@ -1,0 +1,113 @@
+"""Every public name has a `>>>` example, and each example runs in a new project with real proofs.
+
+Examples assume `import pandas as pd` and `import zkp_nb as zkp`. Those of magics run in an IPython shell, and those of
+`connect` get the `url` and `token` of a local server.
+"""
+
+from __future__ import annotations
+
+import atexit
+import doctest
+import inspect
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from types import FunctionType, ModuleType
+from typing import Any
+
+import pandas as pd
+import pytest
+from IPython.core.interactiveshell import InteractiveShell
+from traitlets.config import Config
+
+import zkp_nb as zkp
+from zkp_nb.notebook import session, shell
+from zkp_nb.notebook.accessors import ZkpAccessor
+from zkp_nb.notebook.magics import ZkpMagics
+from zkp_nb.provenance import Answer
+from zkp_nb.statements import claims
+
+CLASSES = (ZkpAccessor, zkp.Project, zkp.Receipt, zkp.Dataset, zkp.Verdict, zkp.Trace, Answer)
+
+PUBLIC = {
+    **{name: getattr(zkp, name) for name in (*zkp.__all__, *claims.__all__)},
+    **{cls.__name__: cls for cls in CLASSES},
+    **{
+        f"{cls.__name__}.{name}": getattr(cls, name)
+        for cls in CLASSES
+        for name, member in vars(cls).items()
+        if not name.startswith("_") and isinstance(member, (FunctionType, classmethod))
+    },
+    **{f"%{name}": magic for name, magic in vars(ZkpMagics).items() if name.startswith("zkp_")},
+}
+
+
+@pytest.fixture
+def python(monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
+    """The variables of a plain interpreter, after which datasets are named."""
+    main = ModuleType("__main__")
+    monkeypatch.setitem(sys.modules, "__main__", main)
+    return vars(main)
+
+
+@pytest.fixture
+def ipython() -> Iterator[InteractiveShell]:
+    config = Config()
+    config.HistoryManager.enabled = False
+    started = InteractiveShell.instance(config=config)
+    started.run_line_magic("load_ext", "zkp_nb")
+    yield started
+    atexit.unregister(started.atexit_operations)
+    InteractiveShell.clear_instance()
+
+
+@pytest.fixture
+def server(tmp_path: Path) -> Iterator[dict[str, str]]:
+    from tests.server.conftest import JWT_SECRET, serving, token
+    from zkp_nb.server import Settings, create_app
+
+    settings = Settings(
+        server={"data_folder": tmp_path / "node"},
+        monitoring={"prometheus_port": 0},
+        secrets={"jwt_secret": JWT_SECRET},
+    )
+    with serving(create_app(settings)) as url:
+        yield {"url": url, "token": token()}
+
+
+@pytest.fixture(autouse=True)
+def new_session(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """An empty working directory, and no cells or tracker from an earlier test."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("ZKP_NB_PROJECT", raising=False)
+    monkeypatch.setattr(shell, "_cells", [])
+    monkeypatch.setattr(shell, "_script", None)
+    monkeypatch.setattr(session, "tracking", None)
+    InteractiveShell.clear_instance()
+    yield
+    session.close()
+
+
+@pytest.mark.parametrize("name", PUBLIC)
+def test_example(name: str, request: pytest.FixtureRequest) -> None:
+    test = doctest.DocTestParser().get_doctest(inspect.getdoc(PUBLIC[name]) or "", {}, name, None, 0)
+    assert any(example.want for example in test.examples), f"{name} needs a >>> example that shows a result"
+
+    if name.startswith("%") or name == "load_ipython_extension":
+        ipython = request.getfixturevalue("ipython")
+        test.globs = ipython.user_ns
+        for example in test.examples:
+            example.source = ipython.transform_cell(example.source)
+    else:
+        test.globs = request.getfixturevalue("python")
+    test.globs.update(pd=pd, zkp=zkp)
+    if name.endswith("connect"):
+        test.globs.update(request.getfixturevalue("server"))
+
+    report: list[str] = []
+    runner = doctest.DocTestRunner(verbose=False, optionflags=doctest.ELLIPSIS | doctest.NORMALIZE_WHITESPACE)
+    failed, _ = runner.run(test, out=report.append, clear_globs=False)
+    for value in test.globs.values():
+        if isinstance(value, zkp.Project):
+            value.close()
+    assert not failed, "".join(report)
