@@ -23,11 +23,11 @@ class Interrupted(Exception):
     """The progress callback or Ctrl-C stopped the work; ``__cause__`` is what it raised."""
 
 class CoreError(Exception):
-    """A bad argument, a damaged set-up file, or cells that do not satisfy the program."""
+    """A bad argument, a damaged setup file, or cells that do not satisfy the program."""
 
 @final
 class Srs:
-    """The prover's part of a set-up. Shared by all threads; bases of further depths are loaded or
+    """The prover's part of a setup. Shared by all threads; bases of further depths are loaded or
     made when they are first needed."""
 
     @property
@@ -36,7 +36,7 @@ class Srs:
 
     @property
     def verification_key(self) -> bytes:
-        """What a verifier needs: 3,606 bytes for a development set-up, more where it names who made it."""
+        """What a verifier needs: 3,606 bytes for a development setup, more where it names who made it."""
 
     @property
     def grids(self) -> tuple[int, list[int]]:
@@ -44,16 +44,16 @@ class Srs:
 
     @staticmethod
     def dev(folder: str | PathLike[str]) -> Srs:
-        """The development set-up in ``folder/dev-srs``, made there on first use.
+        """The development setup in ``folder/dev-srs``, made there on first use.
 
-        Whoever reads the folder can forge proofs under this set-up.
+        Whoever reads the folder can forge proofs under this setup.
 
         Raises :class:`CoreError` for a folder that cannot be written or a damaged trapdoor.
         """
 
     @staticmethod
     def installed(folder: str | PathLike[str]) -> Srs:
-        """The set-up that :meth:`Ceremony.install` put into this very folder.
+        """The setup that :meth:`Ceremony.install` put into this very folder.
 
         Raises :class:`CoreError` where there is none.
         """
@@ -72,7 +72,7 @@ class Ceremony:
 
     @staticmethod
     def begin(lanes: int, depths: Sequence[int]) -> Ceremony:
-        """The powers of one, for a set-up with these grids. Raises :class:`CoreError` for grids that none has."""
+        """The powers of one, for a setup with these grids. Raises :class:`CoreError` for grids that none has."""
 
     @staticmethod
     def read(path: str | PathLike[str]) -> Ceremony:
@@ -104,15 +104,15 @@ class Ceremony:
         """Writes a file, whole or not at all. Raises :class:`CoreError`."""
 
     def install(self, folder: str | PathLike[str], progress: Progress | None = None) -> Srs:
-        """Checks the powers and makes a set-up of them, in a folder named after its id in this one.
+        """Checks the powers and makes a setup of them, in a folder named after its id in this one.
 
         Raises :class:`Rejected` as :meth:`check`; :class:`CoreError` where nobody has contributed, or the folder
         cannot be written; :class:`Interrupted`.
         """
 
 def ceremony_members(verification_key: bytes) -> tuple[str, list[tuple[str, bytes]]] | None:
-    """What the first contribution to a set-up built on, "nothing", "perpetual" or "elsewhere", and the name and id of
-    each contribution; None for a development set-up. Raises :class:`Rejected` where that does not hold.
+    """What the first contribution to a setup built on, "nothing", "perpetual" or "elsewhere", and the name and id of
+    each contribution; None for a development setup. Raises :class:`Rejected` where that does not hold.
     """
 
 @final

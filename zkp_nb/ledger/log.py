@@ -65,9 +65,7 @@ class _Submission:
     leaf: bytes
     digest: bytes
     named: dict[str, tuple[str, ...]]
-    record: (
-        bytes | None
-    )  # canonical dataset record or proof entry; the leaf may hold only its hash
+    record: bytes | None  # canonical dataset record or proof entry; the leaf may hold only its hash
 
     @classmethod
     def of(cls, entry: AnyEntry) -> _Submission:

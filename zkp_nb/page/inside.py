@@ -73,7 +73,7 @@ def _module(name: str, **content: object) -> None:
 
 
 def know(contribution: str) -> None:
-    """Has the reader trust whoever made this contribution to a set-up, by its id in hex, and nobody else.
+    """Has the reader trust whoever made this contribution to a setup, by its id in hex, and nobody else.
 
     Raises:
         SetupError: it is no id.

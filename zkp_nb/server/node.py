@@ -55,7 +55,7 @@ def verify_with_catalogue(
 
 
 def prove_here() -> Prover:
-    """The prover of a real node: the native engine on the set-up of this machine."""
+    """The prover of a real node: the native engine on the setup of this machine."""
     from zkp_nb.proving import LocalProver
 
     return LocalProver()
@@ -176,7 +176,7 @@ class Node:
     def check_proof(
         self, submitted: bytes | None, entry: ProofEntry, records: Mapping[str, DatasetRecord]
     ) -> None:
-        """Verify a proof entry with the key that came along, or with the one kept for its set-up.
+        """Verify a proof entry with the key that came along, or with the one kept for its setup.
 
         Raises:
             SetupError: there is no such key, or it is not that of the records.

@@ -100,7 +100,7 @@ class NodeState(Protocol):
         """Keep the answer of a finished request."""
 
     def put_verification_key(self, key: bytes) -> None:
-        """Keep a set-up's verification key under its hash."""
+        """Keep a setup's verification key under its hash."""
 
     def verification_key(self, srs_id: str) -> bytes | None:
         """The verification key with this hash (hexadecimal)."""

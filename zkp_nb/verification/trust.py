@@ -157,8 +157,7 @@ def know(contribution: str, name: str) -> None:
 
 
 def origin_of(verification_key: bytes) -> Origin:
-    """Who made the setup of a key, for a label. A setup with an invalid ceremony counts as "dev".
-    """
+    """Who made the setup of a key, for a label. An invalid ceremony counts as a development setup."""
     try:
         return trust_in(verification_key).origin
     except ZkpError:

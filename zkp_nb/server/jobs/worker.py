@@ -53,7 +53,7 @@ class _Hand:
         worker: its name, for this job alone.
         job: id of the job, where it has one.
         steps: done and total.
-        memory: bytes that the job may take, but for the set-up.
+        memory: bytes that the job may take, but for the setup.
         given_up: set where the job is to go no further: it was cancelled, or is another worker's now.
     """
 
@@ -134,7 +134,7 @@ class Workers:
                 break  # the storage is away: whoever comes next finds them
 
     def prover(self) -> Prover:
-        """The prover, made once; its set-up is what tables must be committed under."""
+        """The prover, made once; its setup is what tables must be committed under."""
         with self._making:
             if self._prover is None:
                 self._prover = self._make()
@@ -142,7 +142,7 @@ class Workers:
 
     @property
     def memory_taken(self) -> int:
-        """Bytes that the jobs of now may take, and those of the largest set-up that was needed so far."""
+        """Bytes that the jobs of now may take, and those of the largest setup that was needed so far."""
         return self._setup + sum(each.memory for each in list(self._hands))
 
     def _run(self) -> None:

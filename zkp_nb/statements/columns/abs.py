@@ -26,7 +26,7 @@ _KINDS = ("int", "decimal", "duration")
 
 @register
 class Abs(OneColumn):
-    """A number without its sign; nulls stay."""
+    """The absolute value of a number; nulls stay null."""
 
     kind: ClassVar[str] = "magnitude"
 

@@ -47,7 +47,7 @@ _WHOLE: Final = 4
 
 
 class Bin(NamedTuple):
-    """First and last cell, and the cells of the label."""
+    """A bin: its first and last cell, and the cells of its label."""
 
     first: int
     last: int

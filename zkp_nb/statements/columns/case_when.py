@@ -35,7 +35,7 @@ MAX_CASES: Final = 12
 
 
 class Chosen(DocumentModel):
-    """A value, and where it stands.
+    """A value, and the condition under which it is chosen.
 
     Attributes:
         where: its constants in the form of their columns' types.

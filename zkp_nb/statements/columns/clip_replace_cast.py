@@ -103,7 +103,7 @@ class Clipped(DocumentModel):
 
 @register
 class Clip(Rewriting):
-    """Values below (above) a bound are the bound; nulls stay."""
+    """Values beyond a bound are replaced by the bound; nulls stay null."""
 
     kind: ClassVar[str] = "clip"
 
@@ -198,7 +198,7 @@ class _End(NamedTuple):
 
 
 class Replacement(DocumentModel):
-    """A value and what stands in its place, literals; None is null."""
+    """A value and its replacement, as literals; None is null."""
 
     old: Any
     new: Any
@@ -206,7 +206,7 @@ class Replacement(DocumentModel):
 
 @register
 class Replace(Rewriting):
-    """Values are replaced by a public dictionary.
+    """Values are replaced according to a public mapping.
 
     Attributes:
         column: what is rewritten.

@@ -57,7 +57,7 @@ Text = Annotated[str, Field(max_length=80)]
 
 
 class Parsed(DocumentModel):
-    """A column of the output that says what the texts of one of the input mean.
+    """An output column that holds the parsed values of an input column's strings.
 
     Attributes:
         column: of the input, of texts.
@@ -134,7 +134,7 @@ class _Sides(NamedTuple):
 
 @register
 class Parsing(Statement):
-    """Columns of the output say what texts of the input mean; nulls stay, other columns are carried.
+    """Output columns hold the parsed values of input strings; nulls stay null, and other columns are carried over.
 
     Attributes:
         columns: what is read. The output has all columns of the input, and those.
@@ -255,7 +255,7 @@ def text_column(source: Source, name: str) -> SourceColumn:
 
 
 class Asked(NamedTuple):
-    """A column that is read, and of its rule what is known; the data tell the rest."""
+    """A column to parse, with the known parts of its rule; the rest is inferred from the data."""
 
     column: str
     into: str

@@ -52,7 +52,7 @@ class _Unit(NamedTuple):
 
 @register
 class TimeFloor(OneColumn):
-    """A timestamp cut off at the start of a unit; nulls stay.
+    """A timestamp floored to the start of a unit; nulls stay null.
 
     Attributes:
         unit: days may be dates in the output.

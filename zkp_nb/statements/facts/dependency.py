@@ -33,7 +33,7 @@ from zkp_nb.table import Table, vectors
 
 @register
 class Dependency(Statement):
-    """Rows with the same values in `columns` have the same in `dependents`; a null in `columns` takes a row out.
+    """Rows that agree in `columns` agree in `dependents`; rows with a null in `columns` are ignored.
 
     Attributes:
         columns: the key.

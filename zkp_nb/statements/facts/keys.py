@@ -87,7 +87,7 @@ def state_unique(subject: BoundTable, names: Sequence[str]) -> Unique:
 
 @register
 class InKey(Statement):
-    """The values of every row of the first input are in the columns of the second, rows with a null aside.
+    """A foreign key: the values of every row of the first input occur in the second, ignoring rows with a null.
 
     The second table's columns need not be a key; `unique` says whether they are.
 

@@ -32,7 +32,7 @@ from zkp_nb.table.cells import Cells
 
 @register
 class Sorted(Fact):
-    """The rows are in the order of some columns, the first of which counts most; nulls come last.
+    """The rows are in lexicographic order of some columns; nulls come last.
 
     Attributes:
         descending: of each column whether it goes from the greatest value to the least.

@@ -98,7 +98,7 @@ class _Rows(Fact):
 
 @register
 class Contains(_Rows):
-    """Each of the rows is in the table, in whichever places and however often."""
+    """Each of the rows occurs in the table, at any position and with any multiplicity."""
 
     kind: ClassVar[str] = "contains"
 

@@ -66,7 +66,7 @@ def no_nulls(builder: Builder, source: Source, columns: Sequence[SourceColumn]) 
 
 
 class Rule(DocumentModel):
-    """What the values of a column that are not null are.
+    """The constraints on the non-null values of a column.
 
     Attributes:
         type: as in the table's record.

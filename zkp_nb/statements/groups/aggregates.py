@@ -188,7 +188,7 @@ def wrong_totals(
 
 
 def totalled(aggregates: Sequence[Aggregate], source: TableBounds) -> Found:
-    """How far totals of groups can go. What type they have says nothing: it may be that of a hidden table."""
+    """How far totals of groups can go. What type they have says nothing: it may be that of a witness table."""
     return {each.name: _totalled(each, source) for each in aggregates}
 
 

@@ -179,7 +179,7 @@ class GroupExtremes(Fact):
 
 @dataclass(frozen=True)
 class Bounds:
-    """Of a group the cells of its extremes, and how many values it has."""
+    """The cells of a group's minimum and maximum, and its number of values."""
 
     first: int
     last: int

@@ -42,7 +42,7 @@ _OF_ROW: Final = ("bound", "lower")
 
 
 class Hidden(NamedTuple):
-    """What the two hidden tables have for a median.
+    """The columns of the two witness tables for a median.
 
     Attributes:
         low, high: of each group, the greatest value of the lower side, and the least of the upper one.
@@ -245,7 +245,7 @@ def _rests(front: int, back: int, low: SourceColumn, high: SourceColumn, total: 
 
 
 class Halves:
-    """The values of each group, cut in the middle, or where another quantile lies.
+    """The values of each group, split at the median or at another quantile.
 
     Args:
         first: of the output's first key alone.

@@ -66,7 +66,7 @@ class Across(DocumentModel):
 
 @register
 class Pivot(Statement):
-    """The output has one row for each key, and a total for each value of another column.
+    """The output has one row for each key, and an aggregate for each value of another column.
 
     Attributes:
         by: key columns, of the same names in both tables.
@@ -125,7 +125,7 @@ class Pivot(Statement):
             builder.require(column.source, builder.null(column))
 
     def _spread(self, builder: Builder) -> None:
-        """In each row the hidden table has the amount in the column of the row's value, and 0 in the others."""
+        """In each row the witness table has the amount in the column of the row's value, and 0 in the others."""
         sides = _Sides(self, builder)
         powers = builder.powers(builder.challenge("pivot/omega"), len(sides.hidden))
         terms = [(power, column.cell()) for power, column in zip(powers, sides.hidden, strict=True)]
@@ -245,7 +245,7 @@ def state_pivot(
 
     Raises:
         StatementFalse: it is not.
-        StatementError: a total is not exact, there are too many values, or nothing can commit the hidden table.
+        StatementError: a total is not exact, there are too many values, or nothing can commit the witness table.
     """
     source, output = source_of(parent), source_of(child)
     values = source.column(across)

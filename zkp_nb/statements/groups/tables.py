@@ -97,7 +97,7 @@ class _Totals:
 
 @register
 class GroupTable(Statement):
-    """The output has one row for each key of the input, with totals over the rows that have it.
+    """The output has one row for each key of the input, with aggregates over the rows that have that key.
 
     Attributes:
         by: key columns, of the same names in both tables; rows with a null in one of them are left out.
@@ -198,7 +198,7 @@ class GroupTable(Statement):
         builder.within(key.source, builder.column(key), *interval(key))
 
     def _hidden(self, builder: Builder, at: int) -> tuple[_Totals, SourceColumn, Hidden]:
-        """The totals, the column of a median, and what the hidden tables have for it."""
+        """The totals, the column of a median, and what the witness tables have for it."""
         totals = _Totals(self, builder)
         column = totals.aggregate(at).column
         assert column is not None
@@ -225,7 +225,7 @@ class GroupTable(Statement):
         on_its_way(builder, column, total, digits, hidden, share)
 
     def _told(self, builder: Builder, at: int) -> MomentColumns:
-        """What the hidden table has for a variance."""
+        """What the witness table has for a variance."""
         return MomentColumns.of(
             builder.table(self.witnesses[-1]), self._variances.index(at), len(self._variances)
         )

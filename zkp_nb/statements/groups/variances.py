@@ -40,7 +40,7 @@ _NARROW: Final = 1 << 31
 
 
 class Sums(NamedTuple):
-    """Of some values: how many there are, their sum, and that of their squares."""
+    """The count, the sum and the sum of squares of some values."""
 
     number: int
     total: int
@@ -92,7 +92,7 @@ def _width(column: SourceColumn, rounding: Rounding) -> int:
 
 
 class MomentColumns(NamedTuple):
-    """The columns of the hidden table for a variance; squares take up to 150 bits, and stand there in two parts."""
+    """The witness table's columns for a variance; sums of squares take up to 150 bits, so they are in two parts."""
 
     number: SourceColumn
     total: SourceColumn
@@ -151,7 +151,7 @@ def hidden_sums(by: Columns, keys: Columns, columns: Columns) -> Table:
 def told_sums(
     builder: Builder, by: Columns, keys: Columns, column: SourceColumn, told: MomentColumns
 ) -> None:
-    """The hidden table says what the values of each key add up to, which are two at least."""
+    """The witness table says what the values of each key add up to, which are two at least."""
     source, output = column.source, keys[0].source
     family = builder.family()
     theirs, ours = builder.fingerprints([by, keys], family.alpha)

@@ -33,7 +33,7 @@ from zkp_nb.table import Table
 
 @register
 class WithTotals(Statement):
-    """The rows of the input in the same order, each with totals over the rows that have its key.
+    """The rows of the input in the same order, each with aggregates over the rows that have its key.
 
     Attributes:
         by: key columns; rows with a null in one of them belong to no group, and have no totals.

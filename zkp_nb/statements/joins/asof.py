@@ -372,7 +372,7 @@ def _in_order(parent: Source, output: Source, taken: Sequence[Taken]) -> bool:
 def _needed(
     tables: JoinTables, child: BoundTable, way: int, apart: int, reach: int | None
 ) -> dict[str, Table]:
-    """The hidden tables; raises where the output is no such join."""
+    """The witness tables; raises where the output is no such join."""
     ours, theirs = tables.output_key, tables.right_key
     check_left(tables, *[np.ones(each[0].source.extent.rows, np.bool_) for each in (tables.left, ours)])
     turns = Turns(ours, theirs, way, apart, reach, child)

@@ -22,7 +22,7 @@ Moments: TypeAlias = "npt.NDArray[np.int64]"
 
 
 class Turns:
-    """The turns at which another right row is the nearest one before what comes, or none is any more, key by key.
+    """The breakpoints, key by key, at which the nearest preceding right row changes or expires.
 
     Args:
         ours, theirs: key columns of some rows and of the right ones, and at last those of the times.

@@ -61,7 +61,7 @@ _PROBE: Final = 256
 
 
 class Taken(DocumentModel):
-    """A column of the output, and that of an input whose values it holds."""
+    """An output column, and the input column whose values it holds."""
 
     name: Name
     column: Name
@@ -71,7 +71,7 @@ class Taken(DocumentModel):
 
 
 class JoinTables:
-    """The columns of a join, by their part in it."""
+    """The columns of a join, by their role."""
 
     def __init__(self, join: Join, builder: Builder) -> None:
         left, right = (builder.table(each) for each in join.inputs)
@@ -382,7 +382,7 @@ def state_by_names(
     """States a join whose columns are those that their names say.
 
     Args:
-        needed: the hidden tables of the statement, by name; it raises where the output is no such join.
+        needed: the witness tables of the statement, by name; it raises where the output is no such join.
     """
     tables = source_of(left), source_of(right), source_of(child)
 

@@ -187,14 +187,14 @@ def state_many_join(
 
     Raises:
         StatementFalse: it has not.
-        StatementError: the tables cannot be joined so, or nothing can commit the hidden tables.
+        StatementError: the tables cannot be joined so, or nothing can commit the witness tables.
     """
     cls = partial(ManyJoin, keeps_left=keeps_left)
     return state_by_names(cls, left, right, child, on, right_on, partial(_needed, keeps_left=keeps_left))
 
 
 def _needed(tables: JoinTables, *, keeps_left: bool) -> dict[str, Table]:
-    """The hidden tables; raises where the output is no such join."""
+    """The witness tables; raises where the output is no such join."""
     output = tables.output
     first, second = pairs_of(tables.left_key, tables.right_key, keeps_left=keeps_left, output=output)
     ours, theirs = hash_rows([tables.output_left, tables.left])

@@ -270,7 +270,7 @@ class _KeepingJoin(Join):
 
 @register
 class RightJoin(_KeepingJoin):
-    """The rows of the left table that have a match, and the rows of the right one that none has."""
+    """The rows of the left table that have a match, and the rows of the right table that have none."""
 
     kind: ClassVar[str] = "right-join"
     strength: ClassVar[int] = 14
@@ -280,7 +280,7 @@ class RightJoin(_KeepingJoin):
 
 @register
 class OuterJoin(_KeepingJoin):
-    """All rows of the left table, and the rows of the right one that none has."""
+    """All rows of the left table, and the rows of the right table that have no match."""
 
     kind: ClassVar[str] = "outer-join"
     strength: ClassVar[int] = 14
@@ -381,7 +381,7 @@ def state_keeping_join(
 
     Raises:
         StatementFalse: it is not; or a key of the right table occurs twice.
-        StatementError: the tables cannot be joined so, or nothing can commit the hidden tables.
+        StatementError: the tables cannot be joined so, or nothing can commit the witness tables.
     """
     keys = [
         [source_of(side).column(name) for name in names] for side, names in ((left, on), (right, right_on))

@@ -93,7 +93,7 @@ class Keyed(Statement):
 
 @register
 class SemiJoin(Keyed):
-    """The rows of the first input whose key the second has; or, of an anti join, has not.
+    """The rows of the first input whose key is in the second; for an anti join, those whose key is not.
 
     Attributes:
         anti: rows without a match, those with a null in their key among them.
@@ -149,7 +149,7 @@ def _numbers(key: Sequence[SourceColumn], keys: Sequence[SourceColumn]) -> Cells
 
 @register
 class DisjointKeys(Keyed):
-    """No key of the first input occurs in the second; nulls are no keys."""
+    """No key of the first input occurs in the second; keys with nulls are ignored."""
 
     kind: ClassVar[str] = "disjoint-keys"
     shape: ClassVar[tuple[int, int, int] | None] = (2, 0, 0)

@@ -96,7 +96,7 @@ class Contingency(Fact):
 
 @register
 class Confusion(Contingency):
-    """How often each label was predicted as what."""
+    """The confusion matrix: how often each label was predicted as each value."""
 
     kind: ClassVar[str] = "confusion"
 
@@ -154,7 +154,7 @@ class Confusion(Contingency):
 
 @register
 class ChiSquared(Contingency):
-    """Pearson's test whether two columns are independent, over the rows that have both."""
+    """Pearson's chi-squared test of the independence of two columns, over the rows that have both."""
 
     kind: ClassVar[str] = "chi-squared"
 

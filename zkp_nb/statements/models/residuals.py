@@ -38,7 +38,7 @@ from zkp_nb.statements.statement import (
 
 @register
 class PredictionErrors(Association):
-    """How far one column is from another, which it predicts.
+    """The errors of one column as a prediction of another.
 
     Attributes:
         columns: what is true, and what was predicted.

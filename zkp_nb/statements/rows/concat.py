@@ -92,7 +92,7 @@ def check_rows(sources: Sequence[Source], output: Source) -> None:
 
 @register
 class Concat(Several):
-    """The output has the rows of all inputs, each as often.
+    """The output has the rows of all inputs, with the same multiplicities.
 
     Attributes:
         ordered: the rows of the first input come first, in their order, then those of the second, and so on.

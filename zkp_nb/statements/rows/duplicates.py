@@ -35,7 +35,7 @@ from zkp_nb.table.cells import Cells
 
 @register
 class DropDuplicates(Statement):
-    """The output holds the different rows of the input.
+    """The output holds the distinct rows of the input.
 
     With a subset, rows are the same where they agree in these columns, one of each is kept, and the subset is the key.
 

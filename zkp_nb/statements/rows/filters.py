@@ -33,7 +33,7 @@ from zkp_nb.statements.statement import count_of, listed, name_of, quoted, regis
 
 @register
 class Filter(RowsStatement):
-    """The output is the rows of the input that satisfy the predicate, each as often, in any order.
+    """The output is the rows of the input that satisfy the predicate, with the same multiplicities, in any order.
 
     Attributes:
         predicate: its constants in the form of their columns' types.

@@ -23,7 +23,7 @@ from zkp_nb.statements.statement import DocumentModel, listed, name_of, register
 
 
 class Taken(DocumentModel):
-    """A column of the output, and the one of an input that it is; inputs are numbered from 0."""
+    """An output column, and the input column that it copies; inputs are numbered from 0."""
 
     input: Annotated[int, Field(ge=0)]
     column: Name

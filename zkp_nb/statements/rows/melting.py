@@ -52,7 +52,7 @@ OF_MORE: Final = 7
 
 
 class Melted(DocumentModel):
-    """A column of the input, and what the output calls it: a literal."""
+    """An input column, and its label in the output, as a literal."""
 
     column: Name
     label: Any

@@ -128,7 +128,7 @@ def state_drop_nulls(parent: BoundTable, child: BoundTable, names: Sequence[str]
 
 
 class Filled(DocumentModel):
-    """A column, and the constant that stands where it was null."""
+    """A column, and the constant that replaces its nulls."""
 
     column: Name
     value: Any

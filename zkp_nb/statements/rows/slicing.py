@@ -18,7 +18,7 @@ from zkp_nb.statements.statement import count_of, name_of, register
 
 @register
 class Slice(Together):
-    """The output has the rows of the input from one place on to another, in their order, and no others.
+    """The output is exactly a contiguous range of the input's rows, in order.
 
     Attributes:
         start: the number of the first of these rows, from 0.

@@ -80,7 +80,7 @@ def compared(source: Source, outputs: Sequence[Source]) -> tuple[str, ...] | Non
 
 @register
 class SameRows(RowsStatement):
-    """The output has the rows of the input, each as often, in any order."""
+    """The output has the rows of the input, with the same multiplicities, in any order."""
 
     kind: ClassVar[str] = "same-rows"
     strength: ClassVar[int] = 20
@@ -96,7 +96,7 @@ class SameRows(RowsStatement):
 
 @register
 class RowsOf(RowsStatement):
-    """Every row of the output is one of the input, at most as often."""
+    """The output is a sub-multiset of the input's rows."""
 
     kind: ClassVar[str] = "rows-of"
     strength: ClassVar[int] = 40

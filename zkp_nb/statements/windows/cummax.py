@@ -29,7 +29,7 @@ from zkp_nb.table.vectors import Places
 
 @register
 class RunningExtreme(OneColumn):
-    """The greatest value of all rows up to each, or the least; null where the row's own value is.
+    """The running maximum or minimum of a column; null where the row's own value is null.
 
     Attributes:
         greatest: else the least.

@@ -177,7 +177,7 @@ def state_extreme_in_groups(
     Raises:
         StatementFalse: it does not.
         StatementError: the tables cannot be compared, the column has nulls, the key is too wide, or nothing can commit
-            the hidden tables.
+            the witness tables.
     """
     source, output = source_of(parent), source_of(child)
     aligned(source, output)

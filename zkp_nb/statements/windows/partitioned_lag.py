@@ -33,7 +33,7 @@ _ODD: Final = 0x9E3779B97F4A7C15
 
 @register
 class PlaceLag(OneColumn):
-    """The value of a column in the row of the same key that is some places before; null where there is no such place.
+    """A column's value in the row of the same key that is some positions earlier; null if there is no such row.
 
     Attributes:
         by: key columns.

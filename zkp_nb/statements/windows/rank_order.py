@@ -29,7 +29,7 @@ after that of the value before.
 
 
 class Order:
-    """Rows that have a rank: those of one key together, the first value first, equal ones in the order of their rows.
+    """The ranked rows in order: grouped by key, then by value, with ties in row order.
 
     Vectors are in this order; those about the whole table say so.
 
