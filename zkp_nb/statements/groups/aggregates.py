@@ -103,12 +103,12 @@ class AggregateColumns(NamedTuple):
 
     @property
     def apart(self) -> bool:
-        """Whether it is proven by itself, and not with the sums."""
+        """Whether it is proven separately from the sums."""
         return self.function in (*EXTREMES, *MEDIANS) or self.digits is not None
 
 
 def check_aggregate(aggregate: AggregateColumns) -> None:
-    """Refuses columns that do not have that total, or cannot hold it."""
+    """Rejects an input column that has no such aggregate, or an output column that cannot hold it."""
     function, column, total, digits, _ = aggregate
     if (column is None) != (function == "size"):
         raise StatementError(
@@ -152,7 +152,7 @@ def check_aggregate(aggregate: AggregateColumns) -> None:
 
 
 def units_of(column: SourceColumn, total: SourceColumn) -> tuple[int, ...]:
-    """Factors that bring a value and a total to one unit; a bool counts as 0 or 1."""
+    """Factors that bring a value and an aggregate to one unit; a bool counts as 0 or 1."""
     return (total.unit, 1) if column.type.kind == "bool" else common_units([column, total])
 
 
@@ -209,7 +209,7 @@ def _totalled(aggregate: Aggregate, source: TableBounds) -> ValueBound:
 
 
 def _rounded(function: Function, digits: int, parts: int, source: TableBounds, name: str) -> ValueBound:
-    """Of a rounded total: no further from 0 than a value, or of a variance than twice a square."""
+    """The bound of a rounded aggregate: that of a value or, for a variance, twice its square."""
     value, cells, rows = source[name], source.cells(name), source.rows
     if function == "var":
         value = value * value * 2

@@ -41,7 +41,7 @@ def check_extreme(column: SourceColumn, total: SourceColumn) -> None:
 def extreme(
     builder: Builder, by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, *, lower: bool
 ) -> None:
-    """No value lies beyond the output's for its key, which is one of them."""
+    """No value exceeds the output's extreme for its key, and that extreme is one of the values."""
     source, output = column.source, total.source
     units = [common_units(pair) for pair in zip([*by, column], [*keys, total], strict=True)]
     scale, (low, high) = units[-1][0], interval(column)

@@ -106,7 +106,7 @@ class GroupExtremes(Fact):
         return [task for at in range(len(self.values)) for task in self._tasks(builder, at)]
 
     def _tasks(self, builder: Builder, at: int) -> Sequence[Task]:
-        """Both ends of a column at once where that fits into one proof, else one after the other."""
+        """Both extremes of a column in one task if that fits into one proof, otherwise one task each."""
         source = builder.table(self.inputs[0])
         column = source.column(self.values[at])
         bits = min(limb_widths([source.extent.rows]))
@@ -124,7 +124,7 @@ class GroupExtremes(Fact):
         sides: Sequence[str],
         builder: Builder,
     ) -> None:
-        """Every row holds the bounds of its group, which lie on its value's either side, and are met once each."""
+        """Every row carries the bounds of its group; they enclose its value, and each is attained by one marked row."""
         source = builder.table(self.inputs[0])
         by, column = distinct(source, self.by), source.column(self.values[at])
         x, null = builder.value(column)
@@ -207,7 +207,7 @@ def _entries(
 
 
 class _Ends:
-    """What the prover knows of the rows: the bounds of their groups, and where these are met.
+    """The prover's data for each row: the bounds of its group, and whether it attains them.
 
     Args:
         bounds: of the groups that have values.

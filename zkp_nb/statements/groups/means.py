@@ -76,7 +76,7 @@ def rounded_mean(
 
 
 def whole_quotient(builder: Builder, total: SourceColumn, *, negative: bool) -> None:
-    """A mean or variance lies where its type has it, so that all of this holds among integers.
+    """Range-checks a mean or variance against its type, so that the equations hold over the integers.
 
     Args:
         negative: whether it may be below 0. No variance is: but cells that are no numbers, such as a root of -1, would
@@ -107,7 +107,7 @@ def wrong_means(by: Columns, keys: Columns, column: SourceColumn, total: SourceC
 def _groups(
     by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int
 ) -> tuple[npt.NDArray[np.int64], Cells]:
-    """For each key of the output how many values it has in the input, and what the mean leaves of their sum."""
+    """For each key of the output: its number of input values, and the remainder of their sum after the mean."""
     front, back, _ = check_mean(column, total, digits)
     theirs, ours = hash_rows([by, keys])
     rows = active([*by, column])

@@ -127,7 +127,7 @@ def may_be_half(column: SourceColumn, total: SourceColumn, digits: int | None) -
 
 
 def on_its_side(builder: Builder, column: SourceColumn, hidden: Hidden) -> None:
-    """No value of the lower side is above its bound, and none of the upper one below."""
+    """No value of the lower side is above its bound, and no value of the upper side is below its bound."""
     low, high = interval(column)
     lower = builder.committed_bit(hidden.lower)
     distance = _distance(builder, column, hidden)
@@ -148,8 +148,8 @@ def in_halves(
     hidden: Hidden,
     share: Fraction = HALF,
 ) -> None:
-    """Rows have the bounds of their groups, which have as many on either side as the quantile needs; one value on each
-    side is its bound, on the upper side of an odd number none needs to be.
+    """Rows carry the bounds of their groups, and each side has as many values as the quantile needs. One value on
+    each side equals its bound; with an odd count, none on the upper side needs to.
     """
     source, output = column.source, keys[0].source
     units = [common_units(pair) for pair in zip(by, keys, strict=True)]
@@ -181,7 +181,7 @@ def in_halves(
 def in_the_middle(
     builder: Builder, column: SourceColumn, total: SourceColumn, digits: int | None, hidden: Hidden
 ) -> None:
-    """The output's value lies in the middle between `low` and `high`, which is not below it."""
+    """The output's value is the midpoint of `low` and `high`, and `low <= high`."""
     output = total.source
     low, high, odd = hidden.low, hidden.high, builder.committed_bit(hidden.odd)
     least, greatest = interval(column)
@@ -208,7 +208,7 @@ def on_its_way(
     hidden: Hidden,
     share: Fraction,
 ) -> None:
-    """The output's value lies `rest` parts of the way from `low` to `high`, which is not below it."""
+    """The output's value is interpolated `rest` parts of the way from `low` to `high`, and `low <= high`."""
     assert hidden.rest is not None
     output, parts = total.source, share.denominator
     low, high, odd = hidden.low, hidden.high, builder.committed_bit(hidden.odd)
@@ -306,7 +306,7 @@ class Halves:
 
     @property
     def met(self) -> Mask:
-        """One row of each side that holds its bound; of an odd number none of the upper one."""
+        """One row of each side that holds its bound; with an odd count, none on the upper side."""
         even = np.repeat(self.rests > 0, self.sizes)
         return self._of_rows((self._places == 0) | (even & (self._places == 1)))
 
@@ -330,8 +330,8 @@ def in_order(of: Places, cells: Cells) -> Places:
 
 
 def middle(sizes: Places, ordered: Cells, share: Fraction = HALF) -> tuple[Cells, Cells, Places]:
-    """The two cells between which the quantile of each group lies, where it is a value that one twice; and how many
-    parts of the way it lies.
+    """The two cells between which each group's quantile lies (equal if it is one of the values), and its interpolation
+    weight in parts.
 
     Args:
         ordered: as `in_order` has them.
@@ -342,7 +342,7 @@ def middle(sizes: Places, ordered: Cells, share: Fraction = HALF) -> tuple[Cells
 
 
 def _steps(sizes: Places, share: Fraction) -> tuple[Places, Places]:
-    """How many whole steps from value to value there are to the quantile, and how many parts of one."""
+    """The position of the quantile among the sorted values: whole steps, and parts of a step."""
     steps = (sizes - 1) * share.numerator
     return steps // share.denominator, steps % share.denominator
 

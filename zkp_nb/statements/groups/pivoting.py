@@ -293,8 +293,8 @@ def state_pivot(
 
 
 def by_place(parent: BoundTable, child: BoundTable, by: Sequence[str], across: str) -> dict[Any, str] | None:
-    """The child's columns for the values of a column in their order, as pandas makes them and code then renames them;
-    None where they are not as many, or few rows hold one: the statement tells them.
+    """Matches the child's columns to the sorted values of a column, as pandas orders them before code renames them.
+    None if the numbers differ, or if few rows hold one of the values, which the statement would disclose.
     """
     column = source_of(parent).column(across)
     others = [name for name in child.table.names if name not in by]

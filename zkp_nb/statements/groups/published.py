@@ -159,7 +159,7 @@ def key_slots(by: Sequence[SourceColumn], keys: Iterable[Sequence[Any]]) -> list
 
 
 def _amount(values: Sequence[SourceColumn], group: Group) -> tuple[int, ...]:
-    """What the rows of a group add up to: their number, then of each column the sum and the nulls."""
+    """The sums over a group's rows: their count, then the sum and the null count of each column."""
     if not len(group.sums) == len(group.counts) == len(values):
         raise StatementError("A group of the statement has other results than its columns.")
     amount = [group.rows]
@@ -229,7 +229,7 @@ def partition_by(keys: Sequence[SourceColumn]) -> Partition:
 def published_keys(
     subject: BoundTable, keys: Sequence[SourceColumn], rows: npt.NDArray[np.int64], known: Known
 ) -> list[tuple[Any, ...]]:
-    """The keys of some rows as statements write them; texts from those named, else from the frame at hand.
+    """The keys of some rows as statements write them; strings come from those named, or else from the frame.
 
     Raises:
         StatementFalse: a text occurs that is not among those named.

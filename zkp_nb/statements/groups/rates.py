@@ -84,7 +84,7 @@ class GroupRates(Fact):
         )
 
     def _compared(self) -> str:
-        """For sentences: how far the rates are apart, those of rows without a key aside."""
+        """For sentences: the spread of the rates, ignoring rows without a key."""
         rates = [each.rate for each in self.groups if None not in each.key]
         if len(rates) < 2:
             return ""

@@ -70,14 +70,14 @@ class _Totals:
         self._said = statement.aggregates
 
     def aggregate(self, at: int) -> AggregateColumns:
-        """The columns of the aggregate of that number, which have such a total."""
+        """The columns of the aggregate with that number, checked to support it."""
         found = AggregateColumns.of(self._said[at], self.source, self.output)
         check_aggregate(found)
         return found
 
     @cached_property
     def aggregates(self) -> Sequence[AggregateColumns]:
-        """Those of all of them, which are all of the output's columns but its keys."""
+        """The columns of all aggregates, which are all output columns except the keys."""
         names = [*(each.name for each in self.keys), *(each.name for each in self._said)]
         said = {each.name for each in distinct(self.output, names)}
         unsaid = [quoted(name) for name in self.output.names if name not in said]
@@ -188,12 +188,12 @@ class GroupTable(Statement):
 
     @staticmethod
     def _told_apart(totals: _Totals) -> bool:
-        """Whether other tasks say which keys there are: each compares the keys of all rows that have a value."""
+        """Whether other tasks already fix the set of keys: each compares the keys of all rows that have a value."""
         columns = [total.column for total in totals.aggregates if total.apart]
         return not totals.sums and any(column is not None and not column.nullable for column in columns)
 
     def _of_type(self, at: int, builder: Builder) -> None:
-        """Keys that are not the input's have nothing else that keeps them within their type."""
+        """Checks the type of keys that are not in the input, which nothing else constrains."""
         key = _Totals(self, builder).keys[at]
         builder.within(key.source, builder.column(key), *interval(key))
 
@@ -282,7 +282,7 @@ class GroupTable(Statement):
 
     @staticmethod
     def _rows(builder: Builder, totals: _Totals) -> Expr:
-        """How many rows each group has: a column of the output, or the prover's own."""
+        """The row count of each group: an output column, or an auxiliary one."""
         for function, column, total, *_ in totals.aggregates:
             if function == "size" or (function == "count" and column is not None and not column.nullable):
                 return builder.column(total)
@@ -394,7 +394,7 @@ def _hidden_tables(
 def _aggregate(
     parent: BoundTable, child: BoundTable, by: Sequence[str], name: str, taken: Taken, column: str | None
 ) -> Aggregate:
-    """What is said of a column: a mean or median that is not exact has as many digits as the column."""
+    """The aggregate stated for a column: an inexact mean or median is rounded to the column's digits."""
     function: Function = "quantile" if isinstance(taken, Fraction) else taken
     share = _share(taken) if isinstance(taken, Fraction) else None
     type_ = source_of(child).column(name).type
@@ -444,7 +444,7 @@ def has_more_keys(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> b
 def holds_total(
     parent: BoundTable, child: BoundTable, by: Sequence[str], aggregate: tuple[str, Taken, str | None]
 ) -> bool:
-    """Whether a column of the child is that total of the parent's rows with the same key.
+    """Whether a column of the child is that aggregate of the parent's rows with the same key.
 
     Raises:
         StatementError: there is no such total.

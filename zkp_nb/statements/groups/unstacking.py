@@ -182,7 +182,7 @@ def state_unstack(
     value: str,
     names: Mapping[Any, str] | None = None,
 ) -> Unstack:
-    """States that the child is the parent made wide.
+    """States that the child is the parent unstacked.
 
     Args:
         names: the child's column for each value of `across`; by default they are named as the values are.
@@ -244,5 +244,5 @@ def state_unstack(
 
 
 def _mark(number: int) -> np.uint64:
-    """What tells the hashes of one column's values from those of another's."""
+    """The value that distinguishes the hashes of one column's values from those of another."""
     return np.uint64(number * 0x9E3779B97F4A7C15 % 2**64)

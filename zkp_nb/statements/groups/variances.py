@@ -87,7 +87,7 @@ def check_variance(column: SourceColumn, total: SourceColumn, digits: int) -> Ro
 
 
 def _width(column: SourceColumn, rounding: Rounding) -> int:
-    """Bits of how far what is left may be from both ends."""
+    """The bit width of the remainder's distance from either end of its interval."""
     return (2 * rounding.over * column.source.extent.rows**2).bit_length()
 
 
@@ -173,8 +173,8 @@ def told_sums(
 def within_variance(
     builder: Builder, column: SourceColumn, total: SourceColumn, digits: int, told: MomentColumns, sign: int
 ) -> None:
-    """The output's value for each key is not above the sample variance of the input's by more than half a unit, where
-    the sign is 1; not below it where it is -1.
+    """With sign 1, the output's value for each key exceeds the sample variance by at most half a unit; with sign -1,
+    it falls short by at most that.
     """
     rounding = check_variance(column, total, digits)
     count, added = builder.column(told.number), builder.column(told.total)
@@ -237,7 +237,7 @@ def _groups(by: Columns, keys: Columns, column: SourceColumn) -> list[Sums]:
 
 
 def _distances(groups: Callable[[], list[Sums]], total: SourceColumn, rounding: Rounding, sign: int) -> Words:
-    """How far what is left is from one end, modulo 2^64."""
+    """The remainder's distance from one end of its interval, modulo 2^64."""
     front, back, over = rounding
     numbers = (
         over * each.pairs + sign * (each.spread * front - cell * each.pairs * back)

@@ -109,7 +109,7 @@ def state_with_totals(
     by: Sequence[str],
     aggregates: Sequence[tuple[str, Taken, str | None]],
 ) -> WithTotals:
-    """States that the child is the parent, row by row, with totals of groups.
+    """States that the child is the parent, row by row, with aggregates of groups.
 
     Args:
         aggregates: name in the child, function, and column of the parent.
@@ -147,7 +147,7 @@ def state_with_totals(
 
 
 def _wrong(output: Source, groups: Source, by: Sequence[str], name: str) -> Mask:
-    """Rows that hold another value than their group, or one where they are in none."""
+    """Rows whose value differs from their group's, or that have a value although they are in no group."""
     ours, theirs = ([each.column(column) for column in (*by, name)] for each in (output, groups))
     # No total of a group is null.
     return np.where(active(ours[:-1]), ~known_in(ours, theirs), present_of(ours[-1]))

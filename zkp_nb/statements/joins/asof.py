@@ -120,9 +120,9 @@ class AsofJoin(Join):
         equations.close()
 
     def _in_time(self, builder: Builder) -> None:
-        """One line leads from turn to turn, and between two of them from row to row of the output.
+        """One chain runs from breakpoint to breakpoint, and between two of them through the rows of the output.
 
-        No row is earlier than what is before it, and all have what the turn brought.
+        No row is earlier than its predecessor, and all carry the match of their breakpoint.
         """
         line = _Line(self, builder)
         tables, turns, way = line.tables, line.source, line.way
@@ -153,7 +153,7 @@ class AsofJoin(Join):
             absent(builder, tables.output_right, builder.negated(there))
 
     def _upward(self, builder: Builder) -> None:
-        """From one turn to the next the key goes up, or time does. The first one follows the last."""
+        """From one breakpoint to the next, the key or the time increases. The first breakpoint follows the last."""
         line = _Line(self, builder)
         source, same = line.source, builder.column(line.same)
         later = builder.operand(
@@ -186,7 +186,9 @@ class AsofJoin(Join):
         builder.require(source, builder.negated(some) * builder.column(line.size))
 
     def _held(self, builder: Builder) -> None:
-        """Each right row has its turn. All others bring nothing, and come with a new key or when a row is too old."""
+        """Each right row has a breakpoint. The other breakpoints have no match, and mark a new key or an expired
+        row.
+        """
         line = _Line(self, builder)
         extended(builder, line.tables, [*line.keys, line.time], line.rest, line.side)
         ends = builder.both(
@@ -197,7 +199,7 @@ class AsofJoin(Join):
         builder.require(line.source, ends)
 
     def _no_longer(self, builder: Builder) -> None:
-        """Each turn knows until when what the one before it brought holds, and no row is behind that."""
+        """Each breakpoint carries the expiry time of the previous match, and no row is later than that."""
         line = _Line(self, builder)
         assert line.until is not None
         assert line.reach is not None
@@ -212,7 +214,7 @@ class AsofJoin(Join):
 
 
 class _Line:
-    """The columns of an as-of join and of its turns. Those who look for the next row see time run backwards.
+    """The columns of an as-of join and of its breakpoints. For a forward join, time is reversed.
 
     Attributes:
         source: the table of turns, in their order: by key, and then by time.
@@ -267,7 +269,7 @@ class _Line:
         self.index_before = builder.index(self.source) - 1 + self.is_first * self.source.extent.rows
 
     def gaps(self) -> Words:
-        """How long after what is before it each row of the output is."""
+        """The time from each output row's predecessor to the row."""
         keyed = np.flatnonzero(active(self.tables.output_key))
         turn, nth = (cells_of(each)[keyed].astype(np.uint64) for each in (self.turn, self.nth))
         order = argsort((turn << np.uint64(32)) + nth)
@@ -284,7 +286,7 @@ class _Line:
         return found
 
     def steps(self) -> Words:
-        """How long after what is before it each turn is; or how far the number of its key is above, less 1."""
+        """The time from each breakpoint's predecessor to it, or the increase of its key's number minus 1."""
         later = (self._moments - cells_of(self.last) - cells_of(self.some)).view(np.uint64)
         if not self.keys:
             return later
@@ -361,7 +363,7 @@ def state_asof_join(
 
 
 def _in_order(parent: Source, output: Source, taken: Sequence[Taken]) -> bool:
-    """Whether the output has the rows of the left table in their places."""
+    """Whether the output has the rows of the left table at the same positions."""
     if parent.extent != output.extent:
         return False
     rows = [[parent.column(each.column) for each in taken], [output.column(each.name) for each in taken]]
@@ -414,7 +416,7 @@ def _needed(
 
 
 def _check(tables: JoinTables, held: Sequence[SourceColumn], of_each: Places) -> None:
-    """Refuses an output that does not hold what the turn before each row brought."""
+    """Rejects an output whose rows do not carry the match of the preceding breakpoint."""
     ours, theirs = hash_rows([tables.output_right, held])
     there = of_each >= 0
     wrong = there & (ours != theirs[of_each])

@@ -92,7 +92,7 @@ class Turns:
 
 
 def moments_of(columns: Sequence[SourceColumn], way: int, apart: int) -> tuple[int, int]:
-    """The first and the last moment that there can be by the types of columns of times.
+    """The earliest and the latest time that the types of some time columns allow.
 
     Raises:
         StatementError: these are no times of one unit.

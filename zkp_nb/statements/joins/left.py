@@ -289,7 +289,7 @@ class InnerJoin(Join):
         compile_distinct(builder, side.source, keys)
 
     def _marked(self, builder: Builder) -> None:
-        """The marked keys are those of the right table, which are distinct therefore."""
+        """The marked keys are those of the right table, which are therefore distinct."""
         right_key = JoinTables(self, builder).right_key
         keys, _, side = marked_keys(builder, self.witnesses[0], right_key)
         family = builder.family()
@@ -478,7 +478,7 @@ def _renamed(
     right_on: Sequence[str],
     known: Container[str],
 ) -> str | None:
-    """The column of the right table that one of the output has under another name, by what stands beside their keys."""
+    """The right column that an output column holds under another name, found by comparing their values key by key."""
     if not {*on} <= {*output.names}:
         return None
     ours = output.column(name)
@@ -500,8 +500,8 @@ def taken_from(
 ) -> dict[str, tuple[str, bool]]:
     """Which column each one of a join is, and whether it is one of the left table, as far as names tell.
 
-    A name that both tables have comes twice, with something behind one of the two or both; the left table's is first,
-    or last where the join was `turned`.
+    A name that both tables have appears twice, with a suffix on one or both; the left table's comes first, or last if
+    the join was `turned`.
     """
     shared = sorted({*left} & {*right}, key=len, reverse=True)
     named: dict[str, list[str]] = {}
@@ -580,7 +580,7 @@ def keys_of(tables: JoinTables, unmatched: Mask, *, extended: bool) -> Table:
 
 
 def nulls_above(column: SourceColumn, nulls: int, rows: Places) -> Column:
-    """So many nulls, then the column's rows."""
+    """That many nulls, followed by the column's rows."""
     data = data_of(column)
     vectors = []
     for vector in data.data:

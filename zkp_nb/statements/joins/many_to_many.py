@@ -98,7 +98,7 @@ class ManyJoin(Join):
         return list(table.columns)
 
     def _named(self, builder: Builder, tables: JoinTables) -> tuple[SourceColumn, SourceColumn, Expr]:
-        """Of each row of the output the number and mark of its right one, and whether it has none."""
+        """For each output row: the number and mark of its right row, and whether it has none."""
         _, side = self._keys(builder, tables)
         marks = 2 if side and self.keeps_left else 1
         nth, last, *alone = self._numbers(builder, 2, tables.output, marks)
@@ -109,7 +109,9 @@ class ManyJoin(Join):
         compile_distinct(builder, keys[0].source, keys)
 
     def _left_rows(self, builder: Builder) -> None:
-        """Each left row with a match is there with the number 0, and with the next one after each but the last."""
+        """Each left row with a match appears with number 0, and every number except the last is followed by the
+        next.
+        """
         tables = JoinTables(self, builder)
         source, (_, side) = tables.left[0].source, self._keys(builder, tables)
         nth, last, alone = self._named(builder, tables)
@@ -128,7 +130,9 @@ class ManyJoin(Join):
             family.right(source, row, found)
 
     def _right_rows(self, builder: Builder) -> None:
-        """The right rows of each key have all numbers up to that of the last; each pair has what its right row has."""
+        """The right rows of each key have all numbers up to the last one's; each pair has the values of its right
+        row.
+        """
         tables = JoinTables(self, builder)
         keys, side = self._keys(builder, tables)
         key, source = tables.right_key, tables.right_key[0].source
@@ -237,7 +241,7 @@ def _numbers(key: Sequence[SourceColumn]) -> tuple[Places, Mask]:
 
 
 def _counted(sizes: Places) -> Places:
-    """0, 1, 2 and so on, anew for stretches of these sizes."""
+    """0, 1, 2 and so on, restarting for each run of these sizes."""
     numbers: Places = np.arange(sizes.sum()) - np.repeat(np.cumsum(sizes) - sizes, sizes)
     return numbers
 
@@ -263,7 +267,7 @@ def pairs_of(
     keeps_left: bool,
     output: Source | None = None,
 ) -> tuple[Places, Places]:
-    """The numbers of the rows of each pair with the same key; -1 for a left row alone, where these are kept.
+    """The row numbers of each pair with the same key; -1 for an unmatched left row, if these are kept.
 
     Args:
         output: a table that is to have as many rows.

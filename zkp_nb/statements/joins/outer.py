@@ -162,7 +162,7 @@ class _KeepingJoin(Join):
         return bool(self.witnesses) and self.keeps_left and any(each.nullable for each in tables.left_key)
 
     def _joined(self, builder: Builder) -> None:
-        """All rows: a bit of the prover's own, which no other task knows, says which of them have no left one."""
+        """Covers all rows: an auxiliary bit, private to this task, marks those without a left row."""
         tables = JoinTables(self, builder)
         alone = builder.bit(tables.output, "alone", lambda: _alone(tables))
         self._with_left(builder, tables, alone)
@@ -186,7 +186,7 @@ class _KeepingJoin(Join):
         absent(builder, tables.output_right, missing)
 
     def _with_left(self, builder: Builder, tables: JoinTables, alone: Expr) -> None:
-        """The left rows are there, and where there is none, so is nothing of them."""
+        """The left rows are in the output, and rows without a left row have no left values."""
         found = builder.constant(1)
         if self.witnesses and not self.keeps_left:
             # Another task proves that it is a bit, and so of the mark below.
@@ -200,7 +200,7 @@ class _KeepingJoin(Join):
             absent(builder, others, alone)
 
     def _with_right(self, builder: Builder, tables: JoinTables, alone: Expr) -> None:
-        """Rows with a left one hold what the right table has for their key; the others are its rows that none holds."""
+        """Rows with a left row hold the right table's values for their key; the others are the unmatched right rows."""
         keys, columns, marked = tables.right_key, tables.right, builder.constant(1)
         if self.witnesses:
             keys, columns, side = self._keys(builder)
@@ -295,7 +295,7 @@ def _apart(tables: JoinTables) -> tuple[SourceColumn, SourceColumn] | None:
 
 
 def _told_alone(builder: Builder, tables: JoinTables) -> Expr:
-    """The bit of the rows without a left one, where the output has a key twice: they have the right table's alone."""
+    """The bit of the rows without a left row, if the output has a key twice: they have only the right table's key."""
     pair = _apart(tables)
     assert pair
     ours, own = pair

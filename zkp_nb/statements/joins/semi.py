@@ -75,7 +75,7 @@ class Keyed(Statement):
         )
 
     def distinct_keys(self, builder: Builder) -> None:
-        """No key is twice in the table of keys."""
+        """No key occurs twice in the table of keys."""
         keys, _, side = marked_keys(builder, self.witnesses[0], self.key_columns(builder)[0])
         compile_distinct(builder, side.source, keys)
 
@@ -162,7 +162,7 @@ class DisjointKeys(Keyed):
         return [self.distinct_keys, self._apart]
 
     def _apart(self, builder: Builder) -> None:
-        """The keys of the first input stand there without mark, those of the second with one."""
+        """The keys of the first input are in the table of keys unmarked, and those of the second marked."""
         first, second = self.key_columns(builder)
         keys, _, side = marked_keys(builder, self.witnesses[0], first)
         found_among(builder, [(first, 0), (second, 1)], keys, side)

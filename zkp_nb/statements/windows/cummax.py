@@ -69,8 +69,9 @@ class RunningExtreme(OneColumn):
         equations.close()
 
     def _so_far(self, builder: Builder) -> None:
-        """Each row has its own value or what the row before had, and is as far from the other one as a number says that
-        is not negative."""
+        """Each row's result is its own value or the previous result, and its distance from the other is
+        non-negative.
+        """
         theirs, ours = self._sides(builder)
         source, sign = theirs.source, 1 if self.greatest else -1
         # No value is further from the extreme: a null counts as it, and so does what is before the first row.
@@ -113,7 +114,7 @@ class RunningExtreme(OneColumn):
 
 
 def so_far(column: SourceColumn, *, greatest: bool) -> Cells:
-    """The greatest cell of all rows up to each, or the least; needs the data."""
+    """The running maximum or minimum of the cells; needs the data."""
     cells = cells_of(column)
     neutral = np.array(_neutral(column, greatest=greatest), cells.dtype)
     further = np.maximum if greatest else np.minimum
@@ -151,7 +152,7 @@ def _neutral(column: SourceColumn, *, greatest: bool) -> int:
 def state_running_extreme(
     parent: BoundTable, child: BoundTable, column: str, into: str, *, greatest: bool
 ) -> OneColumn:
-    """States that a column of the child has the greatest values so far of one of the parent, or the least.
+    """States that a column of the child is the running maximum or minimum of a column of the parent.
 
     Raises as `checked`.
     """

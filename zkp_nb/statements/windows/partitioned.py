@@ -113,7 +113,7 @@ class InGroups(Statement):
         compile_distinct(builder, keys, keys.columns)
 
     def _by_row(self, builder: Builder) -> None:
-        """What can be said of each row by itself."""
+        """The constraints that concern each row on its own."""
         source, output = (builder.table(each) for each in (*self.inputs, *self.outputs))
         equations = Equations(builder, source, output)
         equations.carried({self.into})
@@ -202,7 +202,7 @@ class InGroups(Statement):
         return theirs, ours
 
     def wrong(self, source: Source, output: Source) -> Mask:
-        """In which rows the column is something else; needs the data."""
+        """The rows in which the column has a wrong value; needs the data."""
         theirs, ours = self.sides(source, output)
         keys = [output.column(name) for name in self.by]
         chains = Chains(keys, forward=self.function not in _BACK)

@@ -77,7 +77,7 @@ class ExtremeInGroups(Statement):
         compile_distinct(builder, keys, keys.columns)
 
     def _by_row(self, builder: Builder) -> None:
-        """A row has its own value or what was before it. Where its key is null, it has nothing."""
+        """A row's result is its own value or the previous result. If its key is null, it has no result."""
         sides = _Sides(self, builder)
         output = sides.ours.source
         equations = Equations(builder, sides.theirs.source, output)
@@ -93,7 +93,9 @@ class ExtremeInGroups(Statement):
             equations.close(builder.negated(there))
 
     def _further(self, builder: Builder) -> None:
-        """Neither its own value nor the one before is further: one of them it has, so that their distances add up."""
+        """Neither the row's value nor the previous result is more extreme. The result equals one, so the distances
+        are summed.
+        """
         sides = _Sides(self, builder)
         low, high = interval(sides.theirs)
         above = sides.above(sides.theirs) + sides.above(sides.before)
@@ -105,7 +107,7 @@ class ExtremeInGroups(Statement):
         )
 
     def _in_order(self, builder: Builder) -> None:
-        """Each row tells the next one with its key what it has. The first one has its own value."""
+        """Each row passes its result to the next row with its key. The first row's result is its own value."""
         sides, known = _Sides(self, builder), builder.table(self.witnesses[0])
         chains = Chains(sides.keys, forward=False)
 
@@ -153,8 +155,7 @@ class _Sides:
 def so_far_within(
     keys: Sequence[SourceColumn], column: SourceColumn, *, greatest: bool
 ) -> tuple[Cells, Cells]:
-    """The greatest cell up to each row with the same key, or the least; and what the row before it has, the first one
-    its own."""
+    """The running maximum or minimum within each key, and the previous row's result (for the first row, its own)."""
     (hashes,) = hash_rows([keys])
     order, cells = argsort(hashes), cells_of(column)
     values, ranks = np.unique(cells if greatest else ~cells, return_inverse=True)
@@ -172,7 +173,7 @@ def so_far_within(
 def state_extreme_in_groups(
     parent: BoundTable, child: BoundTable, by: Sequence[str], column: str, into: str, *, greatest: bool
 ) -> ExtremeInGroups:
-    """States that a column of the child has the greatest values so far of the rows with the same key, or the least.
+    """States that a column of the child is the running maximum or minimum among the rows with the same key.
 
     Raises:
         StatementFalse: it does not.

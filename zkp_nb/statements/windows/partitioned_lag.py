@@ -137,7 +137,7 @@ class Rows:
 def state_place_lag(
     parent: BoundTable, child: BoundTable, by: Sequence[str], place: str, column: str, into: str, periods: int
 ) -> OneColumn:
-    """States that a column of the child has the value of rows some places before. Raises as `checked`."""
+    """States that a column of the child holds the values of rows some positions earlier. Raises as `checked`."""
     statement = PlaceLag(
         inputs=(parent.dataset_id,),
         outputs=(child.dataset_id,),

@@ -50,7 +50,7 @@ class Order:
 
     @cached_property
     def _first(self) -> np.uint64:
-        """The first value that there can be; a verifier, who sorts nothing, does not ask for it."""
+        """The first possible value; a verifier sorts nothing, and does not need it."""
         return np.uint64((self._high if self._descending else self._low) % 2**64)
 
     @cached_property
@@ -118,12 +118,12 @@ class Order:
 
     @property
     def first(self) -> int:
-        """How far the first value is from the first that there can be."""
+        """The distance of the first value from the first possible value."""
         return int(self._sorted[1][0])
 
     @property
     def gaps(self) -> Words:
-        """Where a value leads, how many values there could be between it and the next one of its key; else 0."""
+        """For a leader, the number of possible values between its value and the next one of its key; otherwise 0."""
         nodes = np.flatnonzero(self.leads & self.goes(by_row=False))
         values = self._sorted[1][self.leads]
         places = np.flatnonzero(~np.append(self.begins[self.leads][1:], True))
@@ -133,7 +133,7 @@ class Order:
 
     @property
     def following(self) -> Cells:
-        """The value of the next row of the key; behind the last one the last value that there can be."""
+        """The value of the key's next row; after the last row, the last possible value."""
         values = np.append(self._sorted[1][1:], np.uint64(0))
         values[np.append(self.begins[1:], True)] = self._high - self._low
         cells: Words = self._first - values if self._descending else self._first + values

@@ -139,7 +139,7 @@ class Rank(Statement):
 
     @property
     def ordered(self) -> list[Task]:
-        """What says that rows with a rank have the right one; which rows those are, `placed` says."""
+        """Constrains the ranked rows to have the right rank; `placed` determines which rows those are."""
         if self.method == "first":
             steps = [self._upward, self._row_by_row]
         else:
@@ -171,7 +171,7 @@ class Rank(Statement):
             builder.nonnegative(output, builder.column(ours), output.extent.rows.bit_length(), there)
 
     def _upward(self, builder: Builder) -> None:
-        """What comes next behind each row has a greater value, or the same one and stands further down."""
+        """Each row's successor has a greater value, or the same value and a later position."""
         source, output, following, _ = self._tables(builder)
         theirs, ours, _ = self.sides(source, output)
         low, high = interval(theirs)
@@ -331,7 +331,7 @@ class Rank(Statement):
         return _Starts(keys, first)
 
     def wrong(self, source: Source, output: Source, order: Order) -> Mask:
-        """In which rows the column is something else; needs the data."""
+        """The rows in which the column has a wrong value; needs the data."""
         _, ours, _ = self.sides(source, output)
         twice, there = order.placed(order.doubled(self.method)), marked(output.extent.rows, order.rows)
         wrong: Mask = (there != present_of(ours)) | (numbers(ours, 2) != twice * ours.unit).astype(np.bool_)

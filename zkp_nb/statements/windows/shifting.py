@@ -279,7 +279,7 @@ def _given(null: Mask, *, forward: bool) -> Mask:
 
 
 def as_lengths(column: SourceColumn) -> SourceColumn:
-    """Times as how long they are after the first of all times, so that their differences are durations."""
+    """Times as offsets from the earliest time, so that their differences are durations."""
     if column.type.kind != "timestamp":
         return column
     return replace(column, type=ColumnType("duration", unit=column.type.unit))
@@ -341,7 +341,7 @@ def state_fill_along(
 def state_running_sum(
     parent: BoundTable, child: BoundTable, column: str, into: str, window: int | None, *, whole: bool
 ) -> OneColumn:
-    """States that a column of the child adds up one of the parent. Raises as `checked`."""
+    """States that a column of the child is a running sum of a column of the parent. Raises as `checked`."""
     if window is not None and (type(window) is not int or not 1 <= window <= MAX_PERIODS):
         raise StatementError(f"`window` must be a whole number of rows from 1 to {MAX_PERIODS:,}.")
     statement = RunningSum(
