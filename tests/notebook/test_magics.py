@@ -153,7 +153,7 @@ def test_the_log_is_newest_first_and_as_long_as_asked(ready: Notebook) -> None:
         ('%zkp_prove loans mean("nothing")', "nothing"),
         ('%zkp_prove loans between("age", 0, 1, 2)', "between"),
         ('%zkp_prove loans between("age", 0, unknown)', "unknown"),
-        ('%zkp_prove loans loans mean("age")', "several"),
+        ('%zkp_prove loans loans mean("age")', "Several frames"),
         ("%zkp_prove loans --wrong", "wrong"),
         ("%zkp_verify nothing", "neither"),
         ("%zkp_verify loans", "a frame. Its receipts are in loans.zkp.history"),
