@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -41,8 +42,13 @@ def test_every_statement_is_verified_without_data_libraries(tmp_path: Path) -> N
         project.close()
         (tmp_path / "receipts").mkdir(exist_ok=True)
         receipt.save(tmp_path / "receipts" / f"{name}.zkp")
+    # Like the page, it has no list of known logs in common with this process.
     done = subprocess.run(
-        [sys.executable, "-c", CHECK, str(tmp_path / "receipts")], capture_output=True, text=True, check=False
+        [sys.executable, "-c", CHECK, str(tmp_path / "receipts")],
+        env=os.environ | {"ZKP_NB_DATA": str(tmp_path / "reader")},
+        capture_output=True,
+        text=True,
+        check=False,
     )
     assert done.returncode == 0, done.stderr
     assert dict(line.split(" ", 1) for line in done.stdout.splitlines()) == dict.fromkeys(CASES, "proven")

@@ -62,9 +62,7 @@ class Screen:
         self.hidden = {*hidden}
         self.public = {name for table in parents for name in table.names}
         self._at_hand, self._claimed = at_hand, claimed
-        self._counted: set[str] = (
-            set()
-        )  # columns that the steps so far have filled with places or parts of dates
+        self._counted = set[str]()  # columns that earlier steps filled with positions or parts of dates
         self._strings: dict[Column, counting.Strings] = {}
 
     @cached_property
@@ -119,8 +117,9 @@ class Screen:
             counted = (
                 bool(use.columns) and use.role is not Role.OUTPUT and self._counted.issuperset(use.columns)
             )
-            # A window of "6 PRECEDING" has 7 rows.
-            counted |= bool(use.columns) and self.public.isdisjoint(use.columns) and value - 1 in self.written
+            # A window of "6 PRECEDING" has 7 rows, and a duplicate has a count above 1.
+            is_new = bool(use.columns) and self.public.isdisjoint(use.columns)
+            counted |= is_new and (value == 1 or value - 1 in self.written)
             if counted or (use.role is Role.NUMBER and abs(value) <= 1 and statement.kind in _FORMULAS):
                 return "literal" if self.written.closed else "aggregate"
         if use.role is Role.LABEL:

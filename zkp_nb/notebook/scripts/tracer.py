@@ -186,9 +186,9 @@ class Follower:
         """The literal argument with this value in a call that is still running, such as that of a decorator."""
         for statement in (run.statement for run in self._stack if run.statement is not None):
             for call in (each for each in within(statement) if isinstance(each, ast.Call)):
-                for given in (*call.args, *(each.value for each in call.keywords if each.arg == name)):
-                    if isinstance(given, ast.Constant) and repr(given.value) == repr(value):
-                        return given
+                for argument in (*call.args, *(each.value for each in call.keywords if each.arg == name)):
+                    if isinstance(argument, ast.Constant) and repr(argument.value) == repr(value):
+                        return argument
         return None
 
     def _go_on(self, run: Run, statement: ast.stmt | None) -> None:
