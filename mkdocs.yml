@@ -89,6 +89,7 @@ nav:
       - specification/encodings.md
       - specification/programs.md
       - specification/statements.md
+      - specification/facts.md
       - specification/type-safety.md
       - specification/openings.md
       - specification/ceremonies.md
