@@ -90,6 +90,8 @@ nav:
       - specification/programs.md
       - specification/statements.md
       - specification/facts.md
+      - specification/row-operations.md
+      - specification/column-operations.md
       - specification/type-safety.md
       - specification/openings.md
       - specification/ceremonies.md
