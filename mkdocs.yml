@@ -92,6 +92,9 @@ nav:
       - specification/facts.md
       - specification/row-operations.md
       - specification/column-operations.md
+      - specification/aggregates.md
+      - specification/windows.md
+      - specification/joins.md
       - specification/type-safety.md
       - specification/openings.md
       - specification/ceremonies.md
