@@ -149,7 +149,7 @@ def test_a_receipt_that_takes_all_memory(receipt: Receipt, monkeypatch: pytest.M
     def verify_all(*_: object, **__: object) -> None:
         raise MemoryError
 
-    monkeypatch.setattr("zkp_nb.verification.verdict.verify_all", verify_all)
+    monkeypatch.setattr("zkp_nb.verification.entries.verify_all", verify_all)
     assert verify(receipt.to_bytes()).checks[-1] == Check(
         "proof", False, "There is not enough memory to check it."
     )

@@ -55,12 +55,12 @@ from zkp_nb.table.frames import at_hand
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
+from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.trust import Origin, origin_of
 from zkp_nb.verification.verdict import (
     AnyReceipt,
     Status,
-    assumes_types,
     read_receipt,
     sentence_of,
     status_of,

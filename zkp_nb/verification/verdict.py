@@ -1,7 +1,7 @@
-"""Checking: an entry before it is logged, a receipt when somebody hands it over.
+"""Checking a receipt, and the verdict on it.
 
-The same function checks both. What it needs is in the receipt, except how far the set-up is trusted
-(`zkp_nb.verification.trust`) and which log keys the reader knows.
+Everything needed is in the receipt, except how far the setup is trusted (`zkp_nb.verification.trust`) and which log
+keys the reader knows. The proofs are checked by `zkp_nb.verification.entries`, as they are before an entry is logged.
 """
 
 from __future__ import annotations
@@ -14,18 +14,14 @@ from os.path import isdir
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Literal, Protocol, TypeAlias
 
-from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, SetupError, StatementError, ZkpError
+from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, ZkpError
 from zkp_nb.ledger.known import Head, KnownLogs, forked
 from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry, Proven, TypeProof
-from zkp_nb.srs import srs_id_of
+from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.statements.exactness import weaknesses
-from zkp_nb.statements.overflow import check_no_overflow
-from zkp_nb.statements.programs.usage import Properties
 from zkp_nb.statements.sentences import sentence_with_notes
 from zkp_nb.statements.statement import (
-    Statement,
     UnknownStatement,
     count_of,
     listed,
@@ -34,12 +30,12 @@ from zkp_nb.statements.statement import (
     parse,
     quoted,
 )
-from zkp_nb.statements.type_safety import assumption_text, check_results, coverage, type_statement
 from zkp_nb.util.files import beginning
-from zkp_nb.verification.edges import asserted_sentence, ordered, read
+from zkp_nb.verification.edges import asserted_sentence
+from zkp_nb.verification.entries import check_ranges, verify_steps
+from zkp_nb.verification.entries import verify_entry as verify_entry
 from zkp_nb.verification.pins import pin_checks
 from zkp_nb.verification.trust import FORGEABLE, Origin, origin_of, trust_in
-from zkp_nb.verifiers import Claim, verify_all
 
 if TYPE_CHECKING:
     from zkp_nb.verification.openings import AnyOpening
@@ -151,107 +147,6 @@ class Verdict:
         return f"{self.sentence} [{self.status}{'; ' if notes else ''}{'; '.join(notes)}]"
 
 
-def verify_entry(
-    entry: ProofEntry,
-    records: Mapping[str, DatasetRecord],
-    verification_key: bytes,
-    context: str,
-    verifier: Verifier = "auto",
-) -> str:
-    """Checks every proof of an entry against the statement it is for.
-
-    Args:
-        entry: statement and proofs.
-        records: every dataset that the statement names, by id; the ids are recomputed.
-        verification_key: encoding of the set-up's key; must hash to the records' `srs_id`.
-        context: id of the ledger that the proofs are bound to.
-
-    Returns:
-        The statement's sentence.
-
-    Raises:
-        ProofRejected: a proof, or the number of them, is wrong, or an entry of version 2 lacks a type proof.
-        StatementError: the statement is malformed or does not fit its tables.
-        SetupError: the verification key is not the one that the records name.
-    """
-    if any(record.id != name for name, record in records.items()):
-        raise StatementError("A dataset record does not hash to the id under which the statement names it.")
-    return _verify_entry(entry, records, verification_key, context, verifier)[0]
-
-
-def _verify_entry(
-    entry: ProofEntry,
-    records: Mapping[str, DatasetRecord],
-    verification_key: bytes,
-    context: str,
-    verifier: Verifier,
-    written: bytes = b"",
-    verified: list[TypeProof] | None = None,
-) -> tuple[str, Properties]:
-    """As `verify_entry`, for records whose ids were computed from them.
-
-    Args:
-        written: the statement's canonical JSON, where it is known.
-        verified: type proofs that need no second check; those of this entry are added.
-
-    Returns:
-        The sentence, and the column types that the entry assumes.
-    """
-    statement = parse(entry.statement, written)
-    srs_id = srs_id_of(verification_key)
-    if any(record.srs_id != srs_id for record in records.values()):
-        raise SetupError("A dataset was committed under another setup than the verification key at hand.")
-    _verify_proofs(entry, statement, records, verification_key, context, verifier)
-    verified = [] if verified is None else verified
-    for proof in entry.type_proofs:
-        about_types = type_statement(proof, statement)
-        if proof not in verified:
-            _verify_proofs(proof, about_types, records, verification_key, context, verifier)
-            verified.append(proof)
-    assumed = coverage(entry, statement, records).assumed
-    if assumed and entry.version > 1:
-        raise ProofRejected(
-            "The entry lacks a type proof that its statement needs.",
-            why=f"It would assume this: {assumption_text(next(iter(assumed)), records, names_of(records))}",
-        )
-    if assumed:
-        check_results(statement, records)
-    else:
-        check_no_overflow(statement, records)
-    return sentence_with_notes(statement, records), assumed
-
-
-def _verify_proofs(
-    proven: Proven,
-    statement: Statement,
-    records: Mapping[str, DatasetRecord],
-    verification_key: bytes,
-    context: str,
-    verifier: Verifier,
-) -> None:
-    proofs = proven.proof_bytes()
-    # Without layouts a verifier would search for them, for as long as a forger's statement likes.
-    if len(proofs) != len(proven.layouts):
-        raise ProofRejected(
-            f"The entry holds {count_of(len(proofs), 'proof')} and {count_of(len(proven.layouts), 'layout')}.",
-            why="Each proof has a layout, which says how its program is put together.",
-        )
-    programs = statement.programs(records, proven.layouts)
-    used = {commitment.dataset for program in programs for commitment in program.commitments}
-    if not used.issuperset(statement.witnesses):
-        raise StatementError("The statement names a witness table that no proof of it is about.")
-    claims = []
-    for program, proof in zip(programs, proofs, strict=True):
-        commitments = [
-            bytes.fromhex(records[name].columns[number].commitments[label])
-            for name, number, label in program.commitments
-        ]
-        claims.append(Claim(program, commitments, proof))
-    verify_all(
-        verification_key, context.encode(), statement.absorbed(proven.layouts), claims, verifier=verifier
-    )
-
-
 def verify(
     receipt: AnyReceipt,
     *,
@@ -314,9 +209,9 @@ def verify(
             origin = trust.origin
             checks.append(Check("set-up", True, str(trust)))
             step = "proof"
-            said, assumptions = _verify_steps(document, written, records, key, verifier)
+            said, assumptions = verify_steps(document, written, records, key, verifier)
             step = "ranges"
-            _check_ranges(document, records)
+            check_ranges(document, records)
             status, sentence = "proven", said
             checks.append(Check("proof", True, _proof_words(document)))
         elif isinstance(entry, AssertedEntry):
@@ -348,34 +243,6 @@ def verify(
     weak = weaknesses(document.entries, records)
     verdict = Verdict(True, status, sentence, tuple(checks), origin, known, head, tables, assumptions, weak)
     return with_pins([verdict], pinned or {})[0]
-
-
-def _verify_steps(
-    document: ReceiptFile,
-    written: Written,
-    records: Mapping[str, DatasetRecord],
-    key: bytes,
-    verifier: Verifier,
-) -> tuple[str, tuple[str, ...]]:
-    """Checks the proofs of the steps and of the entry; returns their sentences, and their assumptions."""
-    sentences, assumed, verified = [], Properties(), list[TypeProof]()
-    for entry in document.entries:
-        assert isinstance(entry, ProofEntry)
-        canonical = written.statement if entry is document.entry else b""
-        sentence, own = _verify_entry(entry, records, key, document.ledger_id, verifier, canonical, verified)
-        sentences.append(sentence)
-        assumed |= own
-    names = names_of(records)
-    return "\n".join(sentences), tuple(assumption_text(each, records, names) for each in assumed)
-
-
-def _check_ranges(document: ReceiptFile, records: Mapping[str, DatasetRecord]) -> None:
-    """Refuses what a trace of this receipt alone would doubt, by the same analysis."""
-    names = names_of(records)
-    order = ordered(read([("", document)], names), records, names)
-    for each in (*order.changes, *order.facts):
-        if each.doubt:
-            raise ProofRejected(each.doubt)
 
 
 def _proof_words(document: ReceiptFile) -> str:
@@ -423,13 +290,6 @@ def verify_together(
         else each
         for each in verdicts
     ]
-
-
-def assumes_types(file: ReceiptFile) -> bool:
-    """Whether a receipt relies on column types that it does not prove; no proof is checked."""
-    records = file.records()
-    old = (each for each in file.entries if isinstance(each, ProofEntry) and each.version == 1)
-    return any(coverage(each, parse(each.statement), records).assumed for each in old)
 
 
 def called_alike(verdicts: Iterable[Verdict]) -> Mapping[str, Sequence[Verdict]]:

@@ -35,7 +35,8 @@ from zkp_nb.notebook.views.words import (
 )
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.statements.naming import printable
-from zkp_nb.verification.verdict import Verdict, assumes_types, shape_of
+from zkp_nb.verification.entries import assumes_types
+from zkp_nb.verification.verdict import Verdict, shape_of
 
 if TYPE_CHECKING:
     from zkp_nb.project import LogLine
