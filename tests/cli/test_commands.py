@@ -224,7 +224,7 @@ def test_receipts_of_a_log_with_two_histories(
         (["prove", "loans.csv", "--claim", 'mean("nothing")'], 1, "nothing"),
         (["prove", "loans.csv", "--claim", 'between("age", 9, 47)'], 1, "age"),
         (["prove", "loans.csv", "--where", "age >="], 1, "cannot be read"),
-        (["prove", "train.csv", "test.csv", "--claim", 'mean("age")'], 1, "several"),
+        (["prove", "train.csv", "test.csv", "--claim", 'mean("age")'], 1, "Several tables"),
         (["prove", "train.csv", "--from", "missing.csv"], 1, "missing.csv"),
         (
             ["prove", "loans.csv", "--claim", 'sum("age")', "--out", "no/such/folder.zkp"],
@@ -295,7 +295,8 @@ def test_ctrl_c_ends_with_a_sentence(here: Path) -> None:
         assert process.poll() is None
     process.send_signal(signal.SIGINT)
     out, err = process.communicate(timeout=60)
-    assert process.returncode == 130, (out, err)
+    # A shell shows both as 130. CPython ends by the signal if it arrived in generated code, such as a dataclass's.
+    assert process.returncode in (130, -signal.SIGINT), (out, err)
     assert err.strip().startswith("Stopped.")
     assert "Traceback" not in err
 

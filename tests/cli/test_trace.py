@@ -181,7 +181,7 @@ def test_different_tables_of_one_name(said: Said, receipts: Path, tmp_path: Path
     assert f"{Path('receipts/fake.zkp')} speaks of no table that another receipt names." in out
     code, _, err = said("--to", "adults", "--from", "loans")
     assert code == 1
-    assert err.startswith("Error: `adults` can be each of 2 tables: ")
+    assert err.startswith("Error: `adults` is ambiguous: it matches 2 tables: ")
     assert all(each in err for each in ids)
     by_id = {each: said("--to", each, "--from", "loans")[0] for each in ids}
     assert by_id == {each: int(each == fake.datasets[0].id) for each in ids}

@@ -56,8 +56,9 @@ def test_whatever_is_sent_is_refused_with_a_sentence(jupyter: Jupyter, body: byt
     assert view["ok"] is False
     assert view["status"] == "refused"
     assert view["sentence"]
-    assert set(view) == {"ok", "status", "shape", "sentence", "checked_by", "checks", "trust"}
-    assert view["trust"] == []
+    verdict = {"ok", "status", "exact", "grade", "label", "shape", "sentence"}
+    assert set(view) == {*verdict, "checked_by", "checks", "trust", "warnings"}
+    assert (view["exact"], view["trust"], view["warnings"]) == (False, [], [])
 
 
 def test_no_data_is_in_the_servers_log(jupyter: Jupyter, receipt: bytes) -> None:

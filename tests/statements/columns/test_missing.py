@@ -138,5 +138,5 @@ def test_what_does_not_hold_is_named() -> None:
     parent = committed(FRAME, "all")
     with pytest.raises(StatementFalse, match="2 rows of `full` are not the row of `all`"):
         claims.fill_nulls(v=1).state(committed(FRAME.fillna({"v": 0.25}), "full", [parent]))
-    with pytest.raises(StatementError, match="constants"):
+    with pytest.raises(StatementError, match="No constant"):
         claims.fill_nulls()

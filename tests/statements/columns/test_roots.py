@@ -90,7 +90,7 @@ def test_what_is_no_root_is_refused() -> None:
     sides = np.sqrt(AREAS.area).round(2)
     with pytest.raises(StatementFalse, match="1 value of column 'side' of `out` does not follow"):
         claim.state(committed(AREAS.assign(side=sides.where(AREAS.name != "b", 1.42)), "out", [parent]))
-    with pytest.raises(StatementError, match="is text, and is not scaled"):
+    with pytest.raises(StatementError, match="is text, and cannot be scaled"):
         claims.root("name", into="side", digits=2).state(committed(AREAS.assign(side=sides), "out", [parent]))
     losses = AREAS.assign(area=-AREAS.area)
     with pytest.raises(StatementError, match="negative numbers, which have no root"):
