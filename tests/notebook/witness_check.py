@@ -18,7 +18,7 @@ from tests.statements.model import check
 from zkp_nb import _core
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Task
-from zkp_nb.verification import verdict
+from zkp_nb.verification import entries
 from zkp_nb.verifiers import Claim, verify_all
 
 _PROVE = LocalProver.prove
@@ -34,7 +34,7 @@ class WitnessCheck:
     @contextmanager
     def instead_of_proofs(self) -> Iterator[None]:
         """What is issued inside verifies until the test ends."""
-        self._monkeypatch.setattr(verdict, "verify_all", self._verify_all)
+        self._monkeypatch.setattr(entries, "verify_all", self._verify_all)
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(LocalProver, "prove", lambda *given, **named: self._prove(*given, **named))
             yield
