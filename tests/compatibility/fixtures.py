@@ -12,11 +12,11 @@ from typing import Any
 
 import numpy as np
 import pandas as pd
-from zkp_nb.verdict import read_receipt
 
 from tests.server.conftest import JWT_SECRET, serving
 from zkp_nb.server import Settings, create_app
 from zkp_nb.statements import Program, parse
+from zkp_nb.verdict import read_receipt
 
 SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")
 """Listings of the API that are recorded beside a server folder."""

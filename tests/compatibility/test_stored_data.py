@@ -11,7 +11,6 @@ from typing import Any
 
 import httpx
 import pytest
-from zkp_nb.verdict import verify
 
 from tests.compatibility import fixtures
 from tests.server.conftest import bearer
@@ -21,6 +20,7 @@ from zkp_nb.project import Project
 from zkp_nb.provenance.reading import trace
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements import claims as zkp
+from zkp_nb.verdict import verify
 
 FILES = fixtures.archived(Path(__file__).with_name("v1") / "stored.tar.xz")
 EXPECTED = json.loads(FILES["expected.json"])

@@ -6,10 +6,10 @@ import json
 from pathlib import Path
 
 import pytest
-from zkp_nb.openings import Opening
-from zkp_nb.verdict import read_receipt, verify
 
 from tests.compatibility import fixtures
+from zkp_nb.openings import Opening
+from zkp_nb.verdict import read_receipt, verify
 
 FOLDER = Path(__file__).with_name("v2")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())
