@@ -12,6 +12,8 @@ import yaml
 from deploy.make_secrets import make
 from tests.deploy.cluster import ROOT, render
 from tests.server import services
+from zkp_nb.deploy.configuration import Configuration
+from zkp_nb.deploy.topology import Topology
 
 
 def test_backups_and_prometheus_are_only_where_the_inventory_has_them(tmp_path: Path) -> None:
@@ -54,3 +56,23 @@ def test_a_piece_of_an_ended_timeline_that_differs_does_not_stop_the_archive(tmp
     assert archive(piece, "two")
     assert (bucket / piece).read_text() == "one"
     assert (bucket / f"{piece}.ledger-1").read_text() == "two"
+
+
+def test_the_playbook_and_the_package_render_the_same_files(tmp_path: Path) -> None:
+    inventory = yaml.safe_load((ROOT / "deploy/inventory.example.yml").read_text())
+    settings = {"s3_endpoint": "https://s3", "s3_bucket": "b", "requests_per_minute": 70}
+    inventory["ledger"]["vars"] |= settings
+    inventory["ledger"]["hosts"]["ledger-1"]["weight"] = 3
+    inventory["monitoring"]["hosts"] = {"ledger-2": None}
+    made = make(inventory, {"s3_access_key": "key", "s3_secret_key": "secret"})
+    addresses = {name: its["address"] for name, its in inventory["ledger"]["hosts"].items()}
+    topology = Topology.of_machines(addresses, {"ledger-2": addresses["ledger-2"]}, weights={"ledger-1": 3})
+    ours = Configuration(topology, "ledger-2", inventory["ledger"]["vars"] | made)
+    files = ours.files("files") | ours.files("backup_files") | ours.files("monitoring_files")
+    for each in ours["services"] + ours["monitoring_services"]:
+        files[Path(ours["units"], f"{each['name']}.service")] = ours.render("unit.service", item=each)
+    theirs = render(tmp_path, inventory, made)["ledger-2"]
+    assert {str(path): text.strip() for path, text in files.items()} == {
+        path: text.strip() for path, text in theirs.items()
+    }
+    assert "server 10.0.0.1:8080 weight=3 " in theirs["/etc/zkp-ledger/nginx.conf"]
