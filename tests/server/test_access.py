@@ -82,6 +82,8 @@ async def test_without_a_token_nothing_is_told(app: FastAPI) -> None:
     async with client_of(app) as client:
         del client.headers["authorization"]
         for method, path, _ in ROLE_OF:
+            if path == "/api/cluster/status":  # has a reduced answer; see test_metrics.py
+                continue
             answer = await client.request(method, path)
             if method == "HEAD":  # an answer without a body
                 assert answer.status_code == 401

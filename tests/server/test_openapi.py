@@ -114,7 +114,8 @@ def test_the_document_is_openapi_3_1(node: FastAPI) -> None:
     for path, item in document["paths"].items():
         for operation in item.values():
             if not path.startswith(("/health", "/problems")):
-                assert operation["security"] == [{"bearer": []}], path
+                optional = [{}] if path == "/api/cluster/status" else []
+                assert operation["security"] == [{"bearer": []}, *optional], path
             for status, answer in operation["responses"].items():
                 if not status.startswith("2"):
                     assert set(answer["content"]) == {"application/problem+json"}, (path, status)

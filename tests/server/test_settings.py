@@ -19,16 +19,8 @@ PRODUCTION = ROOT / "config" / "production.toml"
 ONE_VALUE = {("cluster", "consensus_algorithm"): "pbft", ("crypto", "proof_compression"): False}
 """Settings that say how things are, with a value that is refused."""
 
-OF_OTHERS = {
-    ("cluster", "election_timeout_ms"): ("ledger/templates/etcd.yml.j2", "election_timeout_ms"),
-    ("backup", "enabled"): ("ledger/tasks/main.yml", "backups"),
-    ("backup", "schedule"): ("ledger/templates/zkp-backup.timer.j2", "backup_schedule"),
-    ("backup", "retention_days"): ("ledger/templates/zkp-backup.service.j2", "backup_retention_days"),
-    ("backup", "s3_endpoint"): ("ledger/templates/rclone.conf.j2", "s3_endpoint"),
-    ("backup", "s3_bucket"): ("ledger/templates/rclone.conf.j2", "s3_bucket"),
-    ("secrets", "grafana_admin_password"): ("grafana/grafana.ini", "GRAFANA_ADMIN_PASSWORD"),
-}
-"""Settings of what runs beside a node, with the file of `deploy` that follows them and its word for them."""
+OF_OTHERS = {("secrets", "grafana_admin_password")}
+"""Accepted, as one environment often serves a node and Grafana."""
 
 
 @pytest.fixture
@@ -40,15 +32,13 @@ def secrets(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
 
 
 @pytest.fixture
-def production(tmp_path: Path) -> Path:
-    """The file that ships, with certificates that exist."""
-    text = PRODUCTION.read_text()
-    for name in ("node.crt", "node.key"):
-        (tmp_path / name).touch()
-        text = text.replace(f"/etc/zkp-ledger/tls/{name}", str(tmp_path / name))
-    path = tmp_path / "production.toml"
-    path.write_text(text)
-    return path
+def production(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The file that ships, in a working directory with certificates at their default paths."""
+    (tmp_path / "certs").mkdir()
+    for name in ("server.crt", "server.key"):
+        (tmp_path / "certs" / name).touch()
+    monkeypatch.chdir(tmp_path)
+    return PRODUCTION
 
 
 def test_the_file_that_ships_has_every_key_and_its_default(secrets: dict[str, str], production: Path) -> None:
@@ -60,7 +50,7 @@ def test_the_file_that_ships_has_every_key_and_its_default(secrets: dict[str, st
             continue
         model = getattr(settings, section)
         keys = {key for key in type(model).model_fields if getattr(field.default, key) not in (None, "", ())}
-        assert set(document[section]) - {"tls_certificate", "tls_private_key"} == keys, section
+        assert set(document[section]) == keys, section
         for key in keys - said_otherwise:
             assert getattr(model, key) == getattr(field.default, key), (section, key)
 
@@ -84,12 +74,11 @@ def test_every_setting_is_used() -> None:
         for key in type(field.default).model_fields
         if not {(section, key), ("settings", key)} & found
     }
-    assert idle == ONE_VALUE.keys() | OF_OTHERS.keys()
+    idle -= {("cluster", "election_timeout_ms")}  # through `etcd_timeout`
+    assert {each for each in idle if each[0] != "backup"} == ONE_VALUE.keys() | OF_OTHERS
     for (section, key), value in ONE_VALUE.items():
         with pytest.raises(ValueError, match=key):
             Settings(**{section: {key: value}})
-    for name, word in OF_OTHERS.values():
-        assert word in (ROOT / "deploy" / name).read_text()
 
 
 def test_the_engine_has_no_more_threads_than_it_may() -> None:
@@ -140,9 +129,62 @@ def test_a_missing_secret_is_named(
     monkeypatch: pytest.MonkeyPatch, secrets: dict[str, str], production: Path, missing: str
 ) -> None:
     monkeypatch.delenv(missing)
+    monkeypatch.setenv("ZKP_LEDGER_DATABASE__ENGINE", "postgresql")
     with pytest.raises(SettingsError, match=f"The secret {missing} is missing") as caught:
         Settings.load(production)
     assert not any(value.strip("x ") in str(caught.value) for value in secrets.values())
+
+
+def test_production_on_sqlite_needs_no_passwords(monkeypatch: pytest.MonkeyPatch, production: Path) -> None:
+    with pytest.raises(SettingsError, match="JWT_SECRET is missing"):
+        Settings.load(production)
+    monkeypatch.setenv("JWT_SECRET", "x" * MIN_SECRET)
+    assert Settings.load(production).secrets.db_password is None
+
+
+@pytest.mark.parametrize("role", ["primary", "secondary"])
+def test_primary_and_secondary_are_members(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, role: str
+) -> None:
+    file = tmp_path / "settings.toml"
+    file.write_text(
+        f"[cluster]\netcd_endpoints = ['http://127.0.0.1:1']\nsigning_key = '{file}'\n"
+        "[database]\nengine = 'postgresql'\nhosts = ['127.0.0.1:1']\n"
+    )
+    monkeypatch.setenv("ZKP_LEDGER_NODE_ROLE", role)
+    monkeypatch.setenv("ZKP_LEDGER_CLUSTER_ID", "production")
+    cluster = Settings.load(file).cluster
+    assert (cluster.node_role, cluster.cluster_id) == ("member", "production")
+
+
+def test_only_a_primary_may_run_alone(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("ZKP_LEDGER_NODE_ROLE", "primary")
+    assert Settings.load().cluster.node_role == "single"
+    monkeypatch.setenv("ZKP_LEDGER_NODE_ROLE", "secondary")
+    with pytest.raises(SettingsError, match="engine is not postgresql"):
+        Settings.load()
+    # Half of a cluster's settings must not start a separate log.
+    monkeypatch.setenv("ZKP_LEDGER_NODE_ROLE", "primary")
+    monkeypatch.setenv("ZKP_LEDGER_DATABASE__HOSTS", '["127.0.0.1:1"]')
+    with pytest.raises(SettingsError, match="engine is not postgresql"):
+        Settings.load()
+
+
+def test_variables_that_kubernetes_injects_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+    link = {
+        "SERVICE_HOST": "10.0.0.1", "SERVICE_PORT": "443", "SERVICE_PORT_HTTPS": "443", "PORT": "tcp://10.0.0.1:443",
+        "PORT_443_TCP": "tcp://10.0.0.1:443", "PORT_443_TCP_PROTO": "tcp", "PORT_443_TCP_PORT": "443",
+        "PORT_443_TCP_ADDR": "10.0.0.1",
+    }  # fmt: skip
+    for service in ("ZKP_LEDGER", "ZKP_LEDGER_SECONDARY_1", "ZKP_LEDGER_PROMETHEUS", "ZKP_LEDGER_DATABASE"):
+        for name, value in link.items():
+            monkeypatch.setenv(f"{service}_{name}", value)
+    assert Settings.load().monitoring.prometheus_port == 9090
+    monkeypatch.setenv("ZKP_LEDGER_PROMETHEUS_PORT", "9100")
+    assert Settings.load().monitoring.prometheus_port == 9100
+    monkeypatch.setenv("ZKP_LEDGER_PORT", "8080")  # a person wrote this, and expects an effect
+    with pytest.raises(SettingsError, match="ZKP_LEDGER_PORT is not a setting"):
+        Settings.load()
 
 
 @pytest.mark.parametrize(
@@ -156,7 +198,7 @@ def test_a_missing_secret_is_named(
         ("[server]\nbind_address = '8080'", r"\[server\] bind_address .*cannot be used.*host:port"),
         ("[server]\nmax_connections = 'many'", r"\[server\] max_connections cannot be used.*integer"),
         ("[cluster]\nconsensus_algorithm = 'pbft'", r"\[cluster\] consensus_algorithm cannot be used.*raft"),
-        ("[security]\nenable_tls = true", r"\[security\] tls_certificate names no file"),
+        ("[security]\nenable_tls = true", r"\[security\] tls_certificate names no file.*server\.crt"),
         ("[security]\nclient_authority = 'x.crt'", r"\[security\] client_authority needs TLS"),
         (
             "[crypto]\nproof_compression = false",

@@ -92,7 +92,6 @@ Prover = Annotated[Caller, Depends(allow("prover"))]
 Submitter = Annotated[Caller, Depends(allow("submitter"))]
 Auditor = Annotated[Caller, Depends(allow("auditor"))]
 Admin = Annotated[Caller, Depends(allow("admin"))]
-Observer = Annotated[Caller, Depends(allow("reader", "auditor", "admin", public=True))]
 Watcher = Annotated[Caller, Depends(allow("auditor", "admin"))]
 
 IdempotencyKey = Annotated[

@@ -32,15 +32,21 @@ def log(level: str, event: str, **fields: Any) -> None:
 
 
 class JsonLines(logging.Formatter):
-    """Every record as one JSON object; of an exception only what `describe` gives."""
+    """Every record as one compact JSON object; of an exception only what `describe` gives.
+
+    `event` repeats `msg`, and `at` repeats `time` unless it locates a failure: log queries use both names.
+    """
 
     def format(self, record: logging.LogRecord) -> str:
+        time, message = self.formatTime(record, "%Y-%m-%dT%H:%M:%S%z"), record.getMessage()
         line: dict[str, Any] = {
-            "at": self.formatTime(record, "%Y-%m-%dT%H:%M:%S%z"),
-            "level": record.levelname.lower(),
-            "event": record.getMessage(),
+            "time": time,
+            "level": "error" if record.levelno > logging.ERROR else record.levelname.lower(),
+            "msg": message,
+            "event": message,
+            "at": time,
             **getattr(record, "fields", {}),
         }
         if record.exc_info and record.exc_info[1] is not None:
             line |= describe(record.exc_info[1])
-        return json.dumps(line, ensure_ascii=True)
+        return json.dumps(line, ensure_ascii=True, separators=(",", ":"))

@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Mapping
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Final
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, generate_latest
@@ -18,6 +20,23 @@ MEDIA_TYPE: Final = CONTENT_TYPE_LATEST
 """Media type of the text exposition."""
 
 _BUCKETS: Final = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0)
+_PROVING_BUCKETS: Final = (
+    0.1,
+    0.25,
+    0.5,
+    1.0,
+    2.0,
+    3.0,
+    5.0,
+    7.5,
+    10.0,
+    20.0,
+    30.0,
+    60.0,
+    120.0,
+    300.0,
+    900.0,
+)
 
 
 class Metrics:
@@ -40,6 +59,12 @@ class Metrics:
         self.verification = self._histogram(
             "zkp_proof_verification_seconds", "Time to verify one proof entry."
         )
+        self.verified = self._counter("zkp_proof_verifications", "Proof entries verified.", "result")
+        self.proving = Histogram(
+            "proof_generation_duration_seconds", "Time of a proving job that succeeded, without its wait in the queue.",
+            buckets=_PROVING_BUCKETS, registry=self.registry,
+        )  # fmt: skip
+        self.jobs_ended = self._counter("zkp_jobs_ended", "Jobs that this node ran.", "task", "state")
         self.signing = self._histogram(
             "zkp_log_signing_seconds", "From a verified entry to the checkpoint that covers it."
         )
@@ -51,6 +76,8 @@ class Metrics:
 
         self.ready = self._gauge("zkp_node_ready", "Whether the node takes requests.")
         self.members = self._gauge("zkp_cluster_members", "Nodes that this one sees, itself included.")
+        self.leader = self._gauge("zkp_cluster_leader", "Whether this node leads the others.")
+        self.leader_changes = self._counter("zkp_cluster_leader_changes", "New leaders that this node saw.")
         self.certificate = self._gauge(
             "zkp_certificate_expiry_time_seconds", "When a certificate of this node expires.", "use"
         )
@@ -75,7 +102,39 @@ class Metrics:
         self.archive_fails = self._gauge(
             "zkp_database_archive_fails", "Whether the write-ahead log cannot be archived."
         )
+        self.transactions = self._histogram(
+            "zkp_database_transaction_seconds", "Time of a transaction, with its waits.", "tables", "mode"
+        )
+        self.connections = self._gauge("zkp_database_connections_max", "Size limit of the connection pool.")
         self.registry.register(_Failures(failures))
+        self.registry.register(_Alias("http_requests", self.requests))
+        # `rate` misses the first event of a series that did not exist before it.
+        for result in ("accepted", "rejected"):
+            self.verified.labels(result)
+        for state in ("succeeded", "failed", "cancelled"):
+            self.jobs_ended.labels("prove", state)
+
+    @contextmanager
+    def verifying(self) -> Iterator[None]:
+        """Count and time the verification of a proof entry; an exception rejects it."""
+        started = time.perf_counter()
+        try:
+            yield
+        except Exception:
+            self.verified.labels("rejected").inc()
+            raise
+        self.verified.labels("accepted").inc()
+        self.verification.observe(time.perf_counter() - started)
+
+    def job_ended(self, task: str, state: str, seconds: float) -> None:
+        """Count a job that this node ran."""
+        self.jobs_ended.labels(task, state).inc()
+        if (task, state) == ("prove", "succeeded"):
+            self.proving.observe(seconds)
+
+    def transaction_ended(self, tables: str, writes: bool, seconds: float) -> None:
+        """An observer of `zkp_nb.storage.usage`."""
+        self.transactions.labels(tables, "write" if writes else "read").observe(seconds)
 
     def database_unknown(self) -> None:
         """The database did not answer: what it said before is no longer known."""
@@ -89,11 +148,30 @@ class Metrics:
         """The exposition."""
         return generate_latest(self.registry)
 
+    def _counter(self, name: str, what: str, *labels: str) -> Counter:
+        return Counter(name, what, labels, registry=self.registry)
+
     def _gauge(self, name: str, what: str, *labels: str) -> Gauge:
         return Gauge(name, what, labels, registry=self.registry)
 
     def _histogram(self, name: str, what: str, *labels: str) -> Histogram:
         return Histogram(name, what, labels, buckets=_BUCKETS, registry=self.registry)
+
+
+class _Alias(Collector):
+    """A counter under a second name."""
+
+    def __init__(self, name: str, counter: Counter) -> None:
+        self._name = name
+        self._counter = counter
+
+    def collect(self) -> Iterable[CounterMetricFamily]:
+        for original in self._counter.collect():
+            family = CounterMetricFamily(self._name, original.documentation)
+            for sample in original.samples:
+                if sample.name.endswith("_total"):
+                    family.add_sample(f"{self._name}_total", sample.labels, sample.value)
+            yield family
 
 
 class _Failures(Collector):

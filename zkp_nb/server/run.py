@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Final
 
 import uvicorn
 from fastapi import FastAPI
-from prometheus_client import start_http_server
 
 from zkp_nb.server.app import create_app
 from zkp_nb.server.connection import protocol
 from zkp_nb.server.logs import JsonLines, log
+from zkp_nb.server.metrics_port import serve_metrics
 from zkp_nb.server.node import EntryVerifier, Node, prove_here, verify_with_catalogue
 from zkp_nb.server.settings import Settings, SettingsError
 
@@ -74,9 +74,9 @@ def serve(
     node: Node = app.state.node
     host, port = settings.server.address
     server = _Server(_config(app, settings, host, port), node)
-    _metrics_port(settings, node, host)
+    serve_metrics(node, lambda: server.started)
     log("info", "node starting", node=settings.cluster.node_id, address=settings.server.bind_address,
-        tls=settings.security.enable_tls, ledger=node.ledger.id)  # fmt: skip
+        role=settings.cluster.node_role, tls=settings.security.enable_tls, ledger=node.ledger.id)  # fmt: skip
     try:
         server.run()
     except SystemExit:
@@ -137,25 +137,12 @@ def _tls(_: uvicorn.Config, default: Callable[[], ssl.SSLContext]) -> ssl.SSLCon
     return context
 
 
-def _metrics_port(settings: Settings, node: Node, host: str) -> None:
-    port = settings.monitoring.prometheus_port
-    if not settings.monitoring.enabled or port == 0:
-        return
-    try:
-        start_http_server(port, host, node.metrics.registry)
-    except OSError:
-        raise SettingsError(
-            f"Metrics cannot be served on port {port}.",
-            why="The port is taken.",
-            todo="Set [monitoring] prometheus_port to another one, or to 0.",
-        ) from None
-
-
 def _log_to_stderr(level: str) -> None:
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(JsonLines())
     root = logging.getLogger()
     root.handlers = [handler]
     root.setLevel(logging.WARNING)
+    logging.captureWarnings(True)  # else they would be lines that are not JSON
     for name in ("zkp_nb.server", "uvicorn.error"):
         logging.getLogger(name).setLevel(level.upper())

@@ -8,12 +8,22 @@ from __future__ import annotations
 
 import difflib
 import os
+import re
 import tomllib
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Annotated, Any, Final, Literal
 
-from pydantic import BaseModel, ConfigDict, Field, IPvAnyNetwork, SecretStr, ValidationError, field_validator
+from pydantic import (
+    BaseModel,
+    ConfigDict,
+    Field,
+    IPvAnyNetwork,
+    SecretStr,
+    ValidationError,
+    ValidationInfo,
+    field_validator,
+)
 from pydantic_settings import BaseSettings, PydanticBaseSettingsSource, SettingsConfigDict
 
 from zkp_nb.errors import ZkpError
@@ -38,8 +48,13 @@ NAMED: Final[Mapping[str, tuple[str, str]]] = {
 }
 """Environment variable to the section and key that it sets."""
 
-REQUIRED_SECRETS: Final = ("DB_PASSWORD", "JWT_SECRET", "GRAFANA_ADMIN_PASSWORD")
-"""Variables without which a production node does not start."""
+REQUIRED_SECRETS: Final = ("DB_PASSWORD", "JWT_SECRET")
+"""Variables without which a production node does not start; on SQLite it needs no `DB_PASSWORD`."""
+
+_SERVICE_LINK: Final = re.compile(
+    r"\w+_(SERVICE_HOST=.*|SERVICE_PORT(_\w+)?=\d+|PORT_\d+_(TCP|UDP|SCTP)(_[A-Z]+)?=.*|PORT=(tcp|udp|sctp)://.*)"
+)
+"""NAME=VALUE of what Kubernetes injects for each service; `zkp-ledger-prometheus` even collides with `NAMED`."""
 
 MIN_SECRET: Final = 32
 """Fewest characters of `JWT_SECRET`: the bytes of an HS256 key (RFC 7518 section 3.2)."""
@@ -94,11 +109,12 @@ class ServerSection(_Section):
 class ClusterSection(_Section):
     """Who this node is among others, and the etcd in which they agree (by Raft).
 
-    A `member` shares everything with the others; a `single` node needs none of the rest. `signing_key` is a PEM file
-    with the log's Ed25519 key, the same on every node. `election_timeout_ms` is for etcd itself.
+    A `member` shares everything with the others; a `single` node needs none of the rest. `Settings` reads `primary`
+    and `secondary` as one of these two. `signing_key` is a PEM file with the log's Ed25519 key, the same on every
+    node. `election_timeout_ms` is etcd's, and tells the node how long an answer may take.
     """
 
-    node_role: Literal["single", "member"] = "single"
+    node_role: Literal["single", "member", "primary", "secondary"] = "single"
     cluster_id: Annotated[str, Field(pattern=r"^[A-Za-z0-9._-]{1,64}$")] = "local"
     node_id: Annotated[str, Field(pattern=r"^[A-Za-z0-9._-]{1,64}$")] = "node-1"
     consensus_algorithm: Literal["raft"] = "raft"
@@ -108,6 +124,11 @@ class ClusterSection(_Section):
     etcd_certificate: Path | None = None
     etcd_private_key: Path | None = None
     signing_key: Path | None = None
+
+    @property
+    def etcd_timeout(self) -> float:
+        """Seconds to wait for one member of etcd: an election starts within twice its timeout."""
+        return max(2.0, 2 * self.election_timeout_ms / 1000)
 
 
 class DatabaseSection(_Section):
@@ -153,8 +174,8 @@ class SecuritySection(_Section):
     """TLS, tokens and quotas. With `client_authority`, only who shows a certificate of it is listened to."""
 
     enable_tls: bool = False
-    tls_certificate: Path | None = None
-    tls_private_key: Path | None = None
+    tls_certificate: Path | None = Path("certs/server.crt")
+    tls_private_key: Path | None = Path("certs/server.key")
     rate_limit_requests_per_minute: Count = 1000
     rate_limit_storage: Annotated[str, Field(pattern=r"^(memory://$|(redis|rediss|redis\+sentinel)://.)")] = (
         "memory://"
@@ -173,17 +194,22 @@ class SecuritySection(_Section):
 
 
 class BackupSection(_Section):
-    """Backups of the database."""
+    """Backups. Schedules are crontab lines in UTC; `folder` is by default `backups` in the data folder."""
 
     enabled: bool = False
     schedule: str = "0 2 * * *"
+    incremental_schedule: str = "0 */6 * * *"
+    folder: Path | None = None
     retention_days: Count = 30
     s3_endpoint: str = ""
     s3_bucket: str = ""
+    s3_region: str = "us-east-1"
+    s3_authority: Path | None = None
+    s3_retention_days: Count = 90
 
 
 class MonitoringSection(_Section):
-    """Metrics; a `prometheus_port` of 0 leaves only `/metrics` of the API."""
+    """Metrics and traces. Without `enabled`, or with a `prometheus_port` of 0, only the API serves `/metrics`."""
 
     enabled: bool = True
     prometheus_port: Port = 9090
@@ -229,14 +255,25 @@ class Settings(BaseSettings):
     )
 
     server: ServerSection = ServerSection()
+    database: DatabaseSection = DatabaseSection()  # before `cluster`, whose validator reads it
     cluster: ClusterSection = ClusterSection()
-    database: DatabaseSection = DatabaseSection()
     crypto: CryptoSection = CryptoSection()
     security: SecuritySection = SecuritySection()
     backup: BackupSection = BackupSection()
     monitoring: MonitoringSection = MonitoringSection()
     performance: PerformanceSection = PerformanceSection()
     secrets: SecretsSection = SecretsSection()
+
+    @field_validator("cluster")
+    @classmethod
+    def _resolve_role(cls, cluster: ClusterSection, info: ValidationInfo) -> ClusterSection:
+        """Members are equal; only the load balancer weights them. A primary with nothing to share is single."""
+        if cluster.node_role not in ("primary", "secondary"):
+            return cluster
+        database = info.data.get("database", DatabaseSection())
+        shares = database.engine != "sqlite" or database.hosts or cluster.etcd_endpoints
+        role = "member" if shares or cluster.node_role == "secondary" else "single"
+        return cluster.model_copy(update={"node_role": role})
 
     @classmethod
     def settings_customise_sources(
@@ -274,7 +311,8 @@ class Settings(BaseSettings):
         """
         if self.server.environment == "production":
             for name in REQUIRED_SECRETS:
-                if getattr(self.secrets, NAMED[name][1]) is None:
+                unused = name == "DB_PASSWORD" and self.database.engine == "sqlite"
+                if not unused and getattr(self.secrets, NAMED[name][1]) is None:
                     raise SettingsError(
                         f"The secret {name} is missing.",
                         why="A production node does not start without it.",
@@ -328,7 +366,7 @@ class Settings(BaseSettings):
             if file is None or not file.is_file():
                 raise SettingsError(
                     f"The setting [{section}] {key} names no file.",
-                    why=f"{why}.",
+                    why=f"{why}." if file is None else f"{why}, and {file.absolute()} is not a file.",
                     todo="Name the file; it must be readable by the node's user.",
                 )
 
@@ -343,7 +381,7 @@ class _NamedVariables(PydanticBaseSettingsSource):
         found: dict[str, Any] = {}
         for variable, (section, key) in NAMED.items():
             value = os.environ.get(variable)
-            if value:
+            if value and not _injected(variable):
                 found.setdefault(section, {})[key] = value
         return found
 
@@ -370,6 +408,10 @@ def _read(path: Path) -> dict[str, Any]:
     return document
 
 
+def _injected(name: str) -> bool:
+    return _SERVICE_LINK.fullmatch(f"{name}={os.environ[name]}") is not None
+
+
 def _check_variables() -> None:
     """A misspelt variable would be ignored in silence; refuse it."""
     known = set(NAMED)
@@ -379,7 +421,7 @@ def _check_variables() -> None:
             assert issubclass(model, _Section)
             known |= {f"{PREFIX}{section}__{key}".upper() for key in model.model_fields}
     for name in sorted(os.environ):
-        if name.upper().startswith(PREFIX) and name.upper() not in known:
+        if name.upper().startswith(PREFIX) and name.upper() not in known and not _injected(name):
             raise SettingsError(
                 f"The environment variable {name} is not a setting.", todo=_nearest(name.upper(), known)
             )

@@ -12,14 +12,17 @@ import time
 from collections.abc import Mapping
 from datetime import datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, get_args
 
 from cryptography import x509
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger.fsck import check_entries
+from zkp_nb.server.jobs.model import State
 from zkp_nb.server.logs import describe, log
+from zkp_nb.server.resources import Resources
 from zkp_nb.server.settings import Settings
+from zkp_nb.storage import usage
 
 if TYPE_CHECKING:
     from zkp_nb.server.node import Node
@@ -42,6 +45,12 @@ class Watch:
         self._node = node
         self._read = 0
         self._told = ""
+        self._term: int | None = None
+        settings = node.settings
+        node.metrics.registry.register(
+            Resources(settings.server.data_folder, settings.performance.max_memory_usage_mb * 2**20)
+        )
+        node.metrics.connections.set(settings.database.max_connections)
         self._ending = threading.Event()
         self._thread = threading.Thread(target=self._run, name="zkp-watch", daemon=True)
 
@@ -50,11 +59,13 @@ class Watch:
         for use, expiry in _certificates(self._node.settings).items():
             self._node.metrics.certificate.labels(use).set(expiry)
         self._node.metrics.log_read.set(math.nan)
+        usage.observers.add(self._node.metrics.transaction_ended)
         self._thread.start()
 
     def stop(self) -> None:
         """End; does not wait long for a database that does not answer."""
         self._ending.set()
+        usage.observers.discard(self._node.metrics.transaction_ended)
         if self._thread.is_alive():
             self._thread.join(LOOK_SECONDS)
 
@@ -63,9 +74,10 @@ class Watch:
         node, metrics = self._node, self._node.metrics
         metrics.quota_away.set(node.quota.away)
         try:
-            metrics.members.set(1 if node.members is None else len(node.members.all()))
+            self._look_at_members()
         except LedgerError:
             metrics.members.set(math.nan)
+            metrics.leader.set(math.nan)
         try:
             self._look_at_database()
         except LedgerError as error:
@@ -87,6 +99,20 @@ class Watch:
             if self._ending.wait(LOOK_SECONDS):
                 return
 
+    def _look_at_members(self) -> None:
+        node, metrics = self._node, self._node.metrics
+        if node.members is None:
+            metrics.members.set(1)
+            metrics.leader.set(1)
+            return
+        members = node.members.all()
+        metrics.members.set(len(members))
+        metrics.leader.set(bool(members) and members[0].name == node.settings.cluster.node_id)
+        if members:
+            if self._term not in (None, members[0].since):
+                metrics.leader_changes.inc()
+            self._term = members[0].since
+
     def _look_at_database(self) -> None:
         node, metrics, storage = self._node, self._node.metrics, self._node.storage
         with storage.written.reading() as reader:
@@ -96,8 +122,8 @@ class Watch:
         metrics.log_time.set(datetime.fromisoformat(newest[0].logged_at).timestamp() if newest else math.nan)
         metrics.log_size.set(node.ledger.size)
         counts, waited = storage.jobs.backlog()
-        for state, count in ({"queued": 0, "running": 0, "failed": 0} | counts).items():
-            metrics.jobs.labels(state).set(count)
+        for state in get_args(State):  # a state without jobs is not among the counts
+            metrics.jobs.labels(state).set(counts.get(state, 0))
         metrics.jobs_wait.set(waited)
         metrics.replication_lag.set(storage.replication_lag())
         metrics.archive_fails.set(storage.archive_fails())

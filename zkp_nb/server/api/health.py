@@ -9,9 +9,10 @@ from fastapi import APIRouter, Request
 from fastapi.responses import Response
 from pydantic import BaseModel
 
+from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.server.cluster.members import Condition, Member
-from zkp_nb.server.http import FRESH, Observer, Watcher, answer_json, created, node_of
+from zkp_nb.server.http import FRESH, Credentials, Watcher, allow, answer_json, created, node_of
 from zkp_nb.server.metrics import MEDIA_TYPE
 from zkp_nb.server.node import Node
 from zkp_nb.server.problems import KINDS, Problem, Responses, errors, responses
@@ -50,6 +51,13 @@ class ClusterDocument(BaseModel):
     checkpoint: CheckpointDocument
 
 
+class ClusterSummary(BaseModel):
+    """What anybody may know: no names, addresses or checkpoint. `nodes_running` is null while etcd is away."""
+
+    status: Literal["ok", "unavailable"]
+    nodes_running: int | None
+
+
 class ProblemKind(BaseModel):
     """What a `type` of a problem document means."""
 
@@ -58,6 +66,8 @@ class ProblemKind(BaseModel):
     status: int
     advice: str
 
+
+_observer: Final = allow("reader", "auditor", "admin", public=True)
 
 _METRICS: Final[Responses] = {
     200: {"content": {"text/plain": {"schema": {"type": "string"}}}, "description": "Text exposition"}
@@ -84,16 +94,23 @@ async def ready(request: Request) -> Response:
 
 @router.get(
     "/api/cluster/status",
-    response_model=ClusterDocument,
+    response_model=ClusterDocument | ClusterSummary,
+    openapi_extra={"security": [{}]},  # the token is optional
     responses=responses(),
     operation_id="getClusterStatus",
 )
-async def status(request: Request, _: Observer) -> Response:
+async def status(request: Request, credentials: Credentials) -> Response:
     """Leader, term, nodes, replication lag and the checkpoint. A single node leads itself in term 1.
 
     All nodes take entries; the leader also puts the jobs of nodes that are gone back into the queue.
+    Without a token, the answer says only whether the cluster works and how many nodes run.
     """
-    return answer_json(request, await node_of(request).work(_status, node_of(request)), FRESH)
+    node = node_of(request)
+    if "authorization" in request.headers or node.settings.security.public_reads:
+        await _observer(request, credentials)
+        return answer_json(request, await node.work(_status, node), FRESH)
+    await node.count(f"address:{request.client.host if request.client else ''}")
+    return answer_json(request, await node.work(_summary, node), FRESH)
 
 
 @router.get("/metrics", responses=responses() | _METRICS, response_class=Response, operation_id="getMetrics")
@@ -115,10 +132,23 @@ async def explain(slug: str) -> ProblemKind:
     return ProblemKind(type=f"/problems/{slug}", title=kind.title, status=kind.status, advice=kind.advice)
 
 
+def _members(node: Node) -> list[Member]:
+    alone = Member(node.settings.cluster.node_id, node.condition, 1)
+    return [alone] if node.members is None else node.members.all()
+
+
+def _summary(node: Node) -> ClusterSummary:
+    try:
+        running = sum(each.state == "running" for each in _members(node))
+    except LedgerError:
+        return ClusterSummary(status="unavailable", nodes_running=None)
+    return ClusterSummary(status="unavailable" if node.ready() else "ok", nodes_running=running)
+
+
 def _status(node: Node) -> ClusterDocument:
     cluster = node.settings.cluster
     head = Checkpoint.parse(node.ledger.checkpoint().decode().partition("\n\n")[0] + "\n")
-    there = [Member(cluster.node_id, node.condition, 1)] if node.members is None else node.members.all()
+    there = _members(node)
     return ClusterDocument(
         cluster_id=cluster.cluster_id,
         leader=there[0].name if there else "",
