@@ -20,6 +20,8 @@ from zkp_nb.statements import statement
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
 
+pytest_plugins = ["tests.selection"]
+
 DEEP = bool(os.environ.get("ZKP_NB_DEEP"))
 
 # No deadline and no check of speed in either profile: a busy machine must not fail a test.

@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from tests import selection
+
 ROOT = Path(__file__).parents[1]
 JOBS = sorted((ROOT / ".ci" / "jobs").iterdir())
 
@@ -28,6 +30,22 @@ def test_a_job_is_run_and_covers_files_that_exist(job: Path) -> None:
     assert [path for path in covered if not path.startswith(":!") and not (ROOT / path).exists()] == []
     callers = "".join((ROOT / ".ci" / name).read_text("utf-8") for name in ("run", "core"))
     assert re.search(rf"^run_job {job.name}\b", callers, re.M)
+
+
+@pytest.mark.parametrize("job", selection.RULES)
+def test_a_job_runs_what_the_default_run_leaves_to_it(job: str) -> None:
+    assert f"--slow={job}\n" in (ROOT / ".ci" / "jobs" / job).read_text("utf-8")
+
+
+def test_the_default_run_keeps_a_fixed_sample_of_each_test() -> None:
+    many = [f"tests/soundness/test_search.py::test_many[{case}]" for case in range(24)]
+    kept = ["tests/soundness/test_search.py::test_few[0]", "tests/new/test_new.py::test_new"]
+    served = [f"tests/end_to_end/test_a.py::test_a[{case}]" for case in ("server", "server-1", "1-server")]
+    tests = [*many, *kept, *served]
+    jobs = selection.slow_jobs(tests)
+    assert jobs == selection.slow_jobs(reversed(tests))
+    assert [jobs[test] for test in many if test in jobs] == ["circuits"] * 22
+    assert [jobs.get(test) for test in (*kept, *served)] == [None, None, "server", "server", "server"]
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="CI runs on Linux")

@@ -1,0 +1,135 @@
+"""A pytest plugin that divides the tests between the default run and the slow jobs of `.ci/jobs/`.
+
+`pytest` alone makes the default run, and `pytest --slow=JOB` runs what the default run leaves to that job.
+With `--slow=all`, a path or `-k`, nothing is left out.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections import defaultdict
+from collections.abc import Iterable
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+import pytest
+
+OWN_JOBS = ("deploy", "extension")
+"""Folders that slow jobs run by their paths."""
+
+NONE, ALL = 0, 1
+
+RULES: dict[str, dict[str, int]] = {
+    "page": {
+        "page/": NONE,
+        "notebook/test_graph_in_a_browser.py": NONE,
+    },
+    "server": {
+        "end_to_end/*[[]server[]-]": NONE,
+        "end_to_end/*-server]": NONE,
+        "server/test_backup.py::test_a_lost_database": NONE,
+        "server/test_cluster_jobs.py": NONE,
+        "server/test_loopback.py": NONE,
+        "server/test_memory.py": NONE,
+        "server/test_monitoring.py::test_a_cluster": NONE,
+        "server/test_notebooks.py": NONE,
+        "server/test_openapi.py::test_every_operation": NONE,
+        "server/test_process.py": NONE,
+        "server/test_remote.py": NONE,
+        "server/test_remote_prover.py::test_a_network": NONE,
+        "server/test_remote_prover.py::test_a_server": NONE,
+        "server/test_sequencer.py": NONE,
+        "ledger/test_processes.py": NONE,
+    },
+    "circuits": {
+        "compatibility/test_receipts.py::test_a_released_receipt": 12,
+        "soundness/test_search.py": 12,
+        "soundness/test_limbs_of_every_width.py": 8,
+        "soundness/test_type_proofs.py": 4,
+        "soundness/test_statements_forgeries.py::test_no_value_makes": 4,
+        "statements/facts/": 6,
+        "statements/": 3,
+        "verifiers/test_pairing.py::test_products_are_those_of_py_ecc": NONE,
+        "verifiers/test_agreement.py::test_native_refuses_thousands": NONE,
+    },
+    "workflows": {
+        "cli/test_run.py::test_functions_and_arguments": ALL,
+        "cli/test_run.py": NONE,
+        "cli/test_demo_and_bench.py::test_the_demonstration": ALL,
+        "cli/test_demo_and_bench.py": NONE,
+        "end_to_end/test_any_claim.py": NONE,
+        "end_to_end/test_ceremony.py": NONE,
+        "end_to_end/": 8,
+        "notebook/test_marimo.py": NONE,
+        "notebook/test_tracking_in_notebooks.py": NONE,
+        "notebook/test_everyday_": 10,
+        "notebook/test_*hints.py": 6,
+        "notebook/test_parent_resolution.py": 6,
+        "notebook/test_sql.py": 6,
+    },
+}
+"""For each job, glob patterns for the beginning of a test's id after `tests/`, and what the default run keeps of them.
+
+A number N keeps one in N cases of each parametrized test, at least one, and every test without parameters.
+The first pattern that matches decides. A test that matches none is in the default run.
+"""
+
+
+def _rule(test: str) -> tuple[str, int]:
+    for job, rules in RULES.items():
+        for pattern, one_in in rules.items():
+            if fnmatchcase(test, f"tests/{pattern}*"):
+                return job, one_in
+    return "", ALL
+
+
+def _hash(test: str) -> int:
+    return int.from_bytes(hashlib.sha256(test.encode()).digest()[:8])
+
+
+def slow_jobs(tests: Iterable[str]) -> dict[str, str]:
+    """The job of each test that the default run leaves out. The sample depends on the ids alone."""
+    jobs, sampled = {}, defaultdict(list)
+    for test in tests:
+        job, one_in = _rule(test)
+        if one_in == NONE:
+            jobs[test] = job
+        else:
+            sampled[test.partition("[")[0], job, one_in].append(test)
+    for (_, job, one_in), cases in sampled.items():
+        jobs |= dict.fromkeys(sorted(cases, key=_hash)[max(len(cases) // one_in, 1) :], job)
+    return jobs
+
+
+def _part(config: pytest.Config) -> str:
+    """The name of a job, "all", or "" for the default run."""
+    chosen = config.args_source is pytest.Config.ArgsSource.ARGS or config.getoption("keyword")
+    return config.getoption("slow") or ("all" if chosen else "")
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--slow", choices=[*RULES, "all"], help="run the tests that are left to this slow job, or all tests"
+    )
+
+
+def pytest_report_header(config: pytest.Config) -> list[str]:
+    return [] if _part(config) else ["default run: add --slow=all for the tests of the slow jobs too"]
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Spares a run the import of folders that hold nothing for it."""
+    part, folder = _part(config), collection_path.name
+    if part == "all" or collection_path.parent != config.rootpath / "tests" or not collection_path.is_dir():
+        return None
+    needed = any(each.startswith(f"{folder}/") for each in RULES[part]) if part else folder not in OWN_JOBS
+    return None if needed else True
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    part = _part(config)
+    if part == "all":
+        return
+    jobs = slow_jobs(item.nodeid for item in items)
+    config.hook.pytest_deselected(items=[item for item in items if jobs.get(item.nodeid, "") != part])
+    items[:] = [item for item in items if jobs.get(item.nodeid, "") == part]
