@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Final, TypeVar
+from typing import TypeVar
 from urllib.parse import urlsplit
 
 from etcd3gw import Etcd3Client
@@ -17,9 +17,6 @@ from zkp_nb.server.settings import ClusterSection
 from zkp_nb.server.spans import span
 
 T = TypeVar("T")
-
-_SECONDS: Final = 2.0
-"""To wait for one member of etcd; then the next is asked."""
 
 
 @dataclass(frozen=True)
@@ -141,8 +138,8 @@ def _client(endpoint: str, settings: ClusterSection) -> Etcd3Client:
     if settings.etcd_certificate is not None:
         session.cert = (str(settings.etcd_certificate), str(settings.etcd_private_key))
     return Etcd3Client(
-        host=address.hostname or "", port=address.port or 2379, protocol=address.scheme, timeout=_SECONDS,
-        session=session,
+        host=address.hostname or "", port=address.port or 2379, protocol=address.scheme,
+        timeout=settings.etcd_timeout, session=session,
     )  # fmt: skip
 
 

@@ -1,0 +1,89 @@
+"""Finds the programs of a cluster on this machine, and says how to get the missing ones."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterable
+from importlib.util import find_spec
+from pathlib import Path
+
+from zkp_nb.errors import ZkpError
+
+_MODULES = {"zkp": "zkp_nb.cli", "patroni": "patroni"}
+"""Programs that this Python runs."""
+
+_PACKAGES = {
+    "etcd": ("etcd-server", "etcd"),
+    "postgres": ("postgresql", "postgresql"),
+    "valkey-server": ("valkey-server", "valkey-server"),
+    "valkey-sentinel": ("valkey-sentinel", "valkey-server"),
+    "nginx": ("nginx-light", "nginx"),
+    "prometheus": ("prometheus", "prometheus"),
+}
+"""A program's package in Debian and in conda-forge. Any other program has a Debian package of its own name."""
+
+
+def search_path() -> str:
+    """Returns where programs are looked for: `ZKP_NB_PROGRAMS`, the `PATH`, and Debian's folders for servers."""
+    versions = sorted(
+        Path("/usr/lib/postgresql").glob("[0-9]*/bin"), key=lambda each: -float(each.parent.name)
+    )
+    folders = [os.environ.get("ZKP_NB_PROGRAMS", ""), *os.get_exec_path(), "/usr/sbin", *versions]
+    return os.pathsep.join(os.path.abspath(each) for each in folders if each)
+
+
+def find(name: str) -> list[str] | None:
+    """Returns the command that runs a program, or None if it is not installed."""
+    if name in _MODULES:
+        return [sys.executable, "-m", _MODULES[name]] if find_spec(_MODULES[name]) else None
+    found = shutil.which(name, path=search_path())
+    if found is None and name.startswith("prometheus-"):  # upstream's name
+        found = shutil.which(name.removeprefix("prometheus-").replace("-", "_"), path=search_path())
+    return None if found is None else [found]
+
+
+def command(name: str) -> list[str]:
+    """Returns the command that runs a program; `ZkpError` if it is not installed."""
+    found = find(name)
+    if found is None:
+        raise missing([name])
+    return found
+
+
+def missing(names: Iterable[str]) -> ZkpError:
+    """Returns the error that says how to install these programs."""
+    names = list(names)
+    conda = dict.fromkeys(_PACKAGES[name][1] for name in names if name in _PACKAGES)
+    debian = [name for name in names if name not in _PACKAGES and name not in _MODULES]
+    steps = []
+    if "patroni" in names:
+        steps.append("Run `pip install 'patroni[etcd3]'`.")
+    if conda:
+        steps.append(
+            f"Run `micromamba create -p ~/zkp-programs -c conda-forge {' '.join(conda)}` and"
+            " `export ZKP_NB_PROGRAMS=~/zkp-programs/bin`, or on Debian 13"
+            f" `apt-get install {' '.join(_PACKAGES[name][0] for name in names if name in _PACKAGES)}`."
+        )
+    if debian:
+        steps.append(f"Run `apt-get install {' '.join(debian)}`.")
+    return ZkpError(f"These programs are missing: {', '.join(names)}.", todo=" ".join(steps))
+
+
+def unprivileged() -> list[str]:
+    """Returns the prefix of every service's command. PostgreSQL refuses root, so root enters a user namespace."""
+    return ["unshare", "--user", "--map-user=65534", "--map-group=65534"] if os.geteuid() == 0 else []
+
+
+def check_machine() -> None:
+    """Raises a `ZkpError` if a local cluster cannot run here, whatever is installed."""
+    if sys.platform != "linux":
+        raise ZkpError("A local cluster runs only on Linux.", todo="Use a Linux virtual machine or WSL.")
+    if subprocess.run(["env", *unprivileged(), "true"], capture_output=True).returncode:
+        raise ZkpError(
+            "The cluster cannot run as root here.",
+            why="PostgreSQL refuses root, and `unshare --user` fails.",
+            todo="Run it as another user.",
+        )
