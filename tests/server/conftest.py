@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import hashlib
 import os
 import signal
@@ -23,7 +22,6 @@ import pytest
 import trustme
 import uvicorn
 from fastapi import FastAPI
-from fastapi.openapi.utils import get_openapi
 from joserfc import jwt
 from joserfc.jwk import OctKey
 
@@ -33,6 +31,7 @@ from zkp_nb.errors import ProofRejected
 from zkp_nb.ledger import ColumnRecord, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.proving import Prover
 from zkp_nb.server import Settings, create_app
+from zkp_nb.server import app as app_module
 from zkp_nb.server.auth import ROLES, key_name, new_api_key
 from zkp_nb.server.settings import NAMED
 from zkp_nb.srs import MIN_DEPTH, srs_id_of
@@ -109,14 +108,15 @@ def bearer(text: str) -> dict[str, str]:
 def one_openapi_document() -> Iterator[None]:
     """All applications have the same routes, and generating their document takes longer than most tests."""
     documents: list[dict[str, Any]] = []
+    generate = app_module._openapi
 
-    def generated_once(**arguments: Any) -> dict[str, Any]:
+    def generated_once(app: FastAPI) -> dict[str, Any]:
         if not documents:
-            documents.append(get_openapi(**arguments))
-        return copy.deepcopy(documents[0])
+            documents.append(generate(app))
+        return documents[0]
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("zkp_nb.server.app.get_openapi", generated_once)
+        patch.setattr(app_module, "_openapi", generated_once)
         yield
 
 

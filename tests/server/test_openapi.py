@@ -45,7 +45,7 @@ def node(tmp_path: Path) -> FastAPI:
 
 # Whether a body is accepted that fits its schema depends on its meaning: an entry names datasets of the log, a job
 # a statement of the catalogue, a key's label is printable. So there, and only there, one check is left out.
-MEANING_COUNTS = {"submitEntry", "createJob", "createKey"}
+MEANING_COUNTS = {"submitEntry", "submitBatch", "createJob", "createKey"}
 
 
 @pytest.mark.parametrize("mode", list(GenerationMode), ids=lambda mode: mode.value)

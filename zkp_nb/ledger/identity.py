@@ -12,8 +12,9 @@ import os
 from pathlib import Path
 from typing import Final
 
-from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.note import NoteError, Signer, VerifierKey
@@ -85,6 +86,13 @@ def read_signer(path: Path) -> Signer:
         LedgerError: there is none, or it cannot be read.
     """
     private = _read_key(path, "Make one with: openssl genpkey -algorithm ed25519")
+    return Signer(local_name(private.public_key().public_bytes_raw()), private)
+
+
+def derive_signer(signer: Signer, namespace: str) -> Signer:
+    """The key of a namespace's log, derived from a cluster's key (HKDF, RFC 5869), which it does not reveal."""
+    kdf = HKDF(hashes.SHA256(), 32, salt=None, info=f"zkp-nb namespace {namespace}".encode())
+    private = Ed25519PrivateKey.from_private_bytes(kdf.derive(signer.private.private_bytes_raw()))
     return Signer(local_name(private.public_key().public_bytes_raw()), private)
 
 

@@ -16,7 +16,7 @@ from typing import Final, Protocol
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger.identity import check_local_name
 from zkp_nb.ledger.merkle import MerkleProofError, verify_consistency
-from zkp_nb.ledger.note import Checkpoint, VerifierKey
+from zkp_nb.ledger.note import Checkpoint, VerifierKey, open_checkpoint
 from zkp_nb.ledger.records import utc_now
 from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
@@ -139,7 +139,7 @@ class KnownLogs:
             remembered = self._trust(connection, key)
             # Fetched under the lock, so that no other process can have recorded a newer checkpoint.
             shown = log.checkpoint()
-            head = Checkpoint.open(shown, key)
+            head = open_checkpoint(shown, key)
             conflict = None if remembered is None else _conflict(log, key, remembered, shown)
             if remembered is None or conflict is None:
                 contradiction = None
@@ -168,14 +168,14 @@ class KnownLogs:
             LedgerInconsistent: they belong to two histories.
             NoteError: the checkpoint is not signed by `vkey`.
         """
-        shown = opened or Checkpoint.open(note, VerifierKey.parse(vkey))
+        shown = opened or open_checkpoint(note, VerifierKey.parse(vkey))
         with self._database.reading() as connection:
             row = connection.execute("SELECT note FROM logs WHERE vkey = ?", (vkey,)).fetchone()
         remembered: bytes | None = None if row is None else row[0]
         if remembered is None or remembered == note:
             return row is not None
         key = VerifierKey.parse(vkey)
-        last = Checkpoint.open(remembered, key)
+        last = open_checkpoint(remembered, key)
         if last.size == shown.size:
             conflict = None if last.root == shown.root else _FORKED
         elif log is None:
@@ -249,7 +249,7 @@ def forked(heads: Iterable[Head]) -> dict[str, LedgerInconsistent]:
 
 def _conflict(log: LogView, key: VerifierKey, earlier: bytes, later: bytes) -> str | None:
     """Why the two signed checkpoints cannot belong to one log; None if `log` proves that they do."""
-    old, new = Checkpoint.open(earlier, key), Checkpoint.open(later, key)
+    old, new = open_checkpoint(earlier, key), open_checkpoint(later, key)
     if new.size < old.size:
         return f"It had {old.size} entries and now shows {new.size}."
     if new.size == old.size:

@@ -21,7 +21,7 @@ from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.fsck import CheckReport, check_log
 from zkp_nb.ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
-from zkp_nb.ledger.note import Checkpoint
+from zkp_nb.ledger.note import Checkpoint, open_checkpoint
 from zkp_nb.ledger.receipt import MAX_STEPS, Inclusion, NamedDataset, ProvenStep, ReceiptFile
 from zkp_nb.ledger.records import (
     AssertedEntry,
@@ -29,7 +29,6 @@ from zkp_nb.ledger.records import (
     DatasetRecord,
     ProofEntry,
     parse_leaf,
-    sha256_hex,
     utc_now,
 )
 from zkp_nb.ledger.sqlite import SqliteStore
@@ -42,6 +41,24 @@ Verifier = Callable[[ProofEntry, Mapping[str, DatasetRecord]], None]
 """Verifies a proof entry, given the records of the datasets it names by id; raises `ProofRejected`."""
 
 
+class UnknownDataset(LedgerError):
+    """A dataset is named that the log does not hold."""
+
+    def __init__(self, dataset: str) -> None:
+        super().__init__(
+            f"The dataset {dataset[:12]} is not in this log.",
+            todo="Commit it to this ledger first, then try again.",
+        )
+
+
+@dataclass(frozen=True)
+class Placed:
+    """Where the log holds an entry, and whether this submission appended it."""
+
+    index: int
+    new: bool
+
+
 @dataclass(frozen=True)
 class LoggedEntry:
     """An entry and its position in the log.
@@ -50,11 +67,13 @@ class LoggedEntry:
         index: its index in the log.
         entry: the entry.
         logged_at: when it was taken, RFC 3339 UTC; not covered by any proof.
+        submitter: who submitted it, as a server reports it; empty if unknown. Not covered by any proof.
     """
 
     index: int
     entry: AnyEntry
     logged_at: str
+    submitter: str = ""
 
 
 @dataclass(frozen=True)
@@ -72,7 +91,7 @@ class _Submission:
         leaf = entry.leaf()
         if isinstance(entry, DatasetEntry):
             record = entry.record.canonical()
-            return cls(entry, leaf, leaf_hash(leaf), {"dataset": (sha256_hex(record),)}, record)
+            return cls(entry, leaf, leaf_hash(leaf), {"dataset": (entry.record.id,)}, record)
         return cls(entry, leaf, leaf_hash(leaf), entry.named(), entry.canonical())
 
     def datasets(self) -> list[str]:
@@ -83,11 +102,11 @@ class _Submission:
         """(dataset id, role) pairs of the entry."""
         return {(dataset, role) for role, ids in self.named.items() for dataset in ids}
 
-    def stored_at(self, index: int) -> StoredLeaf:
+    def stored_at(self, index: int, now: str) -> StoredLeaf:
         """The entry in the form that the store keeps."""
         # A leaf that holds its record is longer than the record; one that holds only the hash is shorter.
         beside = self.record if self.record is not None and len(self.leaf) < len(self.record) else None
-        return StoredLeaf(index, self.digest, self.leaf, beside, utc_now())
+        return StoredLeaf(index, self.digest, self.leaf, beside, now)
 
 
 class Ledger:
@@ -157,21 +176,11 @@ class Ledger:
         """
         submissions = [_Submission.of(entry) for entry in entries]
         self._verify_new(submissions, verifier)  # outside of the transaction: others may append meanwhile
-        with self._store.writing() as writer:
-            before = self._head(writer)
-            size, indices = before.size, []
-            for submission in submissions:
-                index = writer.index_of(submission.digest)
-                if index is None:
-                    index, size = size, size + 1
-                    added = tree.hashes_to_store(index, submission.digest, writer.hashes)
-                    writer.add(submission.stored_at(index), submission.mentions())
-                    writer.add_hashes(tree.stored_count(index), added)
-                indices.append(index)
-            if size > before.size:
-                head = Checkpoint(self.id, size, tree.root(size, writer.hashes))
-                writer.seal(size, self._store.signer().sign(head.text()))
-        return tuple(indices)
+        return tuple(placed.index for placed in self._commit(submissions, ()))
+
+    def extend_verified(self, entries: Sequence[AnyEntry], submitters: Sequence[str]) -> list[Placed]:
+        """As `extend`, for entries that passed `verify_all`. The same commit records who submitted each."""
+        return self._commit([_Submission.of(entry) for entry in entries], submitters)
 
     def verify(self, entry: AnyEntry, *, verifier: Verifier) -> None:
         """Verify an entry as `append` would; one that is already in the log was verified when it was
@@ -181,7 +190,11 @@ class Ledger:
             ProofRejected: raised by `verifier`.
             LedgerError: the entry is too large or names a dataset that is not in the log.
         """
-        self._verify_new([_Submission.of(entry)], verifier)
+        self.verify_all([entry], verifier=verifier)
+
+    def verify_all(self, entries: Sequence[AnyEntry], *, verifier: Verifier) -> None:
+        """Verify entries as `extend` would; see `verify`."""
+        self._verify_new([_Submission.of(entry) for entry in entries], verifier)
 
     def index_of(self, entry: AnyEntry) -> int | None:
         """The index of exactly this entry; None if it is not in the log."""
@@ -240,6 +253,17 @@ class Ledger:
             verify_consistency(earlier.size, later.size, earlier.root, later.root, proof)
             return proof
 
+    def evidence(self, indices: Sequence[int], old: int) -> tuple[bytes, list[bytes], list[list[bytes]]]:
+        """The current checkpoint, its consistency proof from size `old`, and inclusion proofs of entries.
+
+        The consistency proof is empty if the log is smaller than `old`, which the checkpoint then shows.
+        """
+        with self._store.reading() as reader:
+            head = self._head(reader)
+            consistency = tree.consistency_proof(min(old, head.size), head.size, reader.hashes)
+            inclusions = [self._inclusion(reader, index, head) for index in indices]
+            return self._checkpoint(reader, None), consistency, inclusions
+
     def receipt(self, index: int, *, verification_key: bytes | None = None) -> ReceiptFile:
         """The receipt of entry `index`, against the current checkpoint.
 
@@ -292,19 +316,42 @@ class Ledger:
         with self._store.reading() as reader:
             return check_log(reader, self._store.key)
 
+    def _commit(self, submissions: Sequence[_Submission], submitters: Sequence[str]) -> list[Placed]:
+        with self._store.writing() as writer:
+            before, now = self._head(writer).size, utc_now()
+            indices = writer.indices_of([each.digest for each in submissions])
+            places, added = list[Placed](), list[bytes]()
+            for submission in submissions:
+                new = submission.digest not in indices
+                if new:
+                    indices[submission.digest] = index = before + len(added)
+                    writer.add(submission.stored_at(index, now), submission.mentions())
+                    added.append(submission.digest)
+                places.append(Placed(indices[submission.digest], new))
+            if added:
+                size = before + len(added)
+                writer.add_hashes(
+                    tree.stored_count(before), tree.hashes_to_append(before, added, writer.hashes)
+                )
+                if submitters:
+                    submitted = zip(places, submitters, strict=True)
+                    writer.add_submitters([(placed.index, who) for placed, who in submitted if placed.new])
+                head = Checkpoint(self.id, size, tree.root(size, writer.hashes))
+                writer.seal(size, self._store.signer().sign(head.text()))
+        return places
+
     def _verify_new(self, submissions: Sequence[_Submission], verifier: Verifier) -> None:
         to_verify: list[tuple[ProofEntry, dict[str, DatasetRecord]]] = []
         with self._store.reading() as reader:
-            waiting: dict[str, DatasetRecord] = {}
+            known: dict[str, DatasetRecord] = {}
             for submission in submissions:
                 entry = submission.entry
                 if isinstance(entry, DatasetEntry):
-                    waiting[submission.datasets()[0]] = entry.record
+                    known[entry.record.id] = entry.record
                 elif reader.index_of(submission.digest) is None:
-                    records = {
-                        each: waiting[each] if each in waiting else self._record(reader, each)[1]
-                        for each in submission.datasets()
-                    }
+                    named = submission.datasets()
+                    known |= {each: self._record(reader, each)[1] for each in named if each not in known}
+                    records = {each: known[each] for each in named}
                     if isinstance(entry, ProofEntry):
                         to_verify.append((entry, records))
         for entry, records in to_verify:
@@ -314,7 +361,7 @@ class Ledger:
         """The last checkpoint, after checking that the stored hashes give its root."""
         note = reader.checkpoint()
         if note is not None:
-            head = Checkpoint.open(note, self._store.key)
+            head = open_checkpoint(note, self._store.key)
             if head.size == reader.size() and tree.root(head.size, reader.hashes) == head.root:
                 return head
         raise LedgerInconsistent(
@@ -364,10 +411,7 @@ class Ledger:
             entry = _logged(_leaf_at(reader, index)).entry
             if isinstance(entry, DatasetEntry) and entry.record.id == dataset:
                 return index, entry.record
-        raise LedgerError(
-            f"The dataset {dataset[:12]} is not in this log.",
-            todo="Commit it to this ledger first, then try again.",
-        )
+        raise UnknownDataset(dataset)
 
 
 def _in_order(steps: Mapping[int, ProofEntry]) -> dict[int, ProofEntry]:

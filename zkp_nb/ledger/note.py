@@ -14,6 +14,7 @@ import binascii
 import hashlib
 import re
 from dataclasses import dataclass
+from functools import cached_property, lru_cache
 from typing import Final
 
 from cryptography.exceptions import InvalidSignature
@@ -106,7 +107,7 @@ class Signer:
     def __repr__(self) -> str:
         return f"Signer({self.name!r})"
 
-    @property
+    @cached_property
     def key(self) -> VerifierKey:
         """The public half."""
         return VerifierKey(self.name, self.private.public_key().public_bytes_raw())
@@ -199,6 +200,12 @@ class Checkpoint:
         if checkpoint.origin != key.name:
             raise NoteError("The checkpoint is of another log than the key that signed it.")
         return checkpoint
+
+
+@lru_cache(maxsize=256)
+def open_checkpoint(note: bytes, key: VerifierKey) -> Checkpoint:
+    """`Checkpoint.open`, cached: every read of a log and every append opens its latest checkpoint again."""
+    return Checkpoint.open(note, key)
 
 
 def decode_base64(text: str, what: str) -> bytes:

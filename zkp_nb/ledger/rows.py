@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from typing import Final
+from typing import Any, Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger.merkle import EMPTY_ROOT
@@ -69,6 +69,13 @@ class LogRows:
         ).fetchone()
         return None if row is None else int(row[0])
 
+    def indices_of(self, leaf_hashes: Sequence[bytes]) -> dict[bytes, int]:
+        found = self._among("SELECT leaf_hash, idx FROM leaves WHERE leaf_hash", leaf_hashes)
+        return {digest: index for digest, index in found if index < self._end}
+
+    def submitters(self, indices: Sequence[int]) -> dict[int, str]:
+        return dict(self._among("SELECT idx, subject FROM submitters WHERE idx", indices))
+
     def leaves(self, start: int, limit: int) -> list[StoredLeaf]:
         rows = self._connection.execute(
             "SELECT idx, leaf_hash, leaf, record, logged_at FROM leaves LEFT JOIN records USING (idx)"
@@ -121,11 +128,29 @@ class LogRows:
         for dataset, role in mentions:
             execute("INSERT INTO mentions VALUES (?, ?, ?)", (dataset, leaf.index, role))
 
+    def prepare_submitters(self) -> bool:
+        # Outside the versioned schema: older releases ignore the table, so they can run beside this one.
+        execute = self._connection.execute
+        execute("CREATE TABLE IF NOT EXISTS submitters (idx INTEGER PRIMARY KEY, subject TEXT NOT NULL)")
+        return execute("SELECT 1 FROM submitters LIMIT 1").fetchone() is not None
+
+    def add_submitters(self, submitters: Sequence[tuple[int, str]]) -> None:
+        if submitters:
+            self._connection.executemany(
+                "INSERT INTO submitters VALUES (?, ?) ON CONFLICT DO NOTHING", submitters
+            )
+
     def add_hashes(self, start: int, hashes: Sequence[bytes]) -> None:
         self._connection.executemany("INSERT INTO hashes VALUES (?, ?)", enumerate(hashes, start))
 
     def seal(self, size: int, note: bytes) -> None:
         self._connection.execute("INSERT INTO checkpoints VALUES (?, ?)", (size, note))
+
+    def _among(self, query: str, values: Sequence[object]) -> Iterator[Any]:
+        """The rows of a query that ends with a column, where that column has one of these values."""
+        for start in range(0, len(values), _MAX_PARAMETERS):
+            part = values[start : start + _MAX_PARAMETERS]
+            yield from self._connection.execute(f"{query} IN ({','.join('?' * len(part))})", part).fetchall()
 
     def _one(self, query: str, *parameters: int) -> int:
         return int(self._connection.execute(query, parameters).fetchone()[0])
@@ -141,6 +166,8 @@ class LogRows:
             raise damaged(self._place)
         return note
 
+
+_MAX_PARAMETERS: Final = 500
 
 _NO_END: Final = 2**53
 """More entries than any log has."""

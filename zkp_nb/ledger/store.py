@@ -42,6 +42,12 @@ class LogReader(Protocol):
     def index_of(self, leaf_hash: bytes) -> int | None:
         """Index of the leaf with this hash, None where there is none."""
 
+    def indices_of(self, leaf_hashes: Sequence[bytes]) -> dict[bytes, int]:
+        """Indices of those of these leaves that the log holds, by hash."""
+
+    def submitters(self, indices: Sequence[int]) -> dict[int, str]:
+        """Who submitted these entries, by index; only after `LogWriter.prepare_submitters`."""
+
     def leaves(self, start: int, limit: int) -> list[StoredLeaf]:
         """At most `limit` leaves from index `start`, ascending."""
 
@@ -69,6 +75,12 @@ class LogWriter(LogReader, Protocol):
 
     def add(self, leaf: StoredLeaf, mentions: Collection[tuple[str, str]]) -> None:
         """Append a leaf; `leaf.index` must be the present size."""
+
+    def prepare_submitters(self) -> bool:
+        """Create the table of submitters, which only a server's log has; whether it holds any."""
+
+    def add_submitters(self, submitters: Sequence[tuple[int, str]]) -> None:
+        """Record who submitted entries, as (index, subject). The first record of an entry stands."""
 
     def add_hashes(self, start: int, hashes: Sequence[bytes]) -> None:
         """Append node hashes at positions `start` and following."""

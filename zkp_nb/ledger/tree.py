@@ -42,6 +42,17 @@ def hashes_to_store(size: int, leaf: bytes, read: ReadHashes) -> list[bytes]:
     return added
 
 
+def hashes_to_append(size: int, leaves: Sequence[bytes], read: ReadHashes) -> list[bytes]:
+    """As `hashes_to_store` for several leaves, with one read: new nodes build only on the tree's right edge."""
+    edge = _complete_subtrees(0, size)
+    known, added = dict(zip(edge, read(edge), strict=True)), list[bytes]()
+    for index, leaf in enumerate(leaves, size):
+        hashes = hashes_to_store(index, leaf, lambda places: [known[place] for place in places])
+        known.update(enumerate(hashes, stored_count(index)))
+        added += hashes
+    return added
+
+
 def root(size: int, read: ReadHashes) -> bytes:
     """Root of the tree of the first `size` leaves, RFC 6962 section 2.1."""
     return _range_hashes([(0, size)], read)[0] if size else EMPTY_ROOT

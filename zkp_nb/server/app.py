@@ -13,10 +13,11 @@ from pydantic.json_schema import models_json_schema
 from zkp_nb.server import problems
 from zkp_nb.server.api import routers
 from zkp_nb.server.api.admin import KeyRequest
-from zkp_nb.server.api.entries import Submission
+from zkp_nb.server.api.submissions import Batch, Submission
 from zkp_nb.server.envelope import Envelope
 from zkp_nb.server.http import known_query
 from zkp_nb.server.jobs.model import CommitRequest, OpenRequest, ProveRequest
+from zkp_nb.server.namespaces import NamespacePrefix
 from zkp_nb.server.node import EntryVerifier, Node, prove_here, verify_with_catalogue
 from zkp_nb.server.settings import Settings
 from zkp_nb.server.tus import TusMiddleware
@@ -30,6 +31,7 @@ API_VERSION: Final = "1.0.0"
 _DESCRIPTION: Final = """\
 A transparency log of datasets and of proofs about them. Errors are problem documents (RFC 9457); lists go on
 at the cursor that `next` names; an `Idempotency-Key` makes a submission safe to repeat.
+A request acts in the namespace of its token, or in the one that the prefix `/namespaces/NAME` selects.
 """
 
 
@@ -75,6 +77,7 @@ def create_app(
         app.include_router(router, dependencies=[Depends(known_query)])
     app.add_middleware(Envelope, node=node)
     app.add_middleware(TusMiddleware)
+    app.add_middleware(NamespacePrefix)
     app.openapi = lambda: _openapi(app)  # type: ignore[method-assign]  # FastAPI's own way to extend it
     return app
 
@@ -88,6 +91,7 @@ def _openapi(app: FastAPI) -> dict[str, Any]:
         _, models = models_json_schema(
             [
                 (Submission, "validation"),
+                (Batch, "validation"),
                 (KeyRequest, "validation"),
                 (CommitRequest, "validation"),
                 (ProveRequest, "validation"),

@@ -1,6 +1,6 @@
 """Authentication and authorization: JWTs, API keys and roles.
 
-Roles are scoped to a namespace; a node serves one. A JWT carries them in the claim `roles`, an object from
+Roles are scoped to a namespace. A JWT carries them in the claim `roles`, an object from
 namespace to role names; an API key gets them when it is created. No role implies another: a caller has
 exactly those listed.
 """
@@ -12,6 +12,7 @@ import hmac
 import json
 import re
 import secrets
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Literal, get_args
@@ -43,10 +44,11 @@ _CHALLENGE: Final = {"WWW-Authenticate": 'Bearer realm="zkp"'}
 
 @dataclass(frozen=True)
 class Caller:
-    """An authenticated caller: a name that is safe to log, and the roles in this node's namespace."""
+    """An authenticated caller: a name that is safe to log, the roles in the home namespace, and those in each one."""
 
     subject: str
     roles: frozenset[Role]
+    grants: Mapping[str, frozenset[Role]]
 
 
 def new_api_key(
@@ -64,7 +66,7 @@ class Authenticator:
     Args:
         settings, secrets_: issuer, audience, algorithms, keys.
         state: where API keys are.
-        namespace: whose roles count.
+        namespace: the home namespace.
 
     Raises:
         SettingsError: the file of JWT keys cannot be read.
@@ -110,8 +112,7 @@ class Authenticator:
             raise _refused("The API key is not known.")
         if key.revoked is not None or (key.expires is not None and key.expires <= utc_now()):
             raise _refused("The API key is revoked or has expired.")
-        roles = key.roles if key.namespace == self._namespace else ()
-        return Caller(f"key:{key.id}", _roles(roles))
+        return self._granted(f"key:{key.id}", {key.namespace: key.roles})
 
     def _by_jwt(self, text: str) -> Caller:
         algorithms = [_specified(name) for name in self._settings.jwt_algorithms]
@@ -126,9 +127,12 @@ class Authenticator:
         except (ValueError, TypeError, KeyError):
             raise _refused("The token is refused: malformed.") from None
         granted = token.claims.get("roles")
-        names = granted.get(self._namespace, ()) if isinstance(granted, dict) else ()
         subject = hashlib.sha256(str(token.claims["sub"]).encode()).hexdigest()[:16]
-        return Caller(f"jwt:{subject}", _roles(names if isinstance(names, list) else ()))
+        return self._granted(f"jwt:{subject}", granted if isinstance(granted, dict) else {})
+
+    def _granted(self, subject: str, granted: Mapping[str, object]) -> Caller:
+        grants = {name: roles for name, names in granted.items() if (roles := _roles(names))}
+        return Caller(subject, grants.get(self._namespace, frozenset()), grants)
 
     def _keys(self) -> KeySet:
         """All keys that may sign now; the file is read again when it was changed."""

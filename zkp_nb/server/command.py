@@ -1,9 +1,9 @@
-"""`zkp serve`, `zkp backup` and `zkp keys`."""
+"""`zkp serve`, `zkp backup`, `zkp keys` and `zkp namespaces`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -69,17 +69,24 @@ def keys() -> None:
     help="A role to grant. May be repeated.",
 )
 @click.option("--expires", metavar="TIME", help="Expiry time, such as 2027-01-31T00:00:00Z. Default: never.")
+@click.option(
+    "--namespace",
+    metavar="NAME",
+    help="Where the roles count; created if missing. Default: [server] namespace.",
+)
 @_config
-def create(label: str, roles: Sequence[Any], expires: str | None, config: Path | None) -> None:
+def create(
+    label: str, roles: Sequence[Any], expires: str | None, namespace: str | None, config: Path | None
+) -> None:
     """Create a key and print it. It cannot be shown again."""
     from zkp_nb.ledger.records import check_time
     from zkp_nb.server.auth import new_api_key
 
     until = None if expires is None else check_time(expires)
-    with _state(config) as (state, namespace):
-        record, text = new_api_key(label, tuple(dict.fromkeys(roles)), namespace, until)
+    with _state(config) as (state, home), _state(config, namespace) as (audited, _):
+        record, text = new_api_key(label, tuple(dict.fromkeys(roles)), namespace or home, until)
         state.add_key(record)
-        state.audit("key created", "command line", key=record.id, roles=" ".join(record.roles))
+        audited.audit("key created", "command line", key=record.id, roles=" ".join(record.roles))
     click.echo(f"key {record.id} ({', '.join(record.roles)}); its text is shown this once:", err=True)
     click.echo(text)
 
@@ -91,8 +98,9 @@ def revoke(key_id: str, config: Path | None) -> None:
     """Revoke a key immediately and permanently."""
     with _state(config) as (state, _):
         done = state.revoke_key(key_id)
-        if done:
-            state.audit("key revoked", "command line", key=key_id)
+        if done and (key := state.key(key_id)) is not None:
+            with _state(config, key.namespace, create=False) as (audited, _):
+                audited.audit("key revoked", "command line", key=key_id)
     if not done:
         raise LedgerError(f"There is no key {key_id} that is not revoked.", todo="See `zkp keys list`.")
     click.echo(f"key {key_id} is revoked")
@@ -109,17 +117,58 @@ def list_(config: Path | None) -> None:
         click.echo(f"{key.id}  {key.namespace}  {','.join(key.roles)}  {until}  {key.label}")
 
 
-commands: tuple[click.Command, ...] = (serve, backup, keys)
+@click.group()
+def namespaces() -> None:
+    """Manage the namespaces of a ledger node. Each has its own log."""
+
+
+@namespaces.command("create")
+@click.argument("name")
+@_config
+def create_namespace(name: str, config: Path | None) -> None:
+    """Create a namespace, unless it exists. Running nodes serve it at once."""
+    with _state(config, name):
+        click.echo(f"namespace {name} is served under /namespaces/{name}")
+
+
+@namespaces.command("list")
+@_config
+def list_namespaces(config: Path | None) -> None:
+    """List all namespaces, the home namespace first."""
+    from zkp_nb import server
+
+    settings = server.Settings.load(config)
+    from zkp_nb.server.storage import open_storage
+
+    with closing(open_storage(settings)) as storage:
+        click.echo("\n".join(dict.fromkeys([settings.server.namespace, *storage.directory.names()])))
+
+
+commands: tuple[click.Command, ...] = (serve, backup, keys, namespaces)
 """What the command line adds to `zkp`."""
 
 
 @contextmanager
-def _state(config: Path | None) -> Iterator[tuple[SqlState, str]]:
-    """The state of the node that the settings describe, and its namespace."""
+def _state(
+    config: Path | None, namespace: str | None = None, create: bool = True
+) -> Iterator[tuple[SqlState, str]]:
+    """The state of a namespace, and the home namespace's name.
+
+    It is the home namespace's state if none is named, or if the named one is missing and not to be created.
+    """
     from zkp_nb import server
 
     settings = server.Settings.load(config)
-    from zkp_nb.server.storage import open_state
+    from zkp_nb.server.storage import open_state, open_storage
 
-    with open_state(settings) as state:
-        yield state, settings.server.namespace
+    home = settings.server.namespace
+    if namespace is None or namespace == home:
+        with open_state(settings) as state:
+            yield state, home
+        return
+    with closing(open_storage(settings)) as storage:
+        if create or namespace in storage.directory.names():
+            with closing(storage.create_namespace(namespace)) as own:
+                yield own.state, home
+        else:
+            yield storage.state, home

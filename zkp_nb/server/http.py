@@ -12,6 +12,7 @@ from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
 from pydantic import BaseModel
 
 from zkp_nb.server.auth import Caller, Role
+from zkp_nb.server.namespaces import Access
 from zkp_nb.server.node import Node
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.spans import note
@@ -54,21 +55,23 @@ async def known_query(request: Request) -> None:
         raise Problem("invalid", f"The address has a query parameter that is not known; known are: {known}.")
 
 
-def allow(*roles: Role, public: bool = False) -> Callable[..., Awaitable[Caller]]:
-    """A dependency: the caller, who has one of these roles and has not used up their quota.
+def allow(*roles: Role, public: bool = False, home: bool = False) -> Callable[..., Awaitable[Access]]:
+    """A dependency: the caller, who has one of these roles in their namespace and has not used up their quota.
 
     Args:
         roles: any of them suffices.
-        public: whether the setting `public_reads` opens this operation to everybody.
+        public: whether the setting `public_reads` opens this operation to everybody, in the home namespace.
+        home: whether the operation is about the whole node, and so only for the home namespace.
     """
 
-    async def dependency(request: Request, _: Credentials) -> Caller:
+    async def dependency(request: Request, _: Credentials) -> Access:
         node = node_of(request)
-        header = request.headers.get("authorization")
+        header, own = request.headers.get("authorization"), node.namespaces.home
         address = f"address:{request.client.host if request.client else ''}"
-        if header is None and public and node.settings.security.public_reads:
+        named: str | None = request.scope["state"].get("namespace")
+        if header is None and public and node.settings.security.public_reads and named in (None, own.name):
             await node.count(address)
-            return Caller("anonymous", frozenset({"reader"}))
+            return Access("anonymous", "anonymous", own)
         try:
             caller = await node.work(node.authenticator.caller, header)
         except Problem as problem:
@@ -77,22 +80,42 @@ def allow(*roles: Role, public: bool = False) -> Callable[..., Awaitable[Caller]
                 await node.work(node.audit, "authentication refused", address, why=problem.detail)
             raise
         request.state.subject = caller.subject
-        note({"user.roles": tuple(sorted(caller.roles))})
-        await node.count(caller.subject)
-        if not caller.roles.intersection(roles):
-            await node.work(node.audit, "role missing", caller.subject, needs=" or ".join(roles))
-            raise Problem("forbidden", f"This needs the role {' or '.join(roles)}.")
-        return caller
+        name = named or _only_namespace(caller) or own.name
+        granted = caller.grants.get(name, frozenset())
+        note({"user.roles": tuple(sorted(granted))})
+        # Without a role in it, a caller must not learn whether a namespace exists.
+        namespace = node.namespaces.opened(name) if granted else own
+        namespace = namespace or await node.work(node.namespaces.get, name)
+        audited = namespace or own
+        owner = caller.subject if audited is own else f"{name}/{caller.subject}"
+        await node.count(owner, audited, caller.subject)
+        if namespace is not None and granted.intersection(roles) and (namespace is own or not home):
+            return Access(caller.subject, owner, namespace)
+        needs = " or ".join(roles)
+        await node.work(audited.state.audit, "role missing", caller.subject, needs=needs)
+        if namespace is None:
+            advice = "The token's namespace does not exist here; ask the operator to create it."
+        elif home and namespace is not own:
+            advice = "It counts only in the operator's namespace."
+        elif named is None and not granted and caller.grants:
+            advice = "The token names several namespaces; choose one by adding /namespaces/NAME to the server's URL."
+        else:
+            advice = ""
+        raise Problem("forbidden", f"This needs the role {needs}. {advice}".rstrip())
 
     return dependency
 
 
-Reader = Annotated[Caller, Depends(allow("reader", public=True))]
-Prover = Annotated[Caller, Depends(allow("prover"))]
-Submitter = Annotated[Caller, Depends(allow("submitter"))]
-Auditor = Annotated[Caller, Depends(allow("auditor"))]
-Admin = Annotated[Caller, Depends(allow("admin"))]
-Watcher = Annotated[Caller, Depends(allow("auditor", "admin"))]
+def _only_namespace(caller: Caller) -> str | None:
+    return next(iter(caller.grants)) if len(caller.grants) == 1 else None
+
+
+Reader = Annotated[Access, Depends(allow("reader", public=True))]
+Prover = Annotated[Access, Depends(allow("prover"))]
+Submitter = Annotated[Access, Depends(allow("submitter"))]
+Auditor = Annotated[Access, Depends(allow("auditor"))]
+Admin = Annotated[Access, Depends(allow("admin"))]
+Watcher = Annotated[Access, Depends(allow("auditor", "admin", home=True))]
 
 IdempotencyKey = Annotated[
     str | None,
@@ -143,13 +166,14 @@ def answer(
 
 
 async def answer_for_ever(
-    request: Request, make: Callable[[], bytes | BaseModel], media_type: str = "application/json"
+    request: Request,
+    caller: Access,
+    make: Callable[[], bytes | BaseModel],
+    media_type: str = "application/json",
 ) -> Response:
     """What this address will have for ever: from memory, where somebody has asked for it before."""
-    node, address = (
-        node_of(request),
-        f"{request.scope['path']}?{request.scope['query_string'].decode('latin-1')}",
-    )
+    node, scope = node_of(request), request.scope
+    address = f"{caller.namespace.name} {scope['path']}?{scope['query_string'].decode('latin-1')}"
     body = node.cache.get(address)
     if body is None:
         made = await node.work(make)
@@ -165,7 +189,7 @@ def answer_json(request: Request, document: BaseModel, cache: str = FRESH) -> Re
 
 async def once(
     request: Request,
-    caller: Caller,
+    caller: Access,
     key: str | None,
     body: bytes,
     execute: Callable[[], Awaitable[tuple[int, BaseModel, str]]],
@@ -178,12 +202,12 @@ async def once(
     Raises:
         Problem: the key was used with another request.
     """
-    node = node_of(request)
+    node, state = node_of(request), caller.namespace.state
     if key is not None:
         fingerprint = hashlib.sha256(
             b"\0".join([request.method.encode(), request.url.path.encode(), body])
         ).digest()
-        reserved = await node.work(node.state.reserve, caller.subject, key, fingerprint)
+        reserved = await node.work(state.reserve, caller.subject, key, fingerprint)
         if reserved is False:
             raise Problem("idempotency-key-reused")
         if isinstance(reserved, Remembered):
@@ -191,7 +215,7 @@ async def once(
     status, document, location = await execute()
     done = Remembered(status, document.model_dump_json().encode(), location)
     if key is not None:
-        await node.work(node.state.remember, caller.subject, key, done)
+        await node.work(state.remember, caller.subject, key, done)
     return _replay(done)
 
 

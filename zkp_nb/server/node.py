@@ -7,12 +7,11 @@ connection belongs to its thread.
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractAsyncContextManager, nullcontext
 from contextvars import copy_context
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
@@ -26,6 +25,7 @@ from zkp_nb.server.cache import Cache
 from zkp_nb.server.cluster.members import Condition, Members
 from zkp_nb.server.jobs import JobStore, Workers
 from zkp_nb.server.metrics import Metrics
+from zkp_nb.server.namespaces import Namespace, Namespaces
 from zkp_nb.server.quota import Quota
 from zkp_nb.server.sequencer import Sequencer
 from zkp_nb.server.settings import Settings
@@ -67,12 +67,11 @@ class Node:
 
     settings: Settings
     storage: Storage
-    ledger: Ledger
+    namespaces: Namespaces
     verify: EntryVerifier
     authenticator: Authenticator
     quota: Quota
     metrics: Metrics
-    sequencer: Sequencer
     workers: Workers
     threads: ThreadPoolExecutor
     members: Members | None = None
@@ -111,15 +110,13 @@ class Node:
         """
         tracing = _tracing(settings)
         storage, crypto = open_storage(settings), settings.crypto
-        if tracing is not None:
-            storage = replace(
-                storage, log=tracing.of_log(storage.log), written=tracing.of_log(storage.written)
-            )
+        metrics = Metrics(storage.failures)
         node = cls(
             settings=settings,
             storage=storage,
-            ledger=Ledger(storage.log),
-            sequencer=Sequencer(Ledger(storage.written), storage.marks, storage.state),
+            namespaces=Namespaces(
+                settings.server.namespace, storage, (lambda log: log) if tracing is None else tracing.of_log
+            ),
             verify=verify,
             authenticator=Authenticator(
                 settings.security, settings.secrets, storage.state, settings.server.namespace
@@ -127,7 +124,7 @@ class Node:
             quota=Quota(
                 settings.security.rate_limit_requests_per_minute, settings.security.rate_limit_storage
             ),
-            metrics=Metrics(storage.failures),
+            metrics=metrics,
             workers=Workers(
                 storage.jobs,
                 prover,
@@ -137,6 +134,7 @@ class Node:
                 willing=lambda: not node.draining and (node.members is None or node.members.present),
                 memory=settings.memory_for_jobs,
                 tracing=tracing,
+                ended=metrics.job_ended,
             ),
             threads=ThreadPoolExecutor(settings.performance.max_worker_threads, "zkp-node"),
             tracing=tracing,
@@ -153,13 +151,23 @@ class Node:
         return "draining" if self.draining else "running"
 
     @property
+    def ledger(self) -> Ledger:
+        """The home namespace's log."""
+        return self.namespaces.home.ledger
+
+    @property
     def store(self) -> LogStore:
-        """The log as readers see it."""
-        return self.storage.log
+        """The home namespace's log as readers see it."""
+        return self.namespaces.home.store
+
+    @property
+    def sequencer(self) -> Sequencer:
+        """The home namespace's writer."""
+        return self.namespaces.home.sequencer
 
     @property
     def state(self) -> NodeState:
-        """Keys, audit events and the rest."""
+        """All API keys, and the home namespace's audit events."""
         return self.storage.state
 
     @property
@@ -174,7 +182,11 @@ class Node:
         return await loop.run_in_executor(self.threads, copy_context().run, call)
 
     def check_proof(
-        self, submitted: bytes | None, entry: ProofEntry, records: Mapping[str, DatasetRecord]
+        self,
+        namespace: Namespace,
+        submitted: bytes | None,
+        entry: ProofEntry,
+        records: Mapping[str, DatasetRecord],
     ) -> None:
         """Verify a proof entry with the key that came along, or with the one kept for its setup.
 
@@ -186,7 +198,7 @@ class Node:
         if len(wanted) != 1:
             raise SetupError("The datasets of the statement were committed under different setups.")
         (srs_id,) = wanted
-        key = submitted if submitted is not None else self.state.verification_key(srs_id)
+        key = submitted if submitted is not None else namespace.state.verification_key(srs_id)
         if key is None:
             raise SetupError(
                 "The verification key of the entry's setup is not known here.",
@@ -194,9 +206,8 @@ class Node:
             )
         if srs_id_of(key) != srs_id:
             raise SetupError("The verification key is not that of the setup which the records name.")
-        started = time.perf_counter()
-        self.verify(entry, records, key, self.ledger.id)
-        self.metrics.verification.observe(time.perf_counter() - started)
+        with self.metrics.verifying():
+            self.verify(entry, records, key, namespace.ledger.id)
 
     def ready(self) -> str:
         """Why the node should get no requests now; "" where it may."""
@@ -209,13 +220,14 @@ class Node:
             return "The node's storage does not answer, or contradicts itself."
         return ""
 
-    async def count(self, who: str) -> None:
-        """Take one request from somebody's quota.
+    async def count(self, who: str, namespace: Namespace | None = None, subject: str = "") -> None:
+        """Take one request from somebody's quota. Excess is audited in `namespace` under `subject`, if given.
 
         Raises:
             Problem: "rate-limited".
         """
-        await self.quota.take(who, lambda: self.work(self.audit, "quota used up", who))
+        audit = (namespace or self.namespaces.home).state.audit
+        await self.quota.take(who, lambda: self.work(audit, "quota used up", subject or who))
 
     def audit(self, action: str, subject: str, **details: Any) -> None:
         """Append to the audit log."""
@@ -237,7 +249,7 @@ class Node:
         if self.members is not None:
             self.members.stop()
         self.threads.shutdown(wait=True)
-        self.sequencer.stop()
+        self.namespaces.close()
         self.storage.close()
         if self.tracing is not None:
             self.tracing.close()

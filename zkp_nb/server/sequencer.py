@@ -18,33 +18,25 @@ from typing import Final
 
 from zkp_nb.errors import LedgerInconsistent, ZkpError
 from zkp_nb.ledger import Ledger
-from zkp_nb.ledger.log import AnyEntry
+from zkp_nb.ledger.log import AnyEntry, Placed
 from zkp_nb.server.spans import span
 from zkp_nb.server.state import NodeState
 from zkp_nb.server.storage import Marks
 
 MAX_BATCH: Final = 1024
-"""Most entries in one commit."""
-
-
-@dataclass(frozen=True)
-class Placed:
-    """Where the log holds an entry, and whether this submission appended it."""
-
-    index: int
-    new: bool
+"""A commit takes no further submission once it has so many entries."""
 
 
 @dataclass(frozen=True)
 class _Waiting:
-    entry: AnyEntry
+    entries: Sequence[AnyEntry]
     subject: str
-    placed: Future[Placed] = field(default_factory=Future)
+    placed: Future[list[Placed]] = field(default_factory=Future)
     context: Context = field(default_factory=copy_context)
 
 
 class Sequencer:
-    """The one writer of a node; several nodes on one log take turns by the store's lock.
+    """A node's one writer of a log; several nodes on one log take turns by the store's lock.
 
     Args:
         ledger: the log.
@@ -57,6 +49,8 @@ class Sequencer:
         self._marks = marks
         self._state = state
         self._last: bytes | None = None
+        self.size = 0
+        """Size of the log at the last `check`."""
         self.doubt: LedgerInconsistent | None = None
         """What was found wrong with the log while it was read; until that is None again, nothing is signed."""
         self._queue: queue.SimpleQueue[_Waiting | None] = queue.SimpleQueue()
@@ -72,14 +66,14 @@ class Sequencer:
         if self._thread.is_alive():
             self._thread.join()
 
-    async def append(self, entry: AnyEntry, subject: str) -> Placed:
-        """Append an entry that was verified; durable, and in the audit log, when this returns.
+    async def append(self, entries: Sequence[AnyEntry], subject: str) -> list[Placed]:
+        """Append verified entries in one commit; durable, and in the audit log, when this returns.
 
         Raises:
             LedgerError: the store cannot be written.
             LedgerInconsistent: the log contradicts what was signed before; nothing more is signed.
         """
-        waiting = _Waiting(entry, subject)
+        waiting = _Waiting(entries, subject)
         self._queue.put(waiting)
         return await asyncio.wrap_future(waiting.placed)
 
@@ -94,20 +88,21 @@ class Sequencer:
             raise doubt.with_traceback(None)
         note = self._ledger.checkpoint()
         if note != self._last:
-            self._marks.observe(self._ledger)
+            self.size = self._marks.observe(self._ledger).size
             self._last = note
 
     def _run(self) -> None:
         ending = False
         while not ending:
             batch: list[_Waiting] = []
-            item = self._queue.get()
+            item, count = self._queue.get(), 0
             while True:
                 if item is None:
                     ending = True
                     break
                 batch.append(item)
-                if len(batch) == MAX_BATCH:
+                count += len(item.entries)
+                if count >= MAX_BATCH:
                     break
                 try:
                     item = self._queue.get_nowait()
@@ -136,25 +131,26 @@ class Sequencer:
                 if waiting.placed.set_running_or_notify_cancel():
                     waiting.placed.set_result(placed)
 
-    def _commit(self, batch: Sequence[_Waiting]) -> list[Placed]:
-        with span("log append", {"zkp.log.entries": len(batch)}, [each.context for each in batch[1:]]):
-            return self._append(batch)
+    def _commit(self, batch: Sequence[_Waiting]) -> list[list[Placed]]:
+        entries = [entry for each in batch for entry in each.entries]
+        subjects = [each.subject for each in batch for _ in each.entries]
+        with span("log append", {"zkp.log.entries": len(entries)}, [each.context for each in batch[1:]]):
+            places = iter(self._append(entries, subjects))
+        return [[next(places) for _ in each.entries] for each in batch]
 
-    def _append(self, batch: Sequence[_Waiting]) -> list[Placed]:
+    def _append(self, entries: Sequence[AnyEntry], subjects: Sequence[str]) -> list[Placed]:
         self.check()
-        before = self._ledger.size
-        # Verified by whoever submitted it: verifying takes time, and here everybody waits.
-        indices = self._ledger.extend([each.entry for each in batch], verifier=lambda *_: None)
-        placed = [Placed(index, index >= before) for index in indices]
+        # Verified by whoever submitted them: verifying takes time, and here everybody waits.
+        places = self._ledger.extend_verified(entries, subjects)
         self.check()
         self._state.audit_all(
             [
-                ("entry appended", waiting.subject, {"index": place.index, "kind": waiting.entry.kind})
-                for waiting, place in zip(batch, placed, strict=True)
-                if place.new
+                ("entry appended", subject, {"index": placed.index, "kind": entry.kind})
+                for entry, subject, placed in zip(entries, subjects, places, strict=True)
+                if placed.new
             ]
         )
-        return placed
+        return places
 
 
 def _fail(batch: Sequence[_Waiting], error: Exception) -> None:

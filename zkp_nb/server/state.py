@@ -65,7 +65,7 @@ class NodeState(Protocol):
     """Durable state of a node, or of a cluster. Every method may raise `LedgerError`."""
 
     def ping(self) -> None:
-        """ValueBound the database."""
+        """Check that the database answers."""
 
     def add_key(self, key: ApiKey) -> None:
         """Keep a new API key."""
@@ -176,10 +176,12 @@ class SqlState:
                 "SELECT number, chain FROM audit ORDER BY number DESC LIMIT 1"
             ).fetchone()
             following, chain = (0, b"") if last is None else (last[0] + 1, last[1])
+            now, rows = utc_now(), []
             for number, (action, subject, details) in enumerate(events, following):
-                event = canonical_json({"at": utc_now(), "action": action, "subject": subject, **details})
+                event = canonical_json({"at": now, "action": action, "subject": subject, **details})
                 chain = hashlib.sha256(chain + event).digest()
-                connection.execute("INSERT INTO audit VALUES (?, ?, ?)", (number, event, chain))
+                rows.append((number, event, chain))
+            connection.executemany("INSERT INTO audit VALUES (?, ?, ?)", rows)
 
     def audit_events(self, start: int, limit: int) -> list[AuditEvent]:
         with self._database.reading() as connection:
@@ -239,8 +241,9 @@ class SqlState:
 
     def put_verification_key(self, key: bytes) -> None:
         row = (hashlib.sha256(key).hexdigest(), key)
-        with self._database.writing() as connection:
-            connection.execute("INSERT INTO verification_keys VALUES (?, ?) ON CONFLICT DO NOTHING", row)
+        if self.verification_key(row[0]) is None:  # clients send it with every proof; a read needs no commit
+            with self._database.writing() as connection:
+                connection.execute("INSERT INTO verification_keys VALUES (?, ?) ON CONFLICT DO NOTHING", row)
 
     def verification_key(self, srs_id: str) -> bytes | None:
         with self._database.reading() as connection:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Final, Protocol
 
+from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.known import KnownLogs, LogView
 from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.ledger.sqlite import SqliteStore
@@ -21,10 +23,13 @@ from zkp_nb.server.settings import Settings
 from zkp_nb.server.state import SCHEMA as STATE
 from zkp_nb.server.state import SqlState
 from zkp_nb.storage.sql import Schema
-from zkp_nb.storage.sqlite import Database
+from zkp_nb.storage.sqlite import Database, make_private_folder
 
 if TYPE_CHECKING:
     from zkp_nb.server.cluster.coordination import Coordination
+
+NAME: Final = re.compile(r"[a-z0-9-]{1,48}")
+"""The name of a further namespace. It becomes part of a path, of a URL and of a PostgreSQL identifier."""
 
 
 class Marks(Protocol):
@@ -38,14 +43,43 @@ class Marks(Protocol):
 
 
 @dataclass(frozen=True)
-class Storage:
-    """All that a node keeps.
+class NamespaceStorage:
+    """What one namespace keeps.
 
     Attributes:
         log: the log as readers see it.
         written: the log as its writer sees it, which may be a commit ahead.
         marks: the highest checkpoint that was signed.
-        state: keys, audit events and the rest.
+        state: audit events, idempotency keys and verification keys.
+    """
+
+    log: LogStore
+    written: LogStore
+    marks: Marks
+    state: SqlState
+
+    def close(self) -> None:
+        """Release files and connections."""
+        for part in (self.log, self.state, self.marks):
+            part.close()
+
+
+class Directory(Protocol):
+    """The namespaces other than the home namespace. Both methods may raise `LedgerError`."""
+
+    def names(self) -> list[str]:
+        """Those that exist, sorted."""
+
+    def open(self, name: str) -> NamespaceStorage:
+        """Open one, or create it."""
+
+
+@dataclass(frozen=True)
+class Storage(NamespaceStorage):
+    """All that a node keeps: its home namespace, whose state also holds all API keys, and the following.
+
+    Attributes:
+        directory: the other namespaces.
         jobs: proving jobs.
         coordination: where the nodes of a cluster meet; None for a single one.
         release: gives back what the parts share.
@@ -54,10 +88,7 @@ class Storage:
         failures: how often each service did not answer, by its name.
     """
 
-    log: LogStore
-    written: LogStore
-    marks: Marks
-    state: SqlState
+    directory: Directory
     jobs: JobStore
     coordination: Coordination | None = None
     release: Callable[[], object] = lambda: None
@@ -67,9 +98,25 @@ class Storage:
 
     def close(self) -> None:
         """Release files and connections."""
-        for part in (self.log, self.state, self.marks, self.jobs):
-            part.close()
+        super().close()
+        self.jobs.close()
         self.release()
+
+    def create_namespace(self, name: str) -> NamespaceStorage:
+        """Open a further namespace, creating it if it does not exist.
+
+        Raises:
+            LedgerError: the name is not allowed, or the storage cannot be written.
+        """
+        if not NAME.fullmatch(name):
+            raise LedgerError(
+                f"{name!r} cannot be the name of a namespace.",
+                todo="Use 1 to 48 lower-case letters, digits and hyphens.",
+            )
+        if name not in self.directory.names():
+            # First, so that a database that refuses writes after a restore also refuses a new log.
+            self.state.audit("namespace created", "command line", namespace=name)
+        return self.directory.open(name)
 
 
 def open_storage(settings: Settings) -> Storage:
@@ -92,16 +139,48 @@ def open_state(settings: Settings) -> Iterator[SqlState]:
         with _cluster().open_shared_state(settings) as state:
             yield state
     else:
-        with closing(SqlState(_file(settings, "node", STATE))) as state:
+        with closing(SqlState(_file(settings, data_folder(settings) / "node.sqlite", STATE))) as state:
             yield state
 
 
+class _Folders:
+    """`Directory` of a single node: a folder for each namespace, laid out like the data folder."""
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+
+    def names(self) -> list[str]:
+        return list(namespace_folders(data_folder(self._settings)))
+
+    def open(self, name: str) -> NamespaceStorage:
+        parent = data_folder(self._settings) / "namespaces"
+        try:
+            make_private_folder(parent)
+        except OSError as error:
+            why = f"The system says: {error.strerror}."
+            raise LedgerError(f"The folder {parent} cannot be created.", why=why) from None
+        return _in_folder(self._settings, parent / name)
+
+
+def namespace_folders(data: Path) -> dict[str, Path]:
+    """The folders of the further namespaces in a single node's data folder, by name."""
+    folders = (log.parent for log in sorted(data.glob("namespaces/*/ledger.sqlite")))
+    return {folder.name: folder for folder in folders if NAME.fullmatch(folder.name)}
+
+
 def _own(settings: Settings) -> Storage:
-    folder, wait = data_folder(settings), settings.database.connection_timeout_seconds
+    folder = data_folder(settings)
+    home = _in_folder(settings, folder)
+    jobs = SqlJobs(_file(settings, folder / "jobs.sqlite", JOBS), FolderUploads(folder / "uploads"))
+    return Storage(home.log, home.written, home.marks, home.state, _Folders(settings), jobs)
+
+
+def _in_folder(settings: Settings, folder: Path) -> NamespaceStorage:
+    wait = settings.database.connection_timeout_seconds
     log = SqliteStore(folder / "ledger.sqlite", busy_timeout=wait)
-    jobs = SqlJobs(_file(settings, "jobs", JOBS), FolderUploads(folder / "uploads"))
-    marks = KnownLogs.open(folder / "signed.sqlite", busy_timeout=wait)
-    return Storage(log, log, marks, SqlState(_file(settings, "node", STATE)), jobs)
+    # One file for all logs, so that it survives when a namespace's folder is replaced by an older copy.
+    marks = KnownLogs.open(data_folder(settings) / "signed.sqlite", busy_timeout=wait)
+    return NamespaceStorage(log, log, marks, SqlState(_file(settings, folder / "node.sqlite", STATE)))
 
 
 def data_folder(settings: Settings) -> Path:
@@ -109,8 +188,7 @@ def data_folder(settings: Settings) -> Path:
     return settings.server.data_folder.absolute()
 
 
-def _file(settings: Settings, name: str, schema: Schema) -> Database:
-    path = data_folder(settings) / f"{name}.sqlite"
+def _file(settings: Settings, path: Path, schema: Schema) -> Database:
     database = Database(path, schema, settings.database.connection_timeout_seconds)
     database.connect()
     return database

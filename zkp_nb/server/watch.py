@@ -1,6 +1,6 @@
 """Checks a node's dependencies every few seconds, and publishes the results as metrics.
 
-A metrics request therefore never waits for an unresponsive database. The log is also re-read incrementally:
+A metrics request therefore never waits for an unresponsive database. Each log is also re-read incrementally:
 while an entry differs from what was signed, nothing more is signed.
 """
 
@@ -10,6 +10,8 @@ import math
 import threading
 import time
 from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, get_args
@@ -25,13 +27,23 @@ from zkp_nb.server.settings import Settings
 from zkp_nb.storage import usage
 
 if TYPE_CHECKING:
+    from zkp_nb.server.namespaces import Namespace
     from zkp_nb.server.node import Node
 
 LOOK_SECONDS: Final = 5.0
 """Time between two looks."""
 
 _READING_SECONDS: Final = 0.2
-"""How much of it is for reading the log again."""
+"""How much of it is for reading the logs again."""
+
+
+@dataclass
+class _Reading:
+    """How far one log was read again: the next index, when the last pass ended, and the fault that was logged."""
+
+    index: int = 0
+    ended: float | None = None
+    fault: str = ""
 
 
 class Watch:
@@ -43,8 +55,7 @@ class Watch:
 
     def __init__(self, node: Node) -> None:
         self._node = node
-        self._read = 0
-        self._told = ""
+        self._readings: dict[str, _Reading] = {}
         self._term: int | None = None
         settings = node.settings
         node.metrics.registry.register(
@@ -129,41 +140,52 @@ class Watch:
         metrics.archive_fails.set(storage.archive_fails())
 
     def _compare(self) -> None:
-        """See that the log is what was signed: its head each time, its entries in turn."""
-        sequencer, metrics = self._node.sequencer, self._node.metrics
-        try:
+        """See that each log is what was signed: its head each time, its entries in turn."""
+        namespaces, metrics = self._node.namespaces, self._node.metrics
+        names = [namespaces.home.name]
+        with suppress(LedgerError):
+            names = namespaces.names()
+        for name in names:
+            reading = self._readings.setdefault(name, _Reading())
             try:
-                self._read_on()
+                if (namespace := namespaces.get(name)) is not None:
+                    _check(namespace, reading, _READING_SECONDS / len(names))
             except LedgerInconsistent as error:
-                sequencer.doubt = error
+                if error.what != reading.fault:  # its first sentence names entries by their number only
+                    message = "the log contradicts itself; nothing more is signed"
+                    log("error", message, namespace=name, what=error.what)
+                reading.fault = error.what
+                self._node.cache.clear()  # it may have what is wrong
+            except LedgerError:  # nothing can be said: what was found before stands
+                continue
             else:
-                sequencer.doubt = None
-            sequencer.check()
-        except LedgerInconsistent as error:
-            if error.what != self._told:  # its first sentence names entries by their number, and nothing else
-                log("error", "the log contradicts itself; nothing more is signed", what=error.what)
-            self._told = error.what
-            self._node.cache.clear()  # it may have what is wrong
-            metrics.log_inconsistent.set(1)
-        except LedgerError:  # nothing can be said: what was found before stands
-            return
-        else:
-            if self._told:
-                self._node.cache.clear()
-            self._told = ""
-            metrics.log_inconsistent.set(0)
+                if reading.fault:
+                    self._node.cache.clear()
+                reading.fault = ""
+        metrics.log_inconsistent.set(any(each.fault for each in self._readings.values()))
+        ended = [at for name in names if (at := self._readings[name].ended) is not None]
+        if len(ended) == len(names):
+            metrics.log_read.set(min(ended))
 
-    def _read_on(self) -> None:
-        """Read the next entries. Those that are wrong are read again the next time, until they are right."""
-        until = time.monotonic() + _READING_SECONDS
-        while time.monotonic() < until:
-            with self._node.storage.written.reading() as reader:
-                reached = check_entries(reader, self._read)
-            if reached == self._read:
-                self._node.metrics.log_read.set_to_current_time()
-                self._read = 0
-                return
-            self._read = reached
+
+def _check(namespace: Namespace, reading: _Reading, seconds: float) -> None:
+    """Read the next entries. Those that are wrong are read again the next time, until they are right."""
+    until, sequencer = time.monotonic() + seconds, namespace.sequencer
+    try:
+        while True:
+            with namespace.storage.written.reading() as reader:
+                reached = check_entries(reader, reading.index)
+            if reached == reading.index:
+                reading.index, reading.ended = 0, time.time()
+                break
+            reading.index = reached
+            if time.monotonic() >= until:
+                break
+    except LedgerInconsistent as error:
+        sequencer.doubt = error
+    else:
+        sequencer.doubt = None
+    sequencer.check()
 
 
 def _certificates(settings: Settings) -> Mapping[str, float]:

@@ -24,6 +24,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.storage.sql import Schema
+from zkp_nb.storage.usage import timed
 from zkp_nb.util.filesystems import is_local
 
 BUSY_TIMEOUT: Final = 30.0
@@ -113,7 +114,12 @@ class Database:
 
     @contextmanager
     def _transaction(self, begin: str, doing: str) -> Iterator[sqlite3.Connection]:
-        with self._translated(doing), self._borrowed() as connection, _atomic(connection, begin):
+        with (
+            timed(self.schema.label, doing == "written"),
+            self._translated(doing),
+            self._borrowed() as connection,
+            _atomic(connection, begin),
+        ):
             yield connection
 
     @contextmanager

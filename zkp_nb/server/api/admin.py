@@ -22,7 +22,7 @@ _TIME = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$"
 
 
 class KeyRequest(BaseModel):
-    """An API key to be made; its roles count in this node's namespace."""
+    """An API key to be made; its roles count in the caller's namespace."""
 
     model_config = ConfigDict(extra="forbid", strict=True)
 
@@ -114,18 +114,23 @@ async def create_key(request: Request, caller: Admin) -> Response:
         raise Problem(slug, first_complaint(error)) from None
     except LedgerError as error:
         raise Problem("invalid", str(error)) from None
-    namespace = node.settings.server.namespace
-    record, text = new_api_key(wanted.label, wanted.roles, namespace, wanted.expires)
+    record, text = new_api_key(wanted.label, wanted.roles, caller.namespace.name, wanted.expires)
     await node.work(node.state.add_key, record)
-    await node.work(node.audit, "key created", caller.subject, key=record.id, roles=" ".join(record.roles))
+    await node.work(
+        caller.namespace.state.audit,
+        "key created",
+        caller.subject,
+        key=record.id,
+        roles=" ".join(record.roles),
+    )
     return created(NewKeyDocument(key=text, record=KeyDocument.of(record)))
 
 
 @router.get("/keys", response_model=KeyList, responses=responses(), operation_id="listKeys")
-async def list_keys(request: Request, _: Admin) -> Response:
-    """All API keys, revoked ones included."""
+async def list_keys(request: Request, caller: Admin) -> Response:
+    """The API keys of the caller's namespace, revoked ones included."""
     node = node_of(request)
-    keys = await node.work(node.state.api_keys)
+    keys = [key for key in await node.work(node.state.api_keys) if key.namespace == caller.namespace.name]
     return answer_json(request, KeyList(keys=[KeyDocument.of(key) for key in keys]), FRESH)
 
 
@@ -135,22 +140,24 @@ async def revoke_key(
 ) -> Response:
     """Revoke an API key, at once and for good."""
     node = node_of(request)
-    if not await node.work(node.state.revoke_key, key_id):
+    key = await node.work(node.state.key, key_id)
+    own = key is not None and key.namespace == caller.namespace.name
+    if not (own and await node.work(node.state.revoke_key, key_id)):
         raise Problem("not-found", "There is no such key, or it is revoked already.")
-    await node.work(node.audit, "key revoked", caller.subject, key=key_id)
+    await node.work(caller.namespace.state.audit, "key revoked", caller.subject, key=key_id)
     return Response(status_code=204)
 
 
 @router.get("/audit", response_model=AuditPage, responses=responses(), operation_id="listAuditEvents")
 async def list_audit(
     request: Request,
-    _: Auditor,
+    caller: Auditor,
     start: Annotated[int, Query(ge=0, le=2**53 - 1)] = 0,
     limit: Annotated[int, Query(ge=1, le=1000)] = 100,
 ) -> Response:
-    """The audit log from a number on."""
+    """The audit log of the caller's namespace, from a number on."""
     node = node_of(request)
-    events = await node.work(node.state.audit_events, start, limit + 1)
+    events = await node.work(caller.namespace.state.audit_events, start, limit + 1)
     page = [
         AuditDocument(number=each.number, event=dict(each.event), chain=each.chain.hex())
         for each in events[:limit]

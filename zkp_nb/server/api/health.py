@@ -14,6 +14,7 @@ from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.server.cluster.members import Condition, Member
 from zkp_nb.server.http import FRESH, Credentials, Watcher, allow, answer_json, created, node_of
 from zkp_nb.server.metrics import MEDIA_TYPE
+from zkp_nb.server.namespaces import Namespace
 from zkp_nb.server.node import Node
 from zkp_nb.server.problems import KINDS, Problem, Responses, errors, responses
 
@@ -107,8 +108,8 @@ async def status(request: Request, credentials: Credentials) -> Response:
     """
     node = node_of(request)
     if "authorization" in request.headers or node.settings.security.public_reads:
-        await _observer(request, credentials)
-        return answer_json(request, await node.work(_status, node), FRESH)
+        caller = await _observer(request, credentials)
+        return answer_json(request, await node.work(_status, node, caller.namespace), FRESH)
     await node.count(f"address:{request.client.host if request.client else ''}")
     return answer_json(request, await node.work(_summary, node), FRESH)
 
@@ -145,9 +146,9 @@ def _summary(node: Node) -> ClusterSummary:
     return ClusterSummary(status="unavailable" if node.ready() else "ok", nodes_running=running)
 
 
-def _status(node: Node) -> ClusterDocument:
+def _status(node: Node, namespace: Namespace) -> ClusterDocument:
     cluster = node.settings.cluster
-    head = Checkpoint.parse(node.ledger.checkpoint().decode().partition("\n\n")[0] + "\n")
+    head = Checkpoint.parse(namespace.ledger.checkpoint().decode().partition("\n\n")[0] + "\n")
     there = _members(node)
     return ClusterDocument(
         cluster_id=cluster.cluster_id,

@@ -21,10 +21,10 @@ from pydantic import BaseModel, TypeAdapter, ValidationError
 from zkp_nb.errors import LedgerError, SetupError, StatementError
 from zkp_nb.ledger.records import first_complaint, named_datasets
 from zkp_nb.server import tus
-from zkp_nb.server.auth import Caller
 from zkp_nb.server.http import FRESH, IdempotencyKey, Prover, answer_json, node_of, once, read_body
 from zkp_nb.server.jobs.memory import memory_of
 from zkp_nb.server.jobs.model import OVER, AnyRequest, CommitRequest, Job, JobRequest, OpenRequest, State
+from zkp_nb.server.namespaces import Access
 from zkp_nb.server.node import Node
 from zkp_nb.server.problems import Problem, Responses, responses
 from zkp_nb.srs import srs_id_of, table_depth
@@ -65,7 +65,7 @@ class FailureDocument(BaseModel):
 
 
 class JobDocument(BaseModel):
-    """A job. `ahead` counts the jobs before it; `result` holds `commitments`, `proofs` (base64) or an `opening`."""
+    """A job. `ahead` counts its namespace's jobs before it; `result` holds `commitments`, `proofs` (base64) or an `opening`."""
 
     id: str
     task: str
@@ -166,7 +166,7 @@ async def create_job(request: Request, caller: Prover, idempotency_key: Idempote
     node = node_of(request)
     body = await read_body(request, node.settings.server.max_body_bytes, ["application/json"])
     wanted = _parse(body)
-    name = f"{caller.subject}\n{idempotency_key}"
+    name = f"{caller.owner}\n{idempotency_key}"
     # The same request under the same key is the same job, also when its first answer was lost.
     job_id = str(uuid.uuid4() if idempotency_key is None else uuid.uuid5(_NAMESPACE, name))
     return await once(
@@ -178,7 +178,7 @@ async def create_job(request: Request, caller: Prover, idempotency_key: Idempote
 async def list_jobs(request: Request, caller: Prover) -> Response:
     """The caller's newest jobs."""
     node = node_of(request)
-    jobs = await node.work(node.jobs.jobs, caller.subject, 100)
+    jobs = await node.work(node.jobs.jobs, caller.owner, 100)
     return answer_json(request, JobList(jobs=[JobDocument.of(job) for job in jobs]))
 
 
@@ -198,7 +198,7 @@ async def cancel_job(request: Request, caller: Prover, job_id: JobId) -> Respons
     await node.work(_own, node, caller, job_id)
     job = await node.work(node.jobs.cancel, job_id)
     assert job is not None
-    await node.work(node.audit, "job cancelled", caller.subject, job=job_id)
+    await node.work(caller.namespace.state.audit, "job cancelled", caller.subject, job=job_id)
     return answer_json(request, JobDocument.of(job))
 
 
@@ -317,14 +317,14 @@ def _parse(body: bytes) -> AnyRequest:
         raise Problem("invalid", str(error)) from None
 
 
-def _create(node: Node, caller: Caller, job_id: str, request: AnyRequest) -> tuple[int, JobDocument, str]:
+def _create(node: Node, caller: Access, job_id: str, request: AnyRequest) -> tuple[int, JobDocument, str]:
     memory = 0
     if node.jobs.job(job_id) is None:
         memory = _check(node, request)
-        if node.jobs.unfinished(caller.subject) >= MAX_UNFINISHED:
+        if node.jobs.unfinished(caller.owner) >= MAX_UNFINISHED:
             raise Problem("rate-limited", f"At most {MAX_UNFINISHED} jobs at once.", {"Retry-After": "10"})
-        node.audit("job created", caller.subject, job=job_id, task=request.task)
-    job = node.jobs.create(job_id, caller.subject, request, memory)
+        caller.namespace.state.audit("job created", caller.subject, job=job_id, task=request.task)
+    job = node.jobs.create(job_id, caller.owner, request, memory)
     return 202, JobDocument.of(job), f"/api/v1/jobs/{job_id}"
 
 
@@ -364,9 +364,9 @@ def _memory(node: Node, request: AnyRequest) -> int:
     return needed
 
 
-def _own(node: Node, caller: Caller, job_id: str) -> Job:
+def _own(node: Node, caller: Access, job_id: str) -> Job:
     """The caller's job. Whether somebody else has one of this id is not told."""
     job = node.jobs.job(job_id)
-    if job is None or job.owner != caller.subject:
+    if job is None or job.owner != caller.owner:
         raise Problem("not-found", "You have no such job.")
     return job

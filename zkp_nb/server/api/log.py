@@ -16,7 +16,7 @@ from pydantic import BaseModel
 
 from zkp_nb.ledger import tree
 from zkp_nb.server.http import BRIEF, Reader, answer, answer_for_ever, answer_json, node_of
-from zkp_nb.server.node import Node
+from zkp_nb.server.namespaces import Namespace
 from zkp_nb.server.problems import Problem, Responses, responses
 
 TILE_HEIGHT: Final = 8
@@ -68,22 +68,22 @@ class ConsistencyDocument(BaseModel):
 
 
 @router.get("/log", response_model=LogDocument, responses=responses(), operation_id="getLog")
-async def get_log(request: Request, _: Reader) -> Response:
+async def get_log(request: Request, caller: Reader) -> Response:
     """Name, key and size of the log."""
-    node = node_of(request)
-    size = await node.work(lambda: node.ledger.size)
-    return answer_json(request, LogDocument(id=node.ledger.id, key=node.ledger.key, size=size), BRIEF)
+    ledger = caller.namespace.ledger
+    size = await node_of(request).work(lambda: ledger.size)
+    return answer_json(request, LogDocument(id=ledger.id, key=ledger.key, size=size), BRIEF)
 
 
 @router.get(
     "/checkpoint", responses=responses(404) | _TEXT, response_class=Response, operation_id="getCheckpoint"
 )
-async def get_checkpoint(request: Request, _: Reader, size: Size = None) -> Response:
+async def get_checkpoint(request: Request, caller: Reader, size: Size = None) -> Response:
     """The signed checkpoint of now, or the one that was signed at a size (c2sp.org/tlog-checkpoint)."""
     node = node_of(request)
     if size is not None:
-        return await answer_for_ever(request, partial(_checkpoint, node, size), _NOTE)
-    return answer(request, await node.work(_checkpoint, node, None), _NOTE, BRIEF)
+        return await answer_for_ever(request, caller, partial(_checkpoint, caller.namespace, size), _NOTE)
+    return answer(request, await node.work(_checkpoint, caller.namespace, None), _NOTE, BRIEF)
 
 
 @router.get(
@@ -93,13 +93,13 @@ async def get_checkpoint(request: Request, _: Reader, size: Size = None) -> Resp
     operation_id="getInclusion",
 )
 async def get_inclusion(
-    request: Request, _: Reader, index: Annotated[int, Path(ge=0, le=2**53 - 1)], size: Size = None
+    request: Request, caller: Reader, index: Annotated[int, Path(ge=0, le=2**53 - 1)], size: Size = None
 ) -> Response:
     """Proof that an entry is in the log."""
     node = node_of(request)
     if size is not None:
-        return await answer_for_ever(request, partial(_inclusion, node, index, size))
-    return answer_json(request, await node.work(_inclusion, node, index, None))
+        return await answer_for_ever(request, caller, partial(_inclusion, caller.namespace, index, size))
+    return answer_json(request, await node.work(_inclusion, caller.namespace, index, None))
 
 
 @router.get(
@@ -109,24 +109,23 @@ async def get_inclusion(
     operation_id="getConsistency",
 )
 async def get_consistency(
-    request: Request, _: Reader, old: Annotated[int, Query(ge=0, le=2**53 - 1)], new: Size = None
+    request: Request, caller: Reader, old: Annotated[int, Query(ge=0, le=2**53 - 1)], new: Size = None
 ) -> Response:
     """Proof that the log of `old` entries begins the log of `new`."""
     node = node_of(request)
     if new is not None:
-        return await answer_for_ever(request, partial(_consistency, node, old, new))
-    return answer_json(request, await node.work(_consistency, node, old, None))
+        return await answer_for_ever(request, caller, partial(_consistency, caller.namespace, old, new))
+    return answer_json(request, await node.work(_consistency, caller.namespace, old, None))
 
 
 @router.get(
     "/tile/entries/{place:path}", responses=responses(404) | _BINARY, response_class=Response,
     operation_id="getEntryBundle",
 )  # fmt: skip
-async def get_bundle(request: Request, _: Reader, place: str) -> Response:
+async def get_bundle(request: Request, caller: Reader, place: str) -> Response:
     """Up to 256 leaves, each after its length in two bytes (tlog-tiles, entry bundles)."""
-    node = node_of(request)
     number, width = _parse_place(place)
-    return await answer_for_ever(request, partial(_bundle, node, number, width), _OCTETS)
+    return await answer_for_ever(request, caller, partial(_bundle, caller.namespace, number, width), _OCTETS)
 
 
 @router.get(
@@ -134,38 +133,39 @@ async def get_bundle(request: Request, _: Reader, place: str) -> Response:
     operation_id="getTile",
 )  # fmt: skip
 async def get_tile(
-    request: Request, _: Reader, level: Annotated[int, Path(ge=0, le=5)], place: str
+    request: Request, caller: Reader, level: Annotated[int, Path(ge=0, le=5)], place: str
 ) -> Response:
     """Up to 256 hashes of level 8 * `level` of the tree, 32 bytes each (tlog-tiles, Merkle tiles)."""
-    node = node_of(request)
     number, width = _parse_place(place)
-    return await answer_for_ever(request, partial(_tile, node, level, number, width), _OCTETS)
+    return await answer_for_ever(
+        request, caller, partial(_tile, caller.namespace, level, number, width), _OCTETS
+    )
 
 
-def _checkpoint(node: Node, size: int | None) -> bytes:
+def _checkpoint(namespace: Namespace, size: int | None) -> bytes:
     if size is not None:
-        with node.store.reading() as reader:
+        with namespace.store.reading() as reader:
             if reader.checkpoint(size) is None:
                 raise Problem("not-found", "No checkpoint was signed at this size.")
-    return node.ledger.checkpoint(size)
+    return namespace.ledger.checkpoint(size)
 
 
-def _inclusion(node: Node, index: int, size: int | None) -> InclusionDocument:
-    at = _size_at(node, size)
+def _inclusion(namespace: Namespace, index: int, size: int | None) -> InclusionDocument:
+    at = _size_at(namespace, size)
     if index >= at:
         raise Problem("not-found", f"The log of {at:,} entries has no entry {index:,}.")
-    return InclusionDocument(index=index, size=at, hashes=_texts(node.ledger.inclusion(index, at)))
+    return InclusionDocument(index=index, size=at, hashes=_texts(namespace.ledger.inclusion(index, at)))
 
 
-def _consistency(node: Node, old: int, new: int | None) -> ConsistencyDocument:
-    at = _size_at(node, new)
+def _consistency(namespace: Namespace, old: int, new: int | None) -> ConsistencyDocument:
+    at = _size_at(namespace, new)
     if old > at:
         raise Problem("not-found", f"A log of {old:,} entries cannot begin one of {at:,}.")
-    return ConsistencyDocument(old=old, new=at, hashes=_texts(node.ledger.consistency(old, at)))
+    return ConsistencyDocument(old=old, new=at, hashes=_texts(namespace.ledger.consistency(old, at)))
 
 
-def _size_at(node: Node, size: int | None) -> int:
-    now = node.ledger.size
+def _size_at(namespace: Namespace, size: int | None) -> int:
+    now = namespace.ledger.size
     if size is not None and size > now:
         raise Problem("not-found", f"The log has {now:,} entries; it has not had that many.")
     return now if size is None else size
@@ -187,18 +187,18 @@ def _parse_place(place: str) -> tuple[int, int]:
     return int("".join(parts)), width
 
 
-def _tile(node: Node, level: int, number: int, width: int) -> bytes:
+def _tile(namespace: Namespace, level: int, number: int, width: int) -> bytes:
     first = number * TILE_WIDTH
-    with node.store.reading() as reader:
+    with namespace.store.reading() as reader:
         if first + width > reader.size() >> (TILE_HEIGHT * level):
             raise _not_yet()
         places = [tree.position(TILE_HEIGHT * level, first + offset) for offset in range(width)]
         return b"".join(reader.hashes(places))
 
 
-def _bundle(node: Node, number: int, width: int) -> bytes:
+def _bundle(namespace: Namespace, number: int, width: int) -> bytes:
     first = number * TILE_WIDTH
-    with node.store.reading() as reader:
+    with namespace.store.reading() as reader:
         if first + width > reader.size():
             raise _not_yet()
         leaves = reader.leaves(first, width)

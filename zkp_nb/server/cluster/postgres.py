@@ -11,6 +11,7 @@ import re
 import socket
 import threading
 import time
+import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cache
@@ -20,10 +21,12 @@ from weakref import WeakKeyDictionary
 import psycopg
 from psycopg import errors
 from psycopg.conninfo import make_conninfo
+from psycopg.sql import SQL, Identifier
 from psycopg_pool import ConnectionPool, PoolTimeout
 
 from zkp_nb.server.settings import Settings
 from zkp_nb.storage.sql import Schema
+from zkp_nb.storage.usage import timed
 
 Pool = ConnectionPool[psycopg.Connection[tuple[Any, ...]]]
 
@@ -35,6 +38,8 @@ _WORDS: Final = {
     " WITHOUT ROWID": "",
 }
 """Words of SQLite and how PostgreSQL says the same."""
+
+_NAMESPACE_PREFIX: Final = "ns_"
 
 _IDLE_SECONDS: Final = 10
 """How long a node that was frozen in the middle of a change can keep others from writing."""
@@ -162,14 +167,18 @@ class PostgresDatabase:
     Args:
         pool: connections, shared with the other kinds.
         schema: the kind.
+        namespace: whose tables they are, which lie in the schema `ns_NAME`; empty for the home namespace.
 
     Raises:
         LedgerError: no server answers, or the tables were written by a newer package.
     """
 
-    def __init__(self, pool: Pool, schema: Schema) -> None:
+    def __init__(self, pool: Pool, schema: Schema, namespace: str = "") -> None:
         self._pool = pool
         self._schema = schema
+        self._namespace = Identifier(_NAMESPACE_PREFIX + namespace) if namespace else None
+        # One lock for each kind and namespace. The checksum of "" is 0, so the home namespace's is the kind's id.
+        self._lock = (zlib.crc32(namespace.encode()) >> 1) << 32 | schema.application_id
         self._make()
 
     @property
@@ -183,6 +192,7 @@ class PostgresDatabase:
         with self._translated("read"), self._pool.connection() as connection:
             connection.isolation_level = psycopg.IsolationLevel.REPEATABLE_READ
             connection.read_only = True
+            self._enter(connection)
             yield _Connection(connection)
 
     @contextmanager
@@ -201,7 +211,8 @@ class PostgresDatabase:
             try:
                 # In a pipeline, statements whose rows nobody reads do not wait for the server one by one.
                 with connection.pipeline() as pipeline:
-                    connection.execute("SELECT pg_advisory_xact_lock(%s)", (self._schema.application_id,))
+                    connection.execute("SELECT pg_advisory_xact_lock(%s)", (self._lock,))
+                    self._enter(connection)
                     yield _Connection(connection, pipeline)
                 connection.commit()
             finally:
@@ -226,6 +237,7 @@ class PostgresDatabase:
             connection.isolation_level = psycopg.IsolationLevel.READ_COMMITTED
             connection.read_only = False
             connection.execute("SET LOCAL synchronous_commit = off")
+            self._enter(connection)
             yield connection
 
     def check(self) -> bool:
@@ -252,9 +264,26 @@ class PostgresDatabase:
     def close(self) -> None:
         """Nothing: whoever opened the pool closes it."""
 
+    def namespaces(self) -> list[str]:
+        """The names of all further namespaces in this database, sorted."""
+        with self.reading() as connection:
+            rows = connection.execute(
+                "SELECT schemaname FROM pg_tables WHERE tablename = 'identity'"
+            ).fetchall()
+        return sorted(
+            name.removeprefix(_NAMESPACE_PREFIX) for (name,) in rows if name.startswith(_NAMESPACE_PREFIX)
+        )
+
+    def _enter(self, connection: psycopg.Connection[tuple[Any, ...]]) -> None:
+        """Limit this transaction to the namespace's tables."""
+        if self._namespace is not None:
+            connection.execute(SQL("SET LOCAL search_path = {}").format(self._namespace))
+
     def _make(self) -> None:
         schema = self._schema
         with self.writing() as connection:
+            if self._namespace is not None:
+                connection.execute(f"CREATE SCHEMA IF NOT EXISTS {self._namespace.as_string()}")
             connection.execute(
                 "CREATE TABLE IF NOT EXISTS kinds (id BIGINT PRIMARY KEY, version BIGINT NOT NULL)"
             )
@@ -278,7 +307,8 @@ class PostgresDatabase:
     @contextmanager
     def _translated(self, doing: str) -> Iterator[None]:
         try:
-            yield
+            with timed(self._schema.label, doing == "written"):
+                yield
         except (psycopg.Error, PoolTimeout) as error:
             why, todo = _sentences(error)
             what = f"The {self._schema.label} in PostgreSQL cannot be {doing}."
@@ -328,6 +358,11 @@ def _translate(sql: str) -> str:
 
 def _sentences(error: Exception) -> tuple[str, str]:
     """Why, and what to do; classes of SQLSTATE, postgresql.org/docs/current/errcodes-appendix.html."""
+    if getattr(error, "sqlstate", None) == "ZK001":  # `zkp_nb.server.backups.fence`
+        return (
+            "It was restored from a backup and may lack entries that were signed.",
+            "See `zkp backups resume --help`.",
+        )
     if isinstance(error, errors.ReadOnlySqlTransaction):
         return "Another server has taken over meanwhile.", "Try again."
     if isinstance(error, errors.LockNotAvailable | errors.DeadlockDetected):

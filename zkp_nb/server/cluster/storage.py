@@ -6,20 +6,21 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from zkp_nb.ledger import Ledger
-from zkp_nb.ledger.identity import read_signer
+from zkp_nb.ledger.identity import derive_signer, read_signer
+from zkp_nb.ledger.note import Signer
 from zkp_nb.ledger.rows import SCHEMA as LOG
-from zkp_nb.server.cluster.coordination import Coordination
+from zkp_nb.server.cluster.coordination import Coordination, Kept
 from zkp_nb.server.cluster.log import ClusterStore
 from zkp_nb.server.cluster.mark import SCHEMA as MARK
 from zkp_nb.server.cluster.mark import HighWaterMark, published
-from zkp_nb.server.cluster.postgres import PostgresDatabase, failures, open_pool
+from zkp_nb.server.cluster.postgres import Pool, PostgresDatabase, failures, open_pool
 from zkp_nb.server.cluster.uploads import SharedUploads
 from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.server.jobs.store import SCHEMA as JOBS
 from zkp_nb.server.settings import Settings
 from zkp_nb.server.state import SCHEMA as STATE
 from zkp_nb.server.state import SqlState
-from zkp_nb.server.storage import Storage
+from zkp_nb.server.storage import NamespaceStorage, Storage
 
 
 def open_shared(settings: Settings) -> Storage:
@@ -45,6 +46,7 @@ def open_shared(settings: Settings) -> Storage:
             written=written,
             marks=mark,
             state=SqlState(PostgresDatabase(pool, STATE)),
+            directory=_Schemas(pool, log, signer, coordination),
             jobs=SqlJobs(jobs, SharedUploads(jobs)),
             coordination=coordination,
             release=pool.close,
@@ -55,6 +57,42 @@ def open_shared(settings: Settings) -> Storage:
     except BaseException:
         pool.close()
         raise
+
+
+class _Schemas:
+    """`Directory` of a cluster: a PostgreSQL schema, a derived key and a mark in etcd for each namespace."""
+
+    def __init__(
+        self, pool: Pool, home: PostgresDatabase, signer: Signer, coordination: Coordination
+    ) -> None:
+        self._pool, self._signer, self._coordination = pool, signer, coordination
+        self._home = home
+
+    def names(self) -> list[str]:
+        return self._home.namespaces()
+
+    def open(self, name: str) -> NamespaceStorage:
+        signer = derive_signer(self._signer, name)
+        log = PostgresDatabase(self._pool, LOG, name)
+        written = ClusterStore(log, signer)
+        written.begin()
+        coordination = _OfNamespace(self._coordination, name)
+        mark = HighWaterMark(coordination, signer.key, PostgresDatabase(self._pool, MARK, name))
+        state = SqlState(PostgresDatabase(self._pool, STATE, name))
+        return NamespaceStorage(ClusterStore(log, signer, published), written, mark, state)
+
+
+class _OfNamespace(Coordination):
+    """What a mark uses of etcd, with `/NAME` after each key."""
+
+    def __init__(self, coordination: Coordination, name: str) -> None:
+        self._coordination, self._name = coordination, name
+
+    def get(self, key: str) -> Kept | None:
+        return self._coordination.get(f"{key}/{self._name}")
+
+    def swap(self, key: str, value: bytes, before: Kept | None) -> bool:
+        return self._coordination.swap(f"{key}/{self._name}", value, before)
 
 
 @contextmanager

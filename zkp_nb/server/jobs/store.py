@@ -341,9 +341,11 @@ def _job(connection: Connection, row: tuple[Any, ...]) -> Job:
     ).fetchall()
     ahead = 0
     if state == "queued":
-        (ahead,) = connection.execute(
-            "SELECT count(*) FROM jobs WHERE state IN ('queued', 'running') AND number < ?", (number,)
-        ).fetchone()
+        earlier = connection.execute(
+            "SELECT owner FROM jobs WHERE state IN ('queued', 'running') AND number < ?", (number,)
+        ).fetchall()
+        # An owner is "namespace/subject", or a bare subject in the home namespace. Other teams' jobs are not shown.
+        ahead = sum(other.rpartition("/")[0] == owner.rpartition("/")[0] for (other,) in earlier)
     failure = None if error is None else tuple(json.loads(error))
     return Job(
         job_id, owner, task, state, done, total, tuple(Part(*part) for part in parts), ahead,

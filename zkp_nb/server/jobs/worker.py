@@ -78,6 +78,7 @@ class Workers:
         willing: whether to take jobs. A node that is stopping, or that the others count as gone, would lose them again.
         memory: bytes for all jobs that run at once; a job waits until there is room for it.
         tracing: begins a trace for each job, where the node traces.
+        ended: told the task, state and seconds of each job that ends here.
     """
 
     def __init__(
@@ -90,6 +91,7 @@ class Workers:
         willing: Callable[[], bool] = lambda: True,
         memory: int = UNLIMITED,
         tracing: Tracing | None = None,
+        ended: Callable[[str, str, float], None] = lambda *_: None,
     ) -> None:
         self._jobs = jobs
         self._make = prover
@@ -99,6 +101,7 @@ class Workers:
         self._hours = upload_hours
         self._willing = willing
         self._tracing = tracing
+        self._ended = ended
         self.memory = memory
         self._choosing = threading.Lock()
         self._setup = 0
@@ -226,6 +229,8 @@ class Workers:
         # The work is done: its end is written down however long the storage is away.
         state = self._insist(partial(self._jobs.finish, claimed.id, hand.worker, outcome))
         note({"zkp.job.state": state or ""}, failed=state == "failed")
+        if state:
+            self._ended(claimed.request.task, state, time.perf_counter() - started)
         log("info", "job ended" if state else "job is another worker's now",
             job=claimed.id, state=state or "", seconds=round(time.perf_counter() - started, 2))  # fmt: skip
 
