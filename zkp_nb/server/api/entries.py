@@ -41,7 +41,7 @@ EntryRole = Literal["dataset", "inputs", "outputs", "witnesses"]
 
 
 class EntryDocument(BaseModel):
-    """An entry of the log. `logged_at` and `submitter` (null if unknown) are notes of the server; no proof covers them."""
+    """An entry. `logged_at` and `submitter` (null if unknown) are notes of the server; no proof covers them."""
 
     index: int
     logged_at: str

@@ -65,7 +65,10 @@ class FailureDocument(BaseModel):
 
 
 class JobDocument(BaseModel):
-    """A job. `ahead` counts its namespace's jobs before it; `result` holds `commitments`, `proofs` (base64) or an `opening`."""
+    """A job. `ahead` counts its namespace's jobs before it.
+
+    `result` holds `commitments`, `proofs` (base64) or an `opening`.
+    """
 
     id: str
     task: str
