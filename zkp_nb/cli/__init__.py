@@ -17,12 +17,15 @@ from zkp_nb.cli.output import allow_any_encoding, say
 from zkp_nb.deploy.local.command import cluster
 from zkp_nb.errors import ProvingInterrupted, ZkpError, reporting_memory
 from zkp_nb.server.command import commands as server_commands
+from zkp_nb.server.tokens import token
 
 STOPPED = 130
 """Exit code after Ctrl-C: 128 and the number of SIGINT."""
 
 
-@click.group(commands={command.name or "": command for command in (*commands, *server_commands, cluster)})
+@click.group(
+    commands={command.name or "": command for command in (*commands, *server_commands, token, cluster)}
+)
 @click.version_option(package_name="zkp-nb", message="zkp %(version)s")
 def cli() -> None:
     """Commit tables, prove statements about them in zero knowledge, and verify receipts offline."""
