@@ -22,6 +22,7 @@ def test_backups_and_prometheus_are_only_where_the_inventory_has_them(tmp_path: 
     machines = render(tmp_path, inventory, make(inventory, {}))
     names = {machine: {Path(path).name for path in files} for machine, files in machines.items()}
     only = {"prometheus.yml", "prometheus.pem", "alerts.yml", "prometheus.service"}
+    only |= {"alertmanager.yml", "prometheus-alertmanager.service"}
     assert names.pop("watch") == only | {"authority.pem", "prometheus-node-exporter.service"}
     for machine, its in names.items():
         assert not its & only

@@ -21,7 +21,12 @@ alone: "{{ together | int == 1 }}"
 others: "{{ groups.ledger | reject('equalto', inventory_hostname) | list }}"   # `difference` would shuffle them
 backups: "{{ s3_endpoint != '' and s3_bucket != '' }}"
 
-alertmanagers: []             # host:port of those that Prometheus tells
+alertmanagers: ["127.0.0.1:{{ ports.alertmanager }}"]   # host:port of those that Prometheus notifies
+slack_webhook_url: ""         # receives every alert; belongs into the vault
+pagerduty_routing_key: ""     # receives pages, and tickets too if there is no Slack; belongs into the vault
+pagerduty_url: https://events.pagerduty.com/v2/enqueue
+scrape_seconds: 15
+alert_time_scale: 1           # multiplies every waiting time and window of the alerts; below 1 for drills
 
 # What clients see; the operator's own certificate, chain and key in one text, belongs into the vault under this name.
 public_certificate: "{{ machine_certificates[inventory_hostname] }}"
@@ -113,8 +118,14 @@ monitoring_services:
     run: >-
       /usr/bin/prometheus --config.file={{ etc }}/prometheus.yml --storage.tsdb.path={{ state }}/prometheus
       --web.listen-address=127.0.0.1:{{ ports.prometheus }}
+  - name: prometheus-alertmanager
+    user: "{{ users.prometheus }}"
+    run: >-
+      /usr/bin/prometheus-alertmanager --config.file={{ etc }}/alertmanager.yml --cluster.listen-address=
+      --storage.path={{ state }}/prometheus-alertmanager --web.listen-address=127.0.0.1:{{ ports.alertmanager }}
 monitoring_files:
   - {name: authority.pem, user: root, mode: "0444"}
   - {name: prometheus.pem, from: machine.pem, user: "{{ users.prometheus }}"}
   - {name: prometheus.yml, user: "{{ users.prometheus }}"}
   - {name: alerts.yml, user: "{{ users.prometheus }}"}
+  - {name: alertmanager.yml, user: "{{ users.prometheus }}"}

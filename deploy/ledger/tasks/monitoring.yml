@@ -1,9 +1,9 @@
-# Prometheus, on one of the cluster's machines or another one.
+# Prometheus and Alertmanager, on one of the cluster's machines or another one.
 
 - name: Packages
   tags: system
   ansible.builtin.apt:
-    name: [prometheus, prometheus-node-exporter]
+    name: [prometheus, prometheus-alertmanager, prometheus-node-exporter]
     state: "{{ 'latest' if upgrade | bool else 'present' }}"
     update_cache: true
     install_recommends: false
