@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import secrets
 import shutil
@@ -31,6 +32,7 @@ from zkp_nb.deploy.local.cluster import LocalCluster
 from zkp_nb.deploy.local.layout import MONITOR
 from zkp_nb.ledger import DatasetEntry
 from zkp_nb.project import Project
+from zkp_nb.proving import LocalProver
 from zkp_nb.statements import claims
 
 MEMORY_MB = 1024
@@ -85,7 +87,9 @@ class Watched:
 @pytest.fixture(scope="module")
 def watched(own_folders: None) -> Iterator[Watched]:
     folder = Path(tempfile.mkdtemp(prefix="zkp-watched-"))  # a short path, for PostgreSQL's socket
+    LocalProver().verification_key()  # creates the one trusted setup that all nodes must share
     node_settings = {
+        "ZKP_NB_CACHE": os.environ["ZKP_NB_CACHE"],
         "ZKP_LEDGER_PERFORMANCE__MAX_MEMORY_USAGE_MB": MEMORY_MB,
         "ZKP_LEDGER_PERFORMANCE__PROOF_CACHE_SIZE_MB": 16,
         "ZKP_LEDGER_SERVER__MAX_BODY_BYTES": MEMORY_MB * 2**20,
