@@ -15,7 +15,8 @@ import trustme
 from fastapi import FastAPI
 
 from tests.server import services
-from tests.server.conftest import RunningNode, Tls, bearer, client_of
+from tests.server.conftest import RunningNode, Tls, bearer, body_of, client_of, make_proof, make_record
+from tests.server.test_ledger_api import fill
 from tests.server.work import commit_request, loans
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.logs import JsonLines
@@ -60,6 +61,17 @@ async def test_a_state_that_no_job_has_any_more_returns_to_zero(gated_app: FastA
         await node.work(node.watch.look)
         assert sample(gated_app, "zkp_jobs", state="waiting") == 0
         assert sample(gated_app, "zkp_jobs", state="cancelled") == 1
+
+
+@pytest.mark.anyio
+async def test_verifications_and_transactions_are_counted(app: FastAPI) -> None:
+    async with client_of(app) as client:
+        await fill(client)
+        forged = make_proof(make_record("adults"), make_record("loans"), proof="QkFE")
+        assert (await client.post("/api/v1/entries", json=body_of(forged))).status_code == 422
+        for result in ("accepted", "rejected"):
+            assert sample(app, "zkp_proof_verifications_total", result=result) == 1
+        assert sample(app, "zkp_database_transaction_seconds_count", tables="ledger", mode="write") >= 3
 
 
 def test_memory_is_compared_with_the_tightest_limit(settings: Callable[..., Settings]) -> None:
