@@ -82,6 +82,7 @@ nav:
   - Deployment:
       - Server: server.md
       - Cluster: cluster.md
+      - Monitoring: monitoring.md
       - Operations: operations.md
   - Performance: benchmarks.md
   - Specification:

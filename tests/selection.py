@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-OWN_JOBS = ("deploy", "extension")
+OWN_JOBS = ("deploy", "extension", "monitoring")
 """Folders that slow jobs run by their paths."""
 
 NONE, ALL = 0, 1
@@ -31,7 +31,6 @@ RULES: dict[str, dict[str, int]] = {
         "server/test_cluster_jobs.py": NONE,
         "server/test_loopback.py": NONE,
         "server/test_memory.py": NONE,
-        "server/test_monitoring.py::test_a_cluster": NONE,
         "server/test_notebooks.py": NONE,
         "server/test_openapi.py::test_every_operation": NONE,
         "server/test_process.py": NONE,
