@@ -1,4 +1,4 @@
-"""Every test run has folders of its own: no set-up, ledger list or vault of the user is touched."""
+"""Every test run has folders of its own: no setup, ledger list or vault of the user is touched."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(scope="session", autouse=True)
 def own_folders(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """A cache and a data folder for the run; a cache that the caller names is kept, as set-ups take time to make."""
+    """A cache and a data folder for the run; a cache that the caller names is kept, as setups take time to make."""
     with pytest.MonkeyPatch.context() as patch:
         if "ZKP_NB_CACHE" not in os.environ:
             patch.setenv("ZKP_NB_CACHE", str(tmp_path_factory.mktemp("cache")))
@@ -66,7 +66,7 @@ def own_folders(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 @pytest.fixture(scope="session", autouse=True)
 def one_set_up(own_folders: None) -> Iterator[None]:
-    """The run's set-up is read once, and not by each of thousands of projects. Those of other folders are each time."""
+    """The run's setup is read once, and not by each of thousands of projects. Those of other folders are each time."""
     ours, read = srs.cache_folder(), srs._development
     once = cache(read)
     with pytest.MonkeyPatch.context() as patch:

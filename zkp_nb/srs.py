@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from zkp_nb._core import Srs
 
 LANES: Final = 16_384
-"""Lanes of a set-up's grids, `B`."""
+"""Lanes of a setup's grids, `B`."""
 
 MIN_LANES: Final = 4
 """Fewest lanes that a program can have, `B'`."""
@@ -44,7 +44,7 @@ MAX_ROWS: Final = (MAX_DEPTH - BLINDING) * LANES - 1
 """Most rows of a table: 16,728,063."""
 
 DEVELOPMENT: Final = "dev"
-"""Names the user's own development set-up where another one could be chosen."""
+"""Names the user's own development setup where another one could be chosen."""
 
 
 def table_depth(n_rows: int) -> int:
@@ -171,7 +171,7 @@ def current_srs(
         srs.prepare(depth, lanes, progress)
         return srs
     except _core.Interrupted as error:
-        raise ProvingInterrupted("Making the set-up was stopped.", todo="Run it again to go on.") from error
+        raise ProvingInterrupted("Making the setup was stopped.", todo="Run it again to go on.") from error
     except (_core.CoreError, OSError) as error:
         raise SetupError(
             "The setup cannot be used.",
@@ -193,9 +193,9 @@ def _development(folder: Path) -> Srs:
     used, kept = folder / "dev-srs" / "trapdoor", data_folder() / "development-set-up"
     if kept.exists() and not used.exists():
         used.parent.mkdir(parents=True, exist_ok=True)
-        save(used, "", kept.read_bytes(), "The set-up", private=True)
+        save(used, "", kept.read_bytes(), "The setup", private=True)
     srs = _core.Srs.dev(folder)
     if not kept.exists() or kept.read_bytes() != used.read_bytes():
         kept.parent.mkdir(parents=True, exist_ok=True)
-        save(kept, "", used.read_bytes(), "The set-up", private=True)
+        save(kept, "", used.read_bytes(), "The setup", private=True)
     return srs

@@ -1,4 +1,4 @@
-"""Set-ups that several people make together: who is convinced by a receipt, and who is not."""
+"""Setups that several people make together: who is convinced by a receipt, and who is not."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ ROWS = 30_000
 
 
 class World:
-    """Ada lends, Bo audits, each with folders of their own; the set-up is for small tables."""
+    """Ada lends, Bo audits, each with folders of their own; the setup is for small tables."""
 
     def __init__(self, folder: Path, patch: pytest.MonkeyPatch) -> None:
         self._folder, self._patch = folder, patch
@@ -123,7 +123,7 @@ def with_key(receipt: Receipt, key: bytes) -> ReceiptFile:
 
 
 def test_a_key_does_not_choose_its_makers(world: World) -> None:
-    """Without what it says of them, or with anything else, it is another set-up's key."""
+    """Without what it says of them, or with anything else, it is another setup's key."""
     world.be("bo")
     key = base64.b64decode(world.receipt.file.verification_key or "")
     points = 22 + 128 * 11

@@ -1,4 +1,4 @@
-"""The development set-up, which is made once for a user."""
+"""The development setup, which is made once for a user."""
 
 from __future__ import annotations
 

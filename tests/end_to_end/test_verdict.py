@@ -57,7 +57,7 @@ def test_a_genuine_receipt(receipt: Receipt, tmp_path: Path) -> None:
     assert verdict.status == "proven"
     assert verdict.origin == "dev"
     assert [check.name for check in verdict.checks] == ["file", "log", "set-up", "proof"]
-    assert "dev set-up" in str(verdict)
+    assert "dev setup" in str(verdict)
 
 
 @pytest.mark.parametrize("verifier", ["native", "reference"])

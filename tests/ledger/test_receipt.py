@@ -216,7 +216,7 @@ FORGERIES: dict[str, Callable[[Json], object]] = {
     "empty checkpoint": lambda c: c.update(checkpoint=""),
     "malformed key": lambda c: c.update(ledger_key="x"),
     "no key": lambda c: c.update(ledger_key=""),
-    "verification key of another set-up": lambda c: c.update(verification_key="AAAA"),
+    "verification key of another setup": lambda c: c.update(verification_key="AAAA"),
     "verification key in bad base64": lambda c: c.update(verification_key="AAA"),
     "time": lambda c: c.update(created="yesterday"),
 }

@@ -112,7 +112,7 @@ def _ask_whom(page: Page) -> None:
 
 def test_a_contribution_has_an_id(page: Page) -> None:
     _ask_whom(page)
-    contribution = page.get_by_label("Proofs rest on a set-up")
+    contribution = page.get_by_label("Proofs rest on a setup")
     contribution.fill("5b1c")
     contribution.press("Enter")
     page.locator("#contribution:invalid").wait_for(timeout=PATIENCE)

@@ -207,7 +207,7 @@ def test_values_are_read_as_they_were_drawn(kind: Kind, prover: type[OnLanes]) -
 
 @pytest.fixture(scope="module")
 def prove(tmp_path_factory: pytest.TempPathFactory) -> Callable[[Kind], Reading]:
-    """Proofs under a development set-up, whose `tau` is in its folder."""
+    """Proofs under a development setup, whose `tau` is in its folder."""
     if not has_native():
         pytest.skip("the compiled module is not built")
     from zkp_nb import _core

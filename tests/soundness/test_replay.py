@@ -86,7 +86,7 @@ def test_replay_for_another_set_up(small: tuple[Claim, Attempt], real: tuple[Cla
 
 
 def test_the_set_up_is_bound_by_its_name_alone(small: tuple[Claim, Attempt], small_world: SmallWorld) -> None:
-    """The same tau under another `srs_id` is another set-up."""
+    """The same tau under another `srs_id` is another setup."""
     same_tau = SmallWorld(tau=small_world.tau, name="another")
     with pytest.raises(ProofRejected, match="pairing equation"):
         same_tau.verification().run(*arguments(*small))

@@ -74,7 +74,7 @@ def show(file: Path) -> None:
 
     rows, contributions = ceremony.contributions(file)
     known = trust.known_contributions()
-    say(f"A set-up for tables of up to {rows:,} rows. Its contributions hold:")
+    say(f"A setup for tables of up to {rows:,} rows. Its contributions hold:")
     for number, each in enumerate(contributions, 1):
         called = f"  ({known[each.id]})" if each.id in known else ""
         say(f"{number:>3}  {each.id}  {each.name}{called}")
@@ -95,11 +95,11 @@ def use(file: Path, quiet: bool) -> None:
 
     if str(file) == srs.DEVELOPMENT:
         srs.choose(None)
-        say("Your development set-up is in use. Its proofs convince nobody else.")
+        say("Your development setup is in use. Its proofs convince nobody else.")
         return
     with progress_bar(quiet) as progress:
         srs_id = ceremony.use(file, stage(progress, "set-up"))
-    say(f"The set-up {srs_id[:16]} is in use. Its proofs convince everybody who took part.")
+    say(f"The setup {srs_id[:16]} is in use. Its proofs convince everybody who took part.")
 
 
 @ceremony.command()
@@ -114,9 +114,9 @@ def trust(contribution: str, name: str) -> None:
     from zkp_nb.verification.trust import know
 
     know(contribution, name)
-    say(f"Proofs under set-ups that {name} contributed to convince you from now on.")
+    say(f"Proofs under setups that {name} contributed to convince you from now on.")
 
 
 def _say_made(contribution: str) -> None:
     say(f"Your contribution is {contribution}")
-    say("Who trusts you can tell by it that a proof's set-up is sound: zkp ceremony trust ID --name NAME")
+    say("Who trusts you can tell by it that a proof's setup is sound: zkp ceremony trust ID --name NAME")

@@ -87,7 +87,7 @@ def srs(rows: int | None, quiet: bool) -> None:
         size = file.stat().st_size / 2**20
         say(f"file    {file.relative_to(cache_folder())}  {size:,.1f} MiB")
     if not files:
-        say("There is no set-up yet; it is made when first needed, or now with --rows.")
+        say("There is no setup yet; it is made when first needed, or now with --rows.")
 
 
 @click.command()

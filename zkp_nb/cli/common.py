@@ -39,4 +39,4 @@ def print_receipt(receipt: Receipt) -> None:
         say(f"  proof       {len(receipt.proof):,} bytes")
     say(f"  log entry   {receipt.index:,} of {receipt.ledger_id}")
     if receipt.status != "asserted":
-        say(f"  set-up      {origin_words(receipt.origin)}")
+        say(f"  setup       {origin_words(receipt.origin)}")

@@ -115,7 +115,7 @@ class _Demo:
         with self._progress() as progress:
             dataset = self._project.commit(self._flights, "flights", progress=progress)
         self._say(dataset.receipt)
-        self._print(f"set-up: {origin_words(dataset.receipt.origin)}", indent=4)
+        self._print(f"setup: {origin_words(dataset.receipt.origin)}", indent=4)
 
     def _prove(self) -> pd.DataFrame:
         self._title("Prove", "Each step of the work, and facts about it, without showing a single row.")

@@ -159,9 +159,9 @@ def remarks(trace: Trace) -> Iterator[str]:
         yield printable(f"Column types are assumed, not proven, in {which}: zkp verify lists them.")
     origins = {each.verdict.origin for each in held if each.verdict.status == "proven"}
     if "dev" in origins:
-        yield "Proofs are of a development set-up: whoever made it could forge them."
+        yield "Proofs are of a development setup: whoever made it could forge them."
     if "strangers" in origins:
-        yield "Proofs are of a set-up made by people whom you do not know: together they could forge them."
+        yield "Proofs are of a setup made by people whom you do not know: together they could forge them."
     logs = dict.fromkeys(each.file.ledger_id for each in held if each.file and not each.verdict.log_known)
     if logs:
         yield printable(f"You do not know the key of {listed(logs)}: ask its owner whether it is theirs.")

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     Progress = Callable[[int, int], None]
 
 ROWS: Final = 1_000_000
-"""Rows of the tables that a set-up is for, unless somebody says more."""
+"""Rows of the tables that a setup is for, unless somebody says more."""
 
 _FEWEST_LANES: Final = 1024
 """A small table may take so many."""

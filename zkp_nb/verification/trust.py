@@ -19,15 +19,15 @@ from zkp_nb.util.files import data_folder
 from zkp_nb.verifiers import Verifier, ceremony_members
 
 Origin = Literal["dev", "strangers", "ceremony", "ptau"]
-"""Who made a set-up: its only user, people whom the reader does not know, a ceremony with somebody whom the reader
+"""Who made a setup: its only user, people whom the reader does not know, a ceremony with somebody whom the reader
 knows, or the Perpetual Powers of Tau.
 """
 
 FORGEABLE: Final[dict[str, str]] = {
-    "dev": "dev set-up: its maker could forge",
-    "strangers": "set-up by people you do not know: together they could forge",
+    "dev": "dev setup: its maker could forge",
+    "strangers": "setup by people you do not know: together they could forge",
 }
-"""What is to be said wherever a proof is shown, by the origin of its set-up; nothing for the others."""
+"""What is to be said wherever a proof is shown, by the origin of its setup; nothing for the others."""
 
 YOU: Final = "you"
 """The name under which the reader's own contributions are known."""
@@ -64,22 +64,22 @@ class Trust:
 
     def __str__(self) -> str:
         if self.origin == "dev":
-            return "Development set-up: whoever made it could forge this proof."
+            return "Development setup: whoever made it could forge this proof."
         if self.origin == "ptau":
-            return "Set-up of a public ceremony, the Perpetual Powers of Tau: no one person could forge this proof."
+            return "Setup of a public ceremony, the Perpetual Powers of Tau: no one person could forge this proof."
         if YOU in self.known:
-            return "Set-up that you took part in: without you, nobody could forge this proof."
+            return "Setup that you took part in: without you, nobody could forge this proof."
         if self.known:
-            return f"Set-up made with {self.known[0]}, whom you trust: without them, nobody could forge this proof."
+            return f"Setup made with {self.known[0]}, whom you trust: without them, nobody could forge this proof."
         if not self.contributions:
-            return "Set-up of a ceremony elsewhere, of which you know nobody: together they could forge this proof."
+            return "Setup of a ceremony elsewhere, of which you know nobody: together they could forge this proof."
         if len(self.contributions) == 1:
             return (
-                "Set-up with one contribution, by somebody whom you do not know: they could forge this proof."
+                "Setup with one contribution, by somebody whom you do not know: they could forge this proof."
             )
         # Nothing proves that they come from different people.
         return (
-            f"Set-up with {len(self.contributions)} contributions, none by anybody whom you know: "
+            f"Setup with {len(self.contributions)} contributions, none by anybody whom you know: "
             "whoever made them could forge this proof."
         )
 

@@ -97,14 +97,14 @@ def caveats(entry: AnyEntry, origin: str) -> list[str]:
     """What nobody should take a receipt for.
 
     Args:
-        origin: of its set-up; "" where it has none.
+        origin: of its setup; "" where it has none.
     """
     words = []
     if isinstance(entry, AssertedEntry):
         words = [f"Why no proof: {entry.reason}"]
     elif isinstance(entry, DatasetEntry):
         words = ["The table is fixed. Nothing is said about its content or its origin."]
-    return [*words, f"Set-up {origin_words(origin)}."] if origin else words
+    return [*words, f"Setup {origin_words(origin)}."] if origin else words
 
 
 def dataset_bundle(dataset: Dataset) -> Bundle:

@@ -1,6 +1,6 @@
 """The picture of a graph: SVG that stands alone, with its own colours for light and dark.
 
-A state is told by its word, its sign, its outline and its line as well as by colour; a development set-up
+A state is told by its word, its sign, its outline and its line as well as by colour; a development setup
 by a tag. The live widget takes these elements and makes buttons of the nodes.
 """
 

@@ -1,4 +1,4 @@
-"""Words that the notebook and the command line share: a status, a set-up's origin, a duration."""
+"""Words that the notebook and the command line share: a status, a setup's origin, a duration."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def privacy_notes(disclosed: Disclosure) -> list[str]:
 
 
 def origin_words(origin: str) -> str:
-    """How far a set-up may be trusted."""
+    """How far a setup may be trusted."""
     return {
         "dev": "for development (dev): its maker could forge, so it convinces nobody else",
         "strangers": "made by people whom you do not know: together they could forge",
