@@ -84,6 +84,7 @@ nav:
       - Cluster: cluster.md
       - Monitoring: monitoring.md
       - Operations: operations.md
+      - Backups: backups.md
   - Performance: benchmarks.md
   - Specification:
       - specification/argument.md

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-OWN_JOBS = ("deploy", "extension", "monitoring")
+OWN_JOBS = ("backups", "deploy", "extension", "monitoring")
 """Folders that slow jobs run by their paths."""
 
 NONE, ALL = 0, 1
@@ -27,7 +27,6 @@ RULES: dict[str, dict[str, int]] = {
     "server": {
         "end_to_end/*[[]server[]-]": NONE,
         "end_to_end/*-server]": NONE,
-        "server/test_backup.py::test_a_lost_database": NONE,
         "server/test_cluster_jobs.py": NONE,
         "server/test_loopback.py": NONE,
         "server/test_memory.py": NONE,

@@ -1,109 +1,40 @@
-"""Backups: a real PostgreSQL that archives to a real S3 server, is lost, and comes back; and `zkp backup`."""
+"""The backups of a single node, and the recovery script. tests/backups has those of a cluster."""
 
 from __future__ import annotations
 
 import asyncio
-import gzip
 import os
-import re
 import shutil
-import signal
+import sqlite3
 import subprocess
-import tempfile
-import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable
+from contextlib import closing
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import Any
 
 import httpx
-import jinja2
 import pytest
 import yaml
-from fastapi import FastAPI
 
 from tests.server import services
 from tests.server.conftest import JWT_SECRET, body_of, check_proof, client_of, make_record
 from tests.server.work import commit_request, loans
 from zkp_nb.cli import run
-from zkp_nb.errors import LedgerError
+from zkp_nb.deploy.configuration import Configuration
+from zkp_nb.deploy.drill.s3 import s3_server, variables_of
+from zkp_nb.deploy.topology import Topology
+from zkp_nb.errors import ZkpError
 from zkp_nb.ledger import DatasetEntry, Ledger
 from zkp_nb.server import Settings, create_app
+from zkp_nb.server.backups import config
+from zkp_nb.server.backups.pgbackrest import archive_parameters, configure
+from zkp_nb.server.backups.scheduler import Scheduler
+from zkp_nb.server.backups.single import SinglePlan, snapshots
+from zkp_nb.server.settings import BackupSection
 
 pytestmark = pytest.mark.anyio
 
-TEMPLATES = Path(__file__).parents[2] / "deploy/ledger/templates"
-SCRIPTS = TEMPLATES.with_name("files")
-SAVE = ("rclone", "copy", "--immutable", "--checksum", "--max-depth", "1")
-"""As docs/operations.md says."""
-
-
-@dataclass(frozen=True)
-class Machine:
-    """What a server of the database has: a folder, a user that is not root, and rclone's settings."""
-
-    folder: Path
-
-    def run(self, *words: str, port: int = 5432, check: bool = True) -> subprocess.CompletedProcess[str]:
-        """Run a program as the playbook would have it run."""
-        programs = [str(Path(services.program(name)).parent) for name in ("rclone", "postgres")]
-        environment = {
-            "PATH": ":".join([*programs, "/usr/bin", "/bin"]),
-            "HOME": str(self.folder), "TMPDIR": str(self.folder), "LC_ALL": "C",
-            "RCLONE_CONFIG": str(self.folder / "rclone.conf"),
-            "PGHOST": "127.0.0.1", "PGPORT": str(port), "PGUSER": "zkp_ledger", "PGPASSWORD": services.PASSWORD,
-        }  # fmt: skip
-        user = "nobody" if os.geteuid() == 0 else None
-        ended = subprocess.run(
-            words, env=environment, user=user, cwd=self.folder, capture_output=True, text=True
-        )
-        assert not check or ended.returncode == 0, ended.stderr
-        return ended
-
-    def archiving(self) -> dict[str, Any]:
-        """PostgreSQL's parameters, with this folder for that of a real machine."""
-        rclone = services.program("rclone")
-        text = jinja2.Template((TEMPLATES / "archive.yml.j2").read_text()).render(etc=self.folder)
-        parameters: dict[str, Any] = yaml.safe_load(text.replace("&& rclone", f"&& {rclone}"))
-        return parameters
-
-
-@pytest.fixture
-def machine() -> Iterator[Machine]:
-    services.program("rclone")
-    with services.s3("key", "secret") as endpoint:
-        folder = Path(tempfile.mkdtemp(prefix="zkp-backup-"))
-        template = jinja2.Template((TEMPLATES / "rclone.conf.j2").read_text())
-        (folder / "rclone.conf").write_text(
-            template.render(
-                s3_endpoint=endpoint, s3_bucket="ledger", s3_access_key="key", s3_secret_key="secret"
-            )
-        )
-        for script in SCRIPTS.glob("zkp-*"):  # that user may not see this folder
-            shutil.copy(script, folder)
-        if os.geteuid() == 0:
-            shutil.chown(folder, "nobody")
-        made = Machine(folder)
-        made.run("rclone", "mkdir", "backup:")
-        yield made
-        shutil.rmtree(folder, ignore_errors=True)
-
-
-def node(tmp_path: Path, etcd: str, port: int) -> FastAPI:
-    """A member of the cluster."""
-    key = tmp_path / "log.key"
-    if not key.exists():
-        subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key], check=True)
-    settings = Settings(
-        server={"data_folder": tmp_path / "node"},
-        cluster={"node_role": "member", "etcd_endpoints": (etcd,), "signing_key": key},
-        database={
-            "engine": "postgresql", "hosts": (f"127.0.0.1:{port}",), "name": "postgres", "max_connections": 8,
-        },
-        monitoring={"prometheus_port": 0},
-        secrets={"jwt_secret": JWT_SECRET, "db_password": services.PASSWORD},
-    )  # fmt: skip
-    return create_app(settings, verify=check_proof)
+SCRIPT = Path(__file__).parents[2] / "scripts/disaster-recovery.sh"
 
 
 async def append(client: httpx.AsyncClient, name: str) -> int:
@@ -123,69 +54,6 @@ async def upload(client: httpx.AsyncClient, secret: bytes) -> None:
     }
     answer = await client.patch(f"{job.headers['Location']}/uploads/0", content=secret, headers=headers)
     assert answer.status_code == 204, answer.text
-
-
-async def test_a_lost_database_comes_back_with_all_that_was_signed(machine: Machine, tmp_path: Path) -> None:
-    secret = b"a row that nobody else may see"
-    lost, older, restored = (machine.folder / name for name in ("lost", "older", "restored"))
-    with services.etcd() as etcd:
-        with services.postgres(machine.archiving()) as server:
-
-            def ask(query: str) -> str:
-                return server.run("psql", "-d", "postgres", "-XAtc", query)
-
-            folder = ask("SHOW data_directory").strip()
-            async with client_of(node(tmp_path, etcd, server.port)) as client:
-                await append(client, "before")
-                await upload(client, secret)
-                uploaded = "relkind = 'r' AND starts_with(relname, 'upload_')"
-                table = ask(f"SELECT quote_ident(relname) FROM pg_class WHERE {uploaded}").strip()
-                assert secret.hex() in ask(f"SELECT data FROM {table}")
-                backup = asyncio.create_task(
-                    asyncio.to_thread(machine.run, "./zkp-backup", "30", port=server.port)
-                )
-                size = 1
-                while not backup.done():
-                    size = await append(client, f"during {size}") + 1
-                await backup
-                assert size > 2
-                then = time.time()
-                await append(client, "after")
-                piece = ask("SELECT pg_walfile_name(pg_switch_wal())").strip()
-                async with asyncio.timeout(60):
-                    while ask("SELECT last_archived_wal FROM pg_stat_archiver").strip() < piece:
-                        await asyncio.sleep(0.1)
-                await append(client, "at last")
-                signed = (await client.get("/api/v1/checkpoint")).text
-            server.process.send_signal(signal.SIGQUIT)  # the newest entries were not archived
-            server.process.wait(60)
-            machine.run("cp", "-r", f"{folder}/pg_wal", str(lost))
-
-        # Older than what was signed: nothing is.
-        machine.run("./zkp-restore", str(older), f"@{then:.6f}")
-        with services.postgres(data=older) as server:
-            count = server.run("psql", "-d", "postgres", "-XAtc", "SELECT count(*) FROM leaves")
-            assert count == f"{size}\n"
-            with pytest.raises(LedgerError, match="not the one seen before"):
-                node(tmp_path, etcd, server.port)
-
-        # What the lost server had not archived is still on its disk.
-        machine.run(*SAVE, str(lost), "backup:wal")
-        machine.run("./zkp-restore", str(restored))
-        with services.postgres(machine.archiving(), restored) as server:
-            async with client_of(node(tmp_path, etcd, server.port)) as client:
-                assert (await client.get("/api/v1/checkpoint")).text == signed
-                assert await append(client, "later") == size + 2
-                assert (await client.get("/health/ready")).status_code == 200
-            server.process.terminate()  # the last piece is archived at the end
-            server.process.wait(60)
-
-    machine.run("rclone", "copy", "backup:", "everything")
-    kept = [path for path in (machine.folder / "everything").rglob("*") if path.is_file()]
-    contents = [gzip.decompress(p.read_bytes()) if p.suffix == ".gz" else p.read_bytes() for p in kept]
-    assert any(b'"name":"before"' in each for each in contents)
-    assert any(b'"name":"later"' in each for each in contents)
-    assert not any(secret in each for each in contents)
 
 
 async def test_a_single_node_is_copied_while_it_runs(
@@ -234,64 +102,166 @@ async def test_a_single_node_is_copied_while_it_runs(
         assert answer.json()["type"] == "/problems/log-inconsistent"
 
 
-def test_the_archive_is_never_written_over(machine: Machine) -> None:
-    command = machine.archiving()["archive_command"]
-
-    def archive(folder: str, content: str) -> int:
-        (machine.folder / folder).mkdir(exist_ok=True)
-        (machine.folder / folder / "0001").write_text(content)
-        words = command.replace("%p", f"{folder}/0001").replace("%f", "0001")
-        return machine.run("sh", "-c", words, check=False).returncode
-
-    assert archive("one", "what was written") == 0
-    assert archive("two", "what was written") == 0
-    assert archive("two", "what others write") != 0
-    assert machine.run("rclone", "cat", "backup:wal/0001").stdout == "what was written"
+def add(folder, name):
+    """Appends to the log in a folder; its checkpoint."""
+    with Ledger.open(folder / "ledger.sqlite") as ledger:
+        ledger.append(DatasetEntry(record=make_record(name)), verifier=check_proof)
+        return ledger.checkpoint()
 
 
-def test_old_backups_are_deleted_and_what_the_others_need_is_not(tmp_path: Path) -> None:
-    """With programs that only seem to make a backup, and a folder for a bucket."""
-    (tmp_path / "rclone.conf").write_text(f"[backup]\ntype = alias\nremote = {tmp_path}/bucket\n")
-    make = tmp_path / "pg_basebackup"
-    make.write_text(
-        '#!/bin/sh\nfor each in "$@"; do case $each in --pgdata=*) touch "${each#*=}/backup_manifest";; esac; done'
+@pytest.fixture
+def data(settings, tmp_path):
+    """The folder of a stopped node with two logs."""
+    create_app(settings(), verify=check_proof).state.node.close()
+    folder = tmp_path / "node"
+    (folder / "namespaces/team").mkdir(parents=True)
+    for each in (folder, folder / "namespaces/team"):
+        add(each, "one")
+    return folder
+
+
+def metrics(scheduler):
+    return {each.name: each.samples[0].value for each in scheduler.collect()}
+
+
+async def test_a_node_with_backups_enabled_takes_one(settings, tmp_path):
+    app = create_app(settings(backup={"enabled": True}), verify=check_proof)
+    async with client_of(app), asyncio.timeout(300):
+        while app.state.node.metrics.registry.get_sample_value("zkp_backup_time_seconds") is None:
+            await asyncio.sleep(0.05)
+    assert len(list(tmp_path.glob("node/backups/*/ledger.sqlite"))) == 1
+
+
+def test_the_schedule_and_the_retention_period_are_followed(data):
+    plan, now = SinglePlan(BackupSection(schedule="0 2 1 1 *", retention_days=7), data), datetime.now(UTC)
+    times = [(now - timedelta(days)).replace(microsecond=0) for days in (20, 8, 6)]
+    for time in times:
+        (data / f"backups/{time:%Y%m%dT%H%M%SZ}").mkdir(parents=True)
+        (data / f"backups/{time:%Y%m%dT%H%M%SZ}/node.sqlite").touch()
+    assert list(plan.take("full").values()) == [1, 1]
+    assert snapshots(data / "backups") == [*times[1:], plan.verified]
+    due = datetime(plan.verified.year + 1, 1, 1, 2, tzinfo=UTC)
+    assert (plan.due(plan.verified), plan.due(due)) == (None, "full")
+
+
+def test_a_backup_with_a_damaged_log_counts_as_failed(data):
+    with closing(sqlite3.connect(data / "namespaces/team/ledger.sqlite")) as connection, connection:
+        connection.execute("DELETE FROM mentions")
+    scheduler = Scheduler(SinglePlan(BackupSection(), data))
+    scheduler.look(datetime.now(UTC))
+    assert metrics(scheduler) == {"zkp_backup_failed": 1}
+    assert not list((data / "backups").iterdir())
+
+    shutil.rmtree(data / "namespaces")
+    scheduler.look(datetime.now(UTC) + timedelta(hours=1))
+    assert metrics(scheduler)["zkp_backup_failed"] == 0
+
+
+def test_a_node_restored_on_a_new_machine_starts_only_once_it_is_known_to_be_complete(
+    data, settings, tmp_path, monkeypatch, capsys
+):
+    folders, new = (data, data / "namespaces/team"), tmp_path / "new"
+    for number, each in enumerate(folders):
+        (tmp_path / f"kept-{number}").write_bytes(add(each, "two"))
+    SinglePlan(BackupSection(), data).take("full")
+    (tmp_path / "later").write_bytes(add(data, "three"))
+    assert run(["backups", "restore", f"--restore-from={data / 'backups'}", f"--into={new}"]) == 0
+    assert capsys.readouterr().out.count("2 entries, consistent") == 2
+    with pytest.raises(ZkpError, match="was restored from a backup"):
+        create_app(settings(server={"data_folder": new}))
+
+    monkeypatch.setenv("JWT_SECRET", JWT_SECRET)
+    monkeypatch.setenv("ZKP_LEDGER_SERVER__DATA_FOLDER", str(new))
+    monkeypatch.chdir(tmp_path)
+    for files, said in ((["later", "kept-1"], "but 3 were signed"), (["kept-0"], "Nothing shows that")):
+        assert run(["backups", "resume", *files]) == 1
+        assert said in capsys.readouterr().err
+    assert run(["backups", "resume", "kept-0", "kept-1"]) == 0
+    create_app(settings(server={"data_folder": new})).state.node.close()
+
+
+def test_a_restore_in_place_keeps_the_former_files_and_the_marks(data):
+    SinglePlan(BackupSection(), data).take("full")
+    add(data, "two")
+    assert (
+        run(["backups", "restore", f"--restore-from={data / 'backups'}", f"--into={data}", "--replace"]) == 0
     )
-    make.chmod(0o755)
-    day, now = 86400, time.time()
+    [former] = data.glob("before-*")
+    for folder, size in ((data, 1), (former, 2)):
+        with Ledger.open(folder / "ledger.sqlite") as ledger:
+            assert ledger.check().size == size
+    assert (data / "signed.sqlite").exists()
 
-    def stamp(days: int) -> str:
-        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now - days * day))
 
-    for days in (1, 6, 8, 20):
-        base = tmp_path / "bucket/base" / stamp(days)
-        base.mkdir(parents=True)
-        (base / "backup_manifest").touch()
-    (tmp_path / "bucket/base" / stamp(7)).mkdir()  # was cut off: not one to go back to
-    (tmp_path / "bucket/wal").mkdir()
-    for name, days in {"old": 10, "needed": 8, "new": 0, "1.history": 300}.items():
-        file = tmp_path / "bucket/wal" / name
-        file.touch()
-        os.utime(file, (now - days * day, now - days * day))
-    path = f"{tmp_path}:{Path(services.program('rclone')).parent}:/usr/bin:/bin"
-    environment = {"PATH": path, "RCLONE_CONFIG": str(tmp_path / "rclone.conf")}
-    subprocess.run([SCRIPTS / "zkp-backup", "7"], check=True, env=environment)
-    bases = sorted(each.name for each in (tmp_path / "bucket/base").iterdir())
-    assert bases[:-1] == [stamp(days) for days in (8, 7, 6, 1)]
-    assert {each.name for each in (tmp_path / "bucket/wal").iterdir()} == {"needed", "new", "1.history"}
+def test_s3_gets_the_logs_but_no_signing_key(data, tmp_path, monkeypatch, capsys):
+    services.program("rclone")
+    with s3_server(tmp_path / "s3") as bucket:
+        for name, value in variables_of(bucket).items():
+            monkeypatch.setenv(name, value)
+        SinglePlan(config.load(None), data).take("full")
+        assert len(list((tmp_path / "s3").rglob("ledger.sqlite"))) == 2
+        assert not list((tmp_path / "s3").rglob("*.key"))
+        words = ["backups", "restore", "--restore-from=s3://ledger", f"--into={tmp_path / 'new'}"]
+        assert run(words) == 1
+        assert "--signing-keys" in capsys.readouterr().err
+        assert run([*words, f"--signing-keys={data}"]) == 0
+    assert add(tmp_path / "new/namespaces/team", "two")
 
 
 @pytest.mark.parametrize(
-    ("schedule", "calendar"),
+    ("backup", "said"),
     [
-        ("0 2 * * *", "*-*-* 02:00:00 UTC"),
-        ("*/15 8-17 * * 1-5", "Mon..Fri *-*-* 08..17:00/15:00 UTC"),
-        ("0 0,12 1 */2 *", "*-01/2-01 00,12:00:00 UTC"),
+        ({"schedule": "daily"}, "five fields"),
+        ({"s3_bucket": "b"}, "S3_ENDPOINT"),
+        ({"s3_endpoint": "https://localhost:1"}, "S3_BUCKET"),
+        ({"s3_endpoint": "https://localhost:1", "s3_bucket": "b"}, "S3_ACCESS_KEY"),
     ],
 )
-def test_the_timer_says_what_the_setting_says(schedule: str, calendar: str) -> None:
-    template = jinja2.Template((TEMPLATES / "zkp-backup.timer.j2").read_text())
-    (written,) = re.findall("OnCalendar=(.*)", template.render(backup_schedule=schedule))
-    read = subprocess.run(
-        [services.program("systemd-analyze"), "calendar", written], capture_output=True, text=True
-    )
-    assert f"Normalized form: {calendar}" in read.stdout
+def test_unusable_settings_stop_the_start(settings, monkeypatch, backup, said):
+    monkeypatch.delenv("S3_ACCESS_KEY", raising=False)
+    with pytest.raises(ZkpError, match=said):
+        create_app(settings(backup={"enabled": True} | backup))
+
+
+def test_a_time_needs_its_zone(tmp_path, capsys):
+    words = [f"--restore-from={tmp_path}", f"--into={tmp_path / 'data'}", "--to-time=2027-01-31 14:05"]
+    assert run(["backups", "restore", *words]) == 1
+    assert "time zone" in capsys.readouterr().err
+
+
+def test_a_cluster_keeps_30_days_locally_and_90_in_s3(tmp_path, monkeypatch):
+    given = {"s3_endpoint": "https://localhost:1", "s3_bucket": "b", "state": "/state"}
+    machine = Configuration(Topology.of_machines({"a": "127.0.0.1"}), "a", given)
+    (tmp_path / "backup.toml").write_text(machine.render("backup.toml"))
+    backup = config.load(tmp_path / "backup.toml")
+    assert (backup.schedule, backup.incremental_schedule) == ("0 2 * * *", "0 */6 * * *")
+    for name in ("S3_ACCESS_KEY", "S3_SECRET_KEY"):
+        monkeypatch.setenv(name, "key")
+    places = [
+        (backup.folder, backup.retention_days),
+        (config.configured_bucket(backup), backup.s3_retention_days),
+    ]
+    configure(tmp_path / "pgbackrest.conf", places)
+    wanted = {"repo1-retention-full=30", "repo2-retention-full=90", "repo2-retention-full-type=time"}
+    assert wanted <= set((tmp_path / "pgbackrest.conf").read_text().splitlines())
+    parameters = archive_parameters(Path("/state/zkp-backup/pgbackrest.conf"))
+    assert yaml.safe_load(machine.render("archive.yml")) == parameters
+
+
+@pytest.mark.parametrize(
+    ("words", "code", "said"),
+    [
+        (
+            ["--restore-from=a b", "--to-time", "T", "--into=d"],
+            0,
+            "--restore-from=a b --to-time T --into d --replace",
+        ),
+        (["--into", "d"], 2, "--restore-from is missing"),
+        (["--restore-from=a", "--to-time"], 2, "--to-time needs a value"),
+        (["--restore-from=a", "--to-tim=T"], 2, "not an option"),
+    ],
+)
+def test_the_recovery_script_reads_its_options(words, code, said):
+    ended = subprocess.run([SCRIPT, *words], env=os.environ | {"ZKP": "echo"}, capture_output=True, text=True)
+    assert ended.returncode == code
+    assert said in ended.stdout + ended.stderr

@@ -11,11 +11,17 @@ upgrade: false                # whether this run also takes newer Debian package
 together: 1                   # how many machines are changed at once; more than one only while nobody needs the cluster
 powers: ""                    # a file of `zkp ceremony` on this machine: the set-up with which the nodes prove
 
-# With both of these there are backups. s3_access_key and s3_secret_key belong into the vault.
+# With both of these there are backups; `backups: true` gives local ones alone. See docs/backups.md.
+# s3_access_key and s3_secret_key belong into the vault.
 s3_endpoint: ""
 s3_bucket: ""
-backup_schedule: "0 2 * * *"  # as in crontab, UTC
-backup_retention_days: 30
+s3_region: us-east-1
+s3_authority: ""              # a file on the machines, if the S3 server's certificate is your own
+s3_retention_days: 90
+backup_schedule: "0 2 * * *"  # of full backups; as in crontab, UTC
+backup_incremental_schedule: "0 */6 * * *"
+backup_retention_days: 30     # on the machine
+backup_metrics: /run/zkp-backup/zkp-backup.prom
 here: "{{ lookup('ansible.builtin.env', 'PWD') }}"   # where the names of files begin that the inventory has
 alone: "{{ together | int == 1 }}"
 others: "{{ groups.ledger | reject('equalto', inventory_hostname) | list }}"   # `difference` would shuffle them
@@ -48,7 +54,8 @@ postgres_programs: /usr/lib/postgresql/17/bin
 users: {etcd: etcd, postgres: postgres, valkey: valkey, node: zkp-ledger, nginx: www-data, prometheus: prometheus}
 
 # Named as Debian names its own units, which these replace. They start in this order.
-services:
+services: "{{ ledger_services + (backup_services if backups else []) }}"
+ledger_services:
   - name: etcd
     user: "{{ users.etcd }}"
     run: /usr/bin/etcd --config-file={{ etc }}/etcd.yml
@@ -56,7 +63,9 @@ services:
   - name: patroni   # runs PostgreSQL, which goes on when Patroni dies
     user: "{{ users.postgres }}"
     run: /usr/bin/patroni {{ etc }}/patroni.yml
-    also: KillMode=process
+    also: |-
+      KillMode=process
+      ReadWritePaths=-{{ state }}/zkp-backup
   - name: valkey-server
     user: "{{ users.valkey }}"
     run: /usr/bin/valkey-server {{ etc }}/valkey.conf
@@ -104,11 +113,20 @@ files:
   - {name: nginx.pem, from: machine.pem, user: "{{ users.nginx }}"}
   - {name: public.pem, user: "{{ users.nginx }}"}
 
+backup_services:
+  - name: zkp-backup   # acts only on the primary
+    user: "{{ users.postgres }}"
+    run: >-
+      /opt/zkp-ledger/bin/zkp backups run --config {{ etc }}/backup.toml --pgdata {{ state }}/patroni/data
+      --socket-folder {{ state }}/patroni --port {{ ports.postgres }}
+      --pgbackrest-config {{ state }}/zkp-backup/pgbackrest.conf --metrics-file {{ backup_metrics }}
+    also: |-
+      EnvironmentFile={{ etc }}/backup.env
+      RuntimeDirectory=zkp-backup
+      ExecStartPre=+/bin/ln -sf {{ backup_metrics }} {{ state }}/prometheus-node-exporter/zkp-backup.prom
 backup_files:
-  - {name: rclone.conf, user: "{{ users.postgres }}"}
+  - {name: backup.toml, user: "{{ users.postgres }}"}
   - {name: backup.env, user: "{{ users.postgres }}"}
-  - {name: zkp-backup.service, folder: "{{ units }}", user: root, mode: "0644"}
-  - {name: zkp-backup.timer, folder: "{{ units }}", user: root, mode: "0644"}
 
 # Of the machine in the group `monitoring`.
 monitoring_services:

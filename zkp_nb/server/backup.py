@@ -22,8 +22,13 @@ machine shows whether a backup is too old to go on with.
 """
 
 
+def log_folders(data: Path) -> list[Path]:
+    """The folders of a node that hold a log: its own, then one for each further namespace."""
+    return [data, *sorted(each.parent for each in data.glob("namespaces/*/ledger.sqlite"))]
+
+
 def backup(data: Path, target: Path) -> int:
-    """Copy log, signing key and node state, each as of one moment, and see that the copy can be read.
+    """Copy logs, signing keys and node state, each as of one moment, and see that the copy can be read.
 
     Args:
         data: folder of the node.
@@ -35,8 +40,7 @@ def backup(data: Path, target: Path) -> int:
     Raises:
         LedgerError: there is no node's log, `target` is there already, or the system refuses.
     """
-    keys = sorted(data.glob("ledger.*.key"))
-    if not keys or not all((data / name).is_file() for name in _DATABASES):
+    if not any(data.glob("ledger.*.key")) or not all((data / name).is_file() for name in _DATABASES):
         raise LedgerError(
             f"There is no log of a node in {data}.", todo="Name the node's settings file with --config."
         )
@@ -47,7 +51,9 @@ def backup(data: Path, target: Path) -> int:
             make_private_folder(target.parent)
         partial = Path(tempfile.mkdtemp(prefix=f".{target.name}.", dir=target.parent))
         try:
-            size = _copy(data, partial, keys)
+            size = sum(_copy(each, partial / each.relative_to(data)) for each in log_folders(data))
+            for each in (*partial.glob("namespaces"), partial):
+                _flush(each)
             partial.rename(target)
         finally:
             shutil.rmtree(partial, ignore_errors=True)
@@ -58,12 +64,16 @@ def backup(data: Path, target: Path) -> int:
     return size
 
 
-def _copy(data: Path, folder: Path, keys: list[Path]) -> int:
+def _copy(data: Path, folder: Path) -> int:
+    for each in (folder.parent, folder):
+        each.mkdir(mode=0o700, exist_ok=True)
     for name in _DATABASES:
+        if not (data / name).exists():  # a namespace that is just being created
+            continue
         make_private_file(folder / name)
         with closing(sqlite3.connect(data / name)) as source, closing(sqlite3.connect(folder / name)) as copy:
             source.backup(copy)
-    for key in keys:
+    for key in data.glob("ledger.*.key"):
         make_private_file(folder / key.name)
         shutil.copyfile(key, folder / key.name)
         _flush(folder / key.name)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from zkp_nb.errors import LedgerError
+from zkp_nb.server.backups.command import backups
 
 if TYPE_CHECKING:
     from zkp_nb.server.state import SqlState
@@ -47,7 +48,7 @@ def backup(folder: Path, config: Path | None) -> None:
     if settings.cluster.node_role == "member":
         raise LedgerError(
             "The log of a cluster is in PostgreSQL, which has its own backups.",
-            todo="Run `systemctl start zkp-backup` on the database's leader.",
+            todo="See `zkp backups take --help`.",
         )
     size = copy(data_folder(settings), folder.absolute())
     click.echo(f"{size:,} entries and their signing key are in {folder}")
@@ -144,7 +145,7 @@ def list_namespaces(config: Path | None) -> None:
         click.echo("\n".join(dict.fromkeys([settings.server.namespace, *storage.directory.names()])))
 
 
-commands: tuple[click.Command, ...] = (serve, backup, keys, namespaces)
+commands: tuple[click.Command, ...] = (serve, backup, backups, keys, namespaces)
 """What the command line adds to `zkp`."""
 
 

@@ -21,6 +21,8 @@ from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.ledger.store import LogStore
 from zkp_nb.server import optional_part
 from zkp_nb.server.auth import Authenticator
+from zkp_nb.server.backups.scheduler import Scheduler
+from zkp_nb.server.backups.single import scheduler_for
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.cluster.members import Condition, Members
 from zkp_nb.server.jobs import JobStore, Workers
@@ -76,6 +78,7 @@ class Node:
     threads: ThreadPoolExecutor
     members: Members | None = None
     tracing: Tracing | None = None
+    backups: Scheduler | None = None
     cache: Cache = field(init=False)
     turn: AbstractAsyncContextManager[None] = field(init=False)
     draining: bool = False
@@ -108,6 +111,7 @@ class Node:
             SettingsError: the JWT keys cannot be read.
             SetupError: the libraries of something that the settings ask for are not installed.
         """
+        backups = scheduler_for(settings)
         tracing = _tracing(settings)
         storage, crypto = open_storage(settings), settings.crypto
         metrics = Metrics(storage.failures)
@@ -138,6 +142,7 @@ class Node:
             ),
             threads=ThreadPoolExecutor(settings.performance.max_worker_threads, "zkp-node"),
             tracing=tracing,
+            backups=backups,
         )
         if storage.coordination is not None:
             node.members = Members(
@@ -241,9 +246,14 @@ class Node:
         self.sequencer.start()
         self.workers.start()
         self.watch.start()
+        if self.backups is not None:
+            self.metrics.registry.register(self.backups)
+            self.backups.start()
 
     def close(self) -> None:
         """Stop the workers, let the threads finish, then release the storage."""
+        if self.backups is not None:
+            self.backups.stop()
         self.watch.stop()
         self.workers.stop()
         if self.members is not None:

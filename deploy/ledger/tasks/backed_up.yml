@@ -1,13 +1,24 @@
-- name: Make the first backup now, so that a wrong key shows; only the machine that leads does
-  ansible.builtin.command:
-    cmd: systemctl start zkp-backup
-    creates: "{{ state }}/prometheus-node-exporter/zkp-backup.prom"
-  changed_when: false   # on the other machines it does nothing, each time
+- name: See whether this machine has the primary
+  ansible.builtin.uri:
+    url: https://{{ address }}:{{ ports.patroni }}/primary
+    ca_path: "{{ etc }}/authority.pem"
+    client_cert: "{{ etc }}/patroni.pem"
+    use_proxy: false
+    status_code: [200, 503]
+  register: is_primary
   when: backups
+- name: Wait for a verified backup, so that a wrong key shows; if none comes, read journalctl -u zkp-backup on the primary
+  ansible.builtin.command: {cmd: "grep -q '^zkp_backup_time_seconds' {{ backup_metrics }}"}
+  register: backed_up
+  until: backed_up.rc == 0
+  retries: 360
+  delay: 10
+  changed_when: false
+  when: backups and not restoring | default(false) | bool and not ansible_check_mode and is_primary.status | default(0) == 200
 - name: End the backups that were made before
-  ansible.builtin.command: {cmd: systemctl disable --now zkp-backup.timer, removes: "{{ units }}/zkp-backup.timer"}
+  ansible.builtin.command: {cmd: systemctl disable --now zkp-backup, removes: "{{ units }}/multi-user.target.wants/zkp-backup.service"}
   when: not backups
 - name: Backups
-  ansible.builtin.debug: {msg: "There are no backups: the inventory does not have both s3_endpoint and s3_bucket."}
+  ansible.builtin.debug: {msg: "There are no backups: set s3_endpoint and s3_bucket, or `backups: true` for local ones."}
   when: not backups
   run_once: true

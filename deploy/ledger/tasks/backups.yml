@@ -1,15 +1,20 @@
 # What the database's backups need on each machine, before PostgreSQL starts with archive.yml.j2.
 
-- name: Settings and units
+- name: pgBackRest reaches S3 only over TLS
+  ansible.builtin.assert:
+    that: s3_endpoint == '' or s3_endpoint is match('https://')
+    fail_msg: s3_endpoint must begin with https://. Name a certificate authority of your own with s3_authority.
+    quiet: true
+- name: Settings
   ansible.builtin.include_tasks: settings.yml
   vars: {files: "{{ backup_files }}", services: []}
-- name: Programs and timer
+- name: Programs
   tags: system
   block:
-    - name: Package
-      ansible.builtin.apt: {name: rclone, state: "{{ 'latest' if upgrade | bool else 'present' }}"}
-    - name: Scripts
-      ansible.builtin.copy: {src: "{{ item }}", dest: /usr/local/bin/, mode: "0755"}
-      loop: [zkp-backup, zkp-restore]
-    - name: Timer
-      ansible.builtin.systemd_service: {name: zkp-backup.timer, state: started, enabled: true, daemon_reload: true}
+    - name: Packages; rclone reads the backups of release 0.1.0
+      ansible.builtin.apt: {name: [pgbackrest, rclone], state: "{{ 'latest' if upgrade | bool else 'present' }}"}
+    - name: Stop the timer of release 0.1.0
+      ansible.builtin.command: {cmd: systemctl disable --now zkp-backup.timer, removes: "{{ units }}/zkp-backup.timer"}
+    - name: Remove the timer and the scripts of release 0.1.0
+      ansible.builtin.file: {path: "{{ item }}", state: absent}
+      loop: ["{{ units }}/zkp-backup.timer", /usr/local/bin/zkp-backup, /usr/local/bin/zkp-restore]

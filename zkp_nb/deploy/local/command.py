@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING
 
 import click
 
+from zkp_nb.deploy.drill.command import drill
+
 if TYPE_CHECKING:
     from zkp_nb.deploy.local.cluster import LocalCluster
 
@@ -32,7 +34,7 @@ _folder = click.option(
 )
 
 
-@click.group()
+@click.group(commands=[drill])
 def cluster() -> None:
     """Run a three-machine cluster as local processes."""
 

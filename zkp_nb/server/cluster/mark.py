@@ -60,6 +60,9 @@ class HighWaterMark:
             # Asked for after the mark, so that the log is never older than it unless it has lost entries.
             shown = log.checkpoint()
             head = Checkpoint.open(shown, self._key)
+            if before is None and self._restored():
+                self._publish(head.size)
+                return head
             if before is not None:
                 check_continues(log, self._key, before.value, shown)
             if (before is not None and before.value == shown) or self._coordination.swap(_KEY, shown, before):
@@ -68,6 +71,11 @@ class HighWaterMark:
 
     def close(self) -> None:
         """Nothing: the mark outlives every node."""
+
+    def _restored(self) -> bool:
+        """Whether the log may lack entries (`zkp_nb.server.backups.database`): a mark would vouch for it."""
+        with self._database.reading() as connection:
+            return connection.execute("SELECT to_regclass('public.restore_fence')").fetchone()[0] is not None
 
     def _publish(self, size: int) -> None:
         with self._database.reading() as connection:

@@ -358,7 +358,7 @@ def _translate(sql: str) -> str:
 
 def _sentences(error: Exception) -> tuple[str, str]:
     """Why, and what to do; classes of SQLSTATE, postgresql.org/docs/current/errcodes-appendix.html."""
-    if getattr(error, "sqlstate", None) == "ZK001":  # `zkp_nb.server.backups.fence`
+    if getattr(error, "sqlstate", None) == "ZK001":  # `zkp_nb.server.backups.database`
         return (
             "It was restored from a backup and may lack entries that were signed.",
             "See `zkp backups resume --help`.",

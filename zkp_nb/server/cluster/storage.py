@@ -9,6 +9,7 @@ from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.identity import derive_signer, read_signer
 from zkp_nb.ledger.note import Signer
 from zkp_nb.ledger.rows import SCHEMA as LOG
+from zkp_nb.server.backups.resume import resume_if_marked
 from zkp_nb.server.cluster.coordination import Coordination, Kept
 from zkp_nb.server.cluster.log import ClusterStore
 from zkp_nb.server.cluster.mark import SCHEMA as MARK
@@ -38,6 +39,7 @@ def open_shared(settings: Settings) -> Storage:
         written = ClusterStore(log, signer)
         written.begin()
         coordination = Coordination(settings.cluster)
+        resume_if_marked(pool, coordination)
         mark = HighWaterMark(coordination, signer.key, PostgresDatabase(pool, MARK))
         mark.observe(Ledger(written))
         jobs = PostgresDatabase(pool, JOBS)

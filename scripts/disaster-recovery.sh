@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# Rebuilds the ledger from its backups. See docs/backups.md.
+set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
+read -ra zkp <<<"${ZKP:-zkp}"
+
+usage() {
+    cat <<'END'
+Usage: disaster-recovery.sh --restore-from=LOCATION [--to-time TIME] [WHERE]
+       disaster-recovery.sh --drill
+
+LOCATION is s3://BUCKET or a backup folder. TIME is like 2027-01-31T14:05:00Z; without it, everything is restored.
+
+WHERE is one of:
+  (nothing)                      the Compose stack of deploy.sh
+  --inventory FILE [-- ARGS...]  the Ansible cluster; ARGS go to ansible-playbook
+  --into FOLDER [-- ARGS...]     one data folder, of PostgreSQL or a single node; ARGS go to `zkp backups restore`
+
+--drill rehearses a total loss on a temporary local cluster, and touches nothing else.
+Former data is moved aside, never deleted. Set ZKP if `zkp` is not on the PATH.
+END
+}
+fail() { echo "disaster-recovery.sh: $1" >&2; exit 2; }
+need() { command -v "$1" >/dev/null || fail "$1 is missing. $2"; }
+
+location='' time='' inventory='' into='' drill=''
+while [ $# -gt 0 ]; do
+    option=${1%%=*}
+    case $option in
+        --) shift; break ;;
+        -h | --help) usage; exit ;;
+        --drill) drill=1; shift; continue ;;
+        --restore-from | --to-time | --inventory | --into) ;;
+        *) fail "$1 is not an option. See --help." ;;
+    esac
+    if [ "$option" = "$1" ]; then shift; value=${1:-}; else value=${1#*=}; fi
+    [ -n "$value" ] || fail "$option needs a value."
+    shift
+    case $option in
+        --restore-from) location=$value ;;
+        --to-time) time=$value ;;
+        --inventory) inventory=$value ;;
+        --into) into=$value ;;
+    esac
+done
+
+if [ -n "$drill" ]; then
+    [ -z "$location$time$inventory$into" ] || fail "--drill takes no other option."
+    need "${zkp[0]}" "Run: pip install 'zkp-nb[cluster]'"
+    exec "${zkp[@]}" cluster drill "$@"
+fi
+[ -n "$location" ] || fail "--restore-from is missing. See --help."
+[ -z "$inventory" ] || [ -z "$into" ] || fail "Give --inventory or --into, not both."
+what=("--restore-from=$location")
+[ -z "$time" ] || what+=(--to-time "$time")
+
+if [ -n "$into" ]; then
+    need "${zkp[0]}" "Run: pip install 'zkp-nb[cluster]'"
+    exec "${zkp[@]}" backups restore "${what[@]}" --into "$into" --replace "$@"
+elif [ -n "$inventory" ]; then
+    need ansible-playbook "Run: pip install ansible-core"
+    RESTORE_FROM=$location RESTORE_TO_TIME=$time exec ansible-playbook -i "$inventory" "$@" "$root/deploy/restore.yml"
+else
+    exec "$root/deploy.sh" restore "${what[@]}" "$@"
+fi

@@ -1,0 +1,45 @@
+"""What a restore needs from a store of PostgreSQL backups."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from typing import Protocol
+
+
+@dataclass(frozen=True)
+class Backup:
+    """One complete backup. Its earliest restore point is `finished`; `timeline` is 0 if unknown."""
+
+    label: str
+    kind: str
+    finished: datetime
+    timeline: int = 0
+
+
+class Archive(Protocol):
+    """Base backups and the WAL since."""
+
+    @property
+    def variables(self) -> Mapping[str, str]:
+        """The environment of `restore_command`."""
+
+    def backups(self) -> list[Backup]:
+        """All complete backups, oldest first."""
+
+    def fetch(self, backup: Backup, folder: Path) -> None:
+        """Put the backup's files into an empty folder, and verify their checksums."""
+
+    def restore_command(self) -> str:
+        """A shell command that copies the WAL file %f to %p. It exits with 1 only if there is no such file."""
+
+    def newest_segment(self, timeline: int | None) -> str:
+        """The name of the last WAL segment of a timeline, or of the newest; "" where there is none."""
+
+
+def quote(word: str | Path) -> str:
+    """One word of a command that PostgreSQL gives to the shell."""
+    return shlex.quote(str(word)).replace("%", "%%")

@@ -1,0 +1,199 @@
+"""`zkp backups`."""
+
+from __future__ import annotations
+
+import logging
+import signal
+import threading
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from zkp_nb.server import optional_part
+
+if TYPE_CHECKING:
+    from zkp_nb.server.backups.cluster import ClusterPlan
+
+_PATH = click.Path(path_type=Path, resolve_path=True, readable=False)
+
+_config = click.option("--config", type=_PATH, envvar="ZKP_CONFIG", help="Settings file (TOML).")
+_database = click.option("--database", default="zkp_ledger", show_default=True, help="The ledger's database.")
+
+
+def _server(command: Callable[..., None]) -> Callable[..., None]:
+    """The options that name the PostgreSQL server on this machine."""
+    for option in (
+        _config,
+        _database,
+        click.option(
+            "--pgbackrest-config",
+            type=_PATH,
+            required=True,
+            help="Where to write pgBackRest's configuration; archive_command names the same file.",
+        ),
+        click.option("--port", default=5432, show_default=True, help="PostgreSQL's port."),
+        click.option("--socket-folder", type=_PATH, required=True, help="The folder of PostgreSQL's socket."),
+        click.option("--pgdata", type=_PATH, required=True, help="PostgreSQL's data folder."),
+    ):
+        command = option(command)
+    return command
+
+
+@click.group()
+def backups() -> None:
+    """Schedule, list, verify and restore backups."""
+    optional_part("backups.config", "backups", "server")
+
+
+@backups.command()
+@_server
+@click.option("--metrics-port", type=int, help="Serve metrics on this port, in plain HTTP on all addresses.")
+@click.option("--metrics-file", type=_PATH, help="Write metrics to this file, for the node exporter.")
+def run(metrics_port: int | None, metrics_file: Path | None, **server: Any) -> None:
+    """Take and verify the scheduled backups of a cluster until SIGTERM.
+
+    Run it beside every PostgreSQL server, as its user. It acts only on the primary.
+    """
+    from prometheus_client import CollectorRegistry, start_http_server, write_to_textfile
+
+    from zkp_nb.server.backups.scheduler import Scheduler
+    from zkp_nb.server.logs import LOGGER, JsonLines
+
+    scheduler, registry, ending = Scheduler(_plan(**server)), CollectorRegistry(), threading.Event()
+    handler = logging.StreamHandler()
+    handler.setFormatter(JsonLines())
+    LOGGER.addHandler(handler)
+    LOGGER.setLevel(logging.INFO)
+    registry.register(scheduler)
+    if metrics_port is not None:
+        start_http_server(metrics_port, registry=registry)
+    signal.signal(signal.SIGTERM, lambda *_: ending.set())
+    scheduler.start()
+    while not ending.wait(5):
+        if metrics_file is not None:
+            write_to_textfile(str(metrics_file), registry)
+            metrics_file.chmod(0o644)
+    scheduler.stop()
+
+
+@backups.command()
+@_server
+@click.option("--incremental", is_flag=True, help="Only what changed since the last backup.")
+def take(incremental: bool, **server: Any) -> None:
+    """Take and verify one backup of a cluster now. Run it on the primary, as PostgreSQL's user."""
+    _report(_plan(**server).take("incr" if incremental else "full"))
+
+
+@backups.command("list")
+@click.argument("location")
+@_config
+def list_(location: str, config: Path | None) -> None:
+    """List the backups in LOCATION: a folder, or s3://BUCKET."""
+    from zkp_nb.server.backups import single
+    from zkp_nb.server.backups.config import load, parse_location
+
+    place = parse_location(location, load(config))
+    if times := single.snapshots(place):
+        for time in times:
+            click.echo(f"{time:%FT%TZ}  snapshot")
+        return
+    with optional_part("backups.restore", "a cluster", "cluster").open_archives(place) as archives:
+        found = [each for archive in archives for each in archive.backups()]
+    for each in sorted(found, key=lambda each: each.finished):
+        click.echo(
+            f"{each.finished:%FT%TZ}  {each.kind}  {each.label}  timeline {each.timeline or 'unknown'}"
+        )
+    if not found:
+        click.echo(f"There is no backup in {place}.", err=True)
+
+
+@backups.command()
+@click.option(
+    "--restore-from", "location", metavar="LOCATION", required=True, help="A folder, or s3://BUCKET."
+)
+@click.option("--into", type=_PATH, required=True, help="The data folder of PostgreSQL or of a single node.")
+@click.option("--to-time", metavar="TIME", help="Such as 2027-01-31T14:05:00Z. Default: everything.")
+@click.option("--timeline", type=click.IntRange(1), help="PostgreSQL's timeline. Default: the newest.")
+@click.option("--replace", is_flag=True, help="Move aside what the folder holds, once the restore succeeded.")
+@click.option("--wal-from", type=_PATH, help="The pg_wal of a lost server, for WAL that it had not archived.")
+@click.option("--signing-keys", type=_PATH, help="For a single node from S3: a folder with its key files.")
+@_database
+@_config
+def restore(
+    location: str,
+    into: Path,
+    to_time: str | None,
+    timeline: int | None,
+    replace: bool,
+    wal_from: Path | None,
+    signing_keys: Path | None,
+    database: str,
+    config: Path | None,
+) -> None:
+    """Restore a cluster's database or a single node, and check every log.
+
+    Stop the server first. After any failure, its folder is as it was.
+    """
+    from zkp_nb.server.backups import single
+    from zkp_nb.server.backups.config import BackupError, load, parse_location, parse_time
+
+    place, time = parse_location(location, load(config)), None if to_time is None else parse_time(to_time)
+    if not replace and into.exists() and any(into.iterdir()):
+        raise BackupError(f"{into} is not empty.", todo="Add --replace to have its content moved aside.")
+    if single.holds_snapshots(place):
+        sizes, previous = single.restore(place, into, time, signing_keys)
+        last = (
+            "The node starts only after `zkp backups resume`."
+            if single.is_fenced(into)
+            else "The node signs again if its high-water marks show that nothing is missing."
+        )
+    else:
+        module = optional_part("backups.restore", "a cluster", "cluster")
+        restored = module.restore(place, into, module.Target(time, wal_from, timeline), database, click.echo)
+        sizes, previous = restored.sizes, restored.previous
+        last = (
+            " ".join([*restored.missing, "This database can be read, but never signs again."])
+            if restored.missing
+            else "The nodes sign again if the high-water marks in etcd show that nothing is missing."
+            " If etcd was lost, see `zkp backups resume --help`."
+        )
+    _report(sizes)
+    if previous is not None:
+        click.echo(f"The former data is in {previous}")
+    click.echo(f"Restored into {into}\n{last}")
+
+
+@backups.command()
+@click.argument("files", nargs=-1, type=click.Path(path_type=Path, exists=True, dir_okay=False))
+@click.option("--unchecked", is_flag=True, help="Also resume logs for which no file is given.")
+@_config
+def resume(files: Sequence[Path], unchecked: bool, config: Path | None) -> None:
+    """Let restored logs sign again after their high-water marks were lost.
+
+    FILES are receipts or signed checkpoints: for each log, the newest that any reader holds. If a log lacks
+    one of them, nothing is resumed. If a reader holds a newer one than you give, the log will fork.
+    Run this with the settings and the environment of a node.
+    """
+    from zkp_nb.server import Settings
+    from zkp_nb.server.backups import resume as module
+
+    done = module.resume(Settings.load(config), [module.read_checkpoint(each) for each in files], unchecked)
+    click.echo("The logs sign again." if done else "Nothing is held back after a restore.")
+
+
+def _plan(
+    pgdata: Path, socket_folder: Path, port: int, pgbackrest_config: Path, database: str, config: Path | None
+) -> ClusterPlan:
+    optional_part("backups.cluster", "a cluster", "cluster")
+    from zkp_nb.server.backups.cluster import ClusterPlan
+    from zkp_nb.server.backups.config import load
+    from zkp_nb.server.backups.pgbackrest import Server
+
+    return ClusterPlan(load(config), Server(pgdata, socket_folder, port, database), pgbackrest_config)
+
+
+def _report(sizes: dict[str, int]) -> None:
+    for name, size in sizes.items():
+        click.echo(f"{name}: {size:,} entries, consistent")

@@ -1,0 +1,160 @@
+"""Replays WAL on a base backup, in a PostgreSQL server that nobody else can reach and that archives nothing.
+
+PostgreSQL takes any WAL file that it cannot get for the end of the archive. So a failed download is made
+fatal here, and the point that the replay reached is compared with the archive's listing.
+"""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+
+import psycopg
+
+from zkp_nb.server.backups.archive import Archive, Backup, quote
+from zkp_nb.server.backups.config import BackupError
+from zkp_nb.server.backups.database import Session
+from zkp_nb.server.backups.programs import environment, find
+
+
+@dataclass(frozen=True)
+class Target:
+    """How far to replay.
+
+    Attributes:
+        time: the last moment whose transactions are kept; None for the end of the archive.
+        more_wal: the `pg_wal` of a lost server, for files that it had not archived.
+        timeline: the one to follow; None for the newest. Each failover and each restore begins one.
+    """
+
+    time: datetime | None = None
+    more_wal: Path | None = None
+    timeline: int | None = None
+
+
+class TargetNotReached(BackupError):
+    """The WAL of a timeline ends before the target time."""
+
+
+@contextmanager
+def replayed(
+    archive: Archive, backup: Backup, folder: Path, target: Target, database: str
+) -> Iterator[Session]:
+    """Restore into the new `folder`, and connect to the result. Afterwards the server is stopped.
+
+    Raises:
+        BackupError: a file cannot be fetched or is damaged, or the target was not reached.
+    """
+    newest = archive.newest_segment(target.timeline)  # first, as the archive may be growing
+    folder.mkdir(mode=0o700)
+    archive.fetch(backup, folder)
+    (folder / "standby.signal").unlink(missing_ok=True)
+    (folder / "recovery.signal").touch()
+    with tempfile.TemporaryDirectory(prefix="zkp-") as name:
+        private = Path(name)
+        process = _start(archive, folder, private, target)
+        try:
+            with _connect(process, private, database) as session:
+                if target.time is None:
+                    _check_end(session, folder, newest)
+                yield session
+            process.send_signal(signal.SIGINT)
+            if process.wait():
+                raise _failure(private)
+        finally:
+            process.send_signal(signal.SIGQUIT)
+            process.wait()
+    # The new timeline must reach the archive once this server is started for good.
+    for history in folder.glob("pg_wal/*.history"):
+        status = folder / "pg_wal/archive_status" / history.name
+        Path(f"{status}.done").unlink(missing_ok=True)
+        Path(f"{status}.ready").touch()
+
+
+def _start(archive: Archive, folder: Path, private: Path, target: Target) -> subprocess.Popen[bytes]:
+    absent = "exit 1" if target.more_wal is None else f'cp {quote(target.more_wal)}/%f "%p"'
+    (private / "postgresql.conf").touch()
+    (private / "pg_hba.conf").write_text("local all all trust\n")  # only its owner can enter the folder
+    parameters = {
+        "config_file": private / "postgresql.conf",
+        "data_directory": folder,
+        "hba_file": private / "pg_hba.conf",
+        "ident_file": private / "postgresql.conf",
+        "listen_addresses": "",
+        "port": 5432,
+        "unix_socket_directories": private,
+        "archive_mode": "off",
+        "hot_standby": "off",
+        "synchronous_standby_names": "",
+        # An exit code above 125 aborts the recovery.
+        "restore_command": f"({archive.restore_command()}); case $? in 0) ;; 1) {absent};; *) exit 255;; esac",
+        "recovery_target_timeline": target.timeline or "latest",
+        "recovery_target_action": "promote",
+        "recovery_target_time": "" if target.time is None else target.time.isoformat(" "),
+    }
+    server = find("postgres", (folder / "PG_VERSION").read_text().strip())
+    words = [server, "-D", str(folder), *(f"--{name}={value}" for name, value in parameters.items())]
+    with (private / "log").open("wb") as log:
+        return subprocess.Popen(
+            words, env=environment(archive.variables), stdin=subprocess.DEVNULL, stdout=log, stderr=log
+        )
+
+
+def _connect(process: subprocess.Popen[bytes], private: Path, database: str) -> Session:
+    """Wait for the end of the recovery, before which the server takes no connection."""
+    while process.poll() is None:
+        if "ready to accept connections" in (private / "log").read_text(errors="replace"):
+            try:
+                return psycopg.connect(
+                    host=str(private), port=5432, user="postgres", dbname=database, autocommit=True
+                )
+            except psycopg.OperationalError as error:
+                raise BackupError("The restored database cannot be opened.", why=str(error)) from None
+        time.sleep(0.2)
+    raise _failure(private)
+
+
+def _failure(private: Path) -> BackupError:
+    lines = (private / "log").read_text(errors="replace").splitlines()
+    marks = ("FATAL", "PANIC", "ERROR", "last completed transaction")
+    said = [line.partition("] ")[2] or line for line in lines if any(mark in line for mark in marks)]
+    why = " ".join(" ".join((said or lines)[-4:]).split())
+    if "before configured recovery target" in why:
+        return TargetNotReached(
+            "The archived WAL ends before the time that was asked for.",
+            why=f"A WAL file is missing, or nothing was written after that time. PostgreSQL: {why}.",
+            todo="Name an earlier time, or leave --to-time out to restore everything.",
+        )
+    return BackupError(
+        "The WAL cannot be replayed.",
+        why=f"PostgreSQL: {why}.",
+        todo="Repair the archive or the connection to it, or restore from the other location.",
+    )
+
+
+def _check_end(session: Session, folder: Path, newest: str) -> None:
+    """See that the replay went into the newest segment of the archive."""
+    if not newest:
+        return
+    query = "SELECT pg_walfile_name(pg_current_wal_lsn()), bytes_per_wal_segment FROM pg_control_init()"
+    [(current, length)] = session.execute(query).fetchall()
+    # The last line of the new timeline's history says where the old one was left.
+    history = (folder / "pg_wal" / f"{current[:8]}.history").read_text().strip().splitlines()
+    timeline, position = history[-1].split()[:2]
+    high, low = (int(part, 16) for part in position.split("/"))
+    start = (int(newest[:8], 16), int(newest[8:16], 16), int(newest[16:], 16) * length)
+    if (int(timeline), high, low) <= start:
+        raise BackupError(
+            "A WAL file is missing from the archive, or damaged.",
+            why=f"The replay stopped at {int(timeline):08X}{high:08X}{low // length:08X},"
+            f" but the archive goes on to {newest}.",
+            todo="Restore from the other location, add a server's pg_wal with --wal-from,"
+            " or accept the loss with a --to-time before the gap.",
+        )

@@ -1,0 +1,215 @@
+"""Restores a cluster's database, from pgBackRest or from the backups of release 0.1.0."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import tempfile
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+import psycopg
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.server.backups import logs
+from zkp_nb.server.backups.archive import Archive, Backup
+from zkp_nb.server.backups.config import BackupError, Bucket, Location
+from zkp_nb.server.backups.database import Session, database_logs, raise_fence
+from zkp_nb.server.backups.legacy import LegacyArchive
+from zkp_nb.server.backups.pgbackrest import configure
+from zkp_nb.server.backups.replay import Target, TargetNotReached, replayed
+
+
+@dataclass(frozen=True)
+class Restored:
+    """The result of a restore.
+
+    Attributes:
+        backup: the one from which it began.
+        sizes: the number of entries of each log, by name.
+        missing: a sentence for each log that is known to have signed more.
+        previous: where the former content of the folder is now.
+    """
+
+    backup: Backup
+    sizes: dict[str, int]
+    missing: list[str]
+    previous: Path | None
+
+
+@contextmanager
+def open_archives(location: Location) -> Iterator[Iterator[Archive]]:
+    """The archives in a location, the newest format first. Each is opened only when it is asked for."""
+
+    def archives(config: Path) -> Iterator[Archive]:
+        # pgBackRest cannot have written to an endpoint without TLS.
+        if not (isinstance(location, Bucket) and location.endpoint.startswith("http://")):
+            [repository] = configure(config, [(location, 1)])
+            if repository.exists():
+                yield repository
+        if isinstance(location, Bucket) or (location / "base").is_dir():
+            yield LegacyArchive(location)
+
+    with tempfile.TemporaryDirectory(prefix="zkp-") as private:
+        yield archives(Path(private) / "pgbackrest.conf")
+
+
+def restore(
+    location: Location,
+    into: Path,
+    target: Target,
+    database: str = "zkp_ledger",
+    say: Callable[[str], object] = lambda _: None,
+) -> Restored:
+    """Make `into` a data folder of PostgreSQL whose logs were checked and sign nothing yet.
+
+    It is not touched unless all went well; then what it held is moved aside.
+
+    Raises:
+        BackupError: there is no backup, a file of it cannot be had, or the target was not reached.
+        LedgerInconsistent: a restored log is damaged.
+    """
+    refuse_root()
+    if (into / "postmaster.pid").exists() and _runs(into):
+        raise BackupError(f"PostgreSQL is running in {into}.", todo="Stop it, and Patroni, first.")
+    if target.more_wal is not None and not os.access(target.more_wal, os.R_OK | os.X_OK):
+        raise BackupError(f"The folder {target.more_wal} cannot be read.")
+    into.parent.mkdir(parents=True, exist_ok=True)
+    with (
+        open_archives(location) as archives,
+        tempfile.TemporaryDirectory(prefix=".restoring-", dir=into.parent) as scratch,
+    ):
+        archive, backup = _choose(archives, location, target)
+        later = (
+            [] if target.time is None else _last_signed(archive, backup, Path(scratch), target, database, say)
+        )
+        say(f"Restoring the backup {backup.label} and replaying its WAL.")
+        folder = Path(scratch) / "data"
+
+        def attempt(timeline: int | None) -> tuple[dict[str, int], dict[bytes, str]]:
+            with _replayed(archive, backup, folder, replace(target, timeline=timeline), database) as session:
+                with database_logs(session) as found:
+                    sizes, missing = logs.check_all(found), logs.missing(found, later)
+                raise_fence(session, list(missing))
+            return sizes, missing
+
+        # The newest timeline may be that of an earlier restore, which left out what is wanted now. So a time
+        # is first looked for on the backup's own timeline, which only a failover ends.
+        guess = backup.timeline if target.time is not None and target.timeline is None else 0
+        try:
+            sizes, missing = attempt(guess or target.timeline)
+        except TargetNotReached:
+            if not guess or archive.newest_segment(None).startswith(f"{guess:08X}"):
+                raise
+            shutil.rmtree(folder)
+            sizes, missing = attempt(None)
+        previous = None
+        if into.exists() and any(into.iterdir()):
+            previous = into.rename(f"{into}.before-{datetime.now(UTC):%Y%m%dT%H%M%SZ}")
+        folder.rename(into)
+    return Restored(backup, sizes, list(missing.values()), previous)
+
+
+def verify(
+    archive: Archive, backup: Backup, scratch: Path, database: str, signed: Sequence[bytes] = ()
+) -> dict[str, int]:
+    """Restore a backup with all WAL since into a folder below `scratch`, check every log, and delete the copy.
+
+    Args:
+        archive: where it is.
+        backup: which.
+        scratch: a folder with room for the database.
+        database: its name.
+        signed: checkpoints that the copy must contain.
+
+    Returns:
+        The number of entries of each log, by name.
+    """
+    refuse_root()
+    with (
+        tempfile.TemporaryDirectory(prefix=".verifying-", dir=scratch) as folder,
+        _replayed(archive, backup, Path(folder) / "data", Target(), database) as session,
+        database_logs(session) as found,
+    ):
+        logs.require(found, signed, f"The backup {backup.label} lacks what was signed before it was made.")
+        return logs.check_all(found)
+
+
+def refuse_root() -> None:
+    """PostgreSQL refuses to run as root, and could not read root's files."""
+    if os.geteuid() == 0:
+        raise BackupError(
+            "This command cannot run as root.", todo="Run it as PostgreSQL's user: runuser -u postgres -- ..."
+        )
+
+
+@contextmanager
+def _replayed(
+    archive: Archive, backup: Backup, folder: Path, target: Target, database: str
+) -> Iterator[Session]:
+    try:
+        with replayed(archive, backup, folder, target, database) as session:
+            yield session
+    except psycopg.Error as error:
+        why = f"PostgreSQL reports {type(error).__name__}."
+        raise BackupError(f"The database in the backup {backup.label} cannot be read.", why=why) from None
+
+
+def _choose(archives: Iterator[Archive], location: Location, target: Target) -> tuple[Archive, Backup]:
+    time = target.time
+    for archive in archives:
+        usable = [
+            each
+            for each in archive.backups()
+            if (time is None or each.finished <= time) and each.timeline <= (target.timeline or each.timeline)
+        ]
+        if usable:
+            return archive, usable[-1]
+        if time is None:  # an older archive ends where this one begins, so it would lack the newest entries
+            break
+    raise BackupError(
+        f"There is no backup in {location}" + ("." if time is None else f" from before {time:%FT%TZ}."),
+        todo="See `zkp backups list`. Backups from before an upgrade to pgBackRest need --to-time.",
+    )
+
+
+def _last_signed(
+    archive: Archive,
+    chosen: Backup,
+    scratch: Path,
+    target: Target,
+    database: str,
+    say: Callable[[str], object],
+) -> list[bytes]:
+    """The newest checkpoints in the archive, which a restore to an earlier time must never contradict."""
+    say("Reading what was signed after that time.")
+    backups = archive.backups()
+    ends: dict[Backup, int | None] = {
+        [each for each in backups if each.timeline == chosen.timeline][-1]: chosen.timeline,
+        backups[-1]: None,
+    }
+    notes = []
+    for backup, timeline in ends.items():
+        end = Target(None, target.more_wal, timeline)
+        try:
+            with (
+                tempfile.TemporaryDirectory(dir=scratch) as folder,
+                _replayed(archive, backup, Path(folder) / "data", end, database) as session,
+                database_logs(session) as found,
+            ):
+                notes += logs.heads(found)
+        except ZkpError as error:  # damage after the target is a usual reason for naming one
+            say(f"That is unknown. {error.what} {error.why}")
+    return notes
+
+
+def _runs(data: Path) -> bool:
+    """Whether the process named in the lock file works in this folder; after a crash its id may be reused."""
+    pid = (data / "postmaster.pid").read_text().partition("\n")[0].lstrip("-")
+    try:
+        return Path(f"/proc/{pid}/cwd").samefile(data)
+    except OSError:
+        return False

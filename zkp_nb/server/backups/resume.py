@@ -1,0 +1,105 @@
+"""Decides whether restored logs may sign again."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from zkp_nb.errors import LedgerInconsistent
+from zkp_nb.server.backups import logs, single
+from zkp_nb.server.backups.config import BackupError
+from zkp_nb.server.logs import log
+from zkp_nb.server.settings import Settings
+
+if TYPE_CHECKING:
+    from zkp_nb.server.cluster.coordination import Coordination
+    from zkp_nb.server.cluster.postgres import Pool
+
+
+def read_checkpoint(path: Path) -> bytes:
+    """The signed checkpoint in a file, which is one or is a receipt."""
+    content = path.read_bytes()
+    with suppress(ValueError, TypeError, KeyError, AttributeError):
+        content = json.loads(content)["checkpoint"].encode()
+    if "\n\n— ".encode() not in content:
+        raise BackupError(f"{path} is neither a signed checkpoint nor a receipt in JSON.")
+    return content
+
+
+def resume(settings: Settings, notes: Sequence[bytes], unchecked: bool) -> bool:
+    """Let restored logs sign again, if they contain `notes` and whatever else is known to have been signed.
+
+    Args:
+        settings: of a node.
+        notes: the newest checkpoints that anybody holds.
+        unchecked: also where there is no checkpoint to compare a log with.
+
+    Returns:
+        False where nothing was held back.
+
+    Raises:
+        LedgerInconsistent: entries are missing.
+        BackupError: a log has no checkpoint to compare it with.
+    """
+    if settings.database.engine == "sqlite":
+        data = settings.server.data_folder.absolute()
+        if not single.is_fenced(data):
+            return False
+        with logs.folder_logs(data) as found:
+            _check(found, notes, [], unchecked)
+        single.lift_fence(data)
+        return True
+    from zkp_nb.server.cluster.coordination import Coordination
+    from zkp_nb.server.cluster.postgres import open_pool
+
+    with open_pool(settings) as pool:
+        return resume_cluster(pool, Coordination(settings.cluster), notes, unchecked)
+
+
+def resume_if_marked(pool: Pool, coordination: Coordination) -> None:
+    """At the start of a node: the high-water marks in etcd, if they survived, say all that was ever published."""
+    try:
+        if resume_cluster(pool, coordination, [], unchecked=False):
+            log("info", "the restored logs contain all that was signed")
+    except (BackupError, LedgerInconsistent) as error:
+        log("error", "the database was restored and signs nothing", why=str(error))
+
+
+def resume_cluster(pool: Pool, coordination: Coordination, notes: Sequence[bytes], unchecked: bool) -> bool:
+    """`resume` for a database, with the high-water marks that etcd holds."""
+    import psycopg
+
+    from zkp_nb.server.backups.database import database_logs, fence, lift_fence
+
+    try:
+        with pool.connection() as session:
+            if (lacking := fence(session)) is None:
+                return False
+            marks = [each.value for each in coordination.below("checkpoint")]
+            with database_logs(session) as found:
+                _check(found, [*notes, *marks], lacking, unchecked)
+            lift_fence(session)
+    except psycopg.Error as error:
+        raise BackupError("PostgreSQL does not answer.", why=f"{type(error).__name__}.") from None
+    return True
+
+
+def _check(
+    found: Sequence[logs.StoredLog], newest: Sequence[bytes], known: Sequence[bytes], unchecked: bool
+) -> None:
+    logs.require(
+        found,
+        [*newest, *known],
+        "Entries that were signed are missing, so signing again would fork the log.",
+        "Restore to a later time, or start a new log as the manual describes under Backups, Missing entries.",
+    )
+    alone = {each.key.name for each in found} - set(map(logs.origin, newest))
+    if alone and not unchecked:
+        raise BackupError(
+            f"Nothing shows that {', '.join(sorted(alone))} has all its entries.",
+            why="The high-water mark was lost.",
+            todo="Run `zkp backups resume` with the newest checkpoint or receipt that any reader holds.",
+        )
