@@ -149,6 +149,10 @@ def test_a_server_starts_on_its_old_folder(folder: str, stored: Path) -> None:
                 name: client.get(name).raise_for_status().json() for name in ("entries", "keys", "audit")
             }
             assert client.get("keys", headers=bearer(expected["revoked_key"])).status_code == 401
+        # Who submitted the old entries is taken from the audit log.
+        events = [each["event"] for each in expected["answers"]["audit"]["events"]]
+        audited = {each["index"]: each["subject"] for each in events if each["action"] == "entry appended"}
+        assert {each["index"]: each["submitter"] for each in answers["entries"]["entries"]} == audited != {}
         del answers["audit"]["events"][len(expected["answers"]["audit"]["events"]) :]  # Starting is an event.
         for name, answer in answers.items():
             assert holds(answer, expected["answers"][name]), name

@@ -122,8 +122,11 @@ class KnownLogs:
         with self._database.writing() as connection:
             self._trust(connection, key)
 
-    def observe(self, log: LogView) -> Checkpoint:
+    def observe(self, log: LogView, shown: bytes | None = None) -> Checkpoint:
         """Checks that a log is consistent with what was seen of it before. Unknown logs become known.
+
+        Args:
+            shown: a checkpoint that the log has just returned, which saves asking for one unless it is outdated.
 
         Returns:
             Its newest checkpoint, which is remembered from now on.
@@ -137,8 +140,10 @@ class KnownLogs:
         check_local_name(key)
         with self._database.writing() as connection:
             remembered = self._trust(connection, key)
-            # Fetched under the lock, so that no other process can have recorded a newer checkpoint.
-            shown = log.checkpoint()
+            seen = 0 if remembered is None else open_checkpoint(remembered, key).size
+            if shown is None or open_checkpoint(shown, key).size < seen:
+                # Fetched under the lock, so that no other process can have recorded a newer checkpoint.
+                shown = log.checkpoint()
             head = open_checkpoint(shown, key)
             conflict = None if remembered is None else _conflict(log, key, remembered, shown)
             if remembered is None or conflict is None:

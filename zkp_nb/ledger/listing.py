@@ -58,10 +58,11 @@ def listing(
             return [Unreadable(start, str(error))]
         half = count // 2  # Bisection needs few requests to a server.
         return listing(ledger, start, half, describe) + listing(ledger, start + half, count - half, describe)
-    return [_described(logged, describe) for logged in page]
+    return [described(logged, describe) for logged in page]
 
 
-def _described(logged: LoggedEntry, describe: Callable[[LoggedEntry], T]) -> T | Unreadable:
+def described(logged: LoggedEntry, describe: Callable[[LoggedEntry], T]) -> T | Unreadable:
+    """What `describe` returns, or `Unreadable` if the entry's statement or datasets cannot be parsed."""
     try:
         return describe(logged)
     except (UnreadableEntry, StatementError, TableError) as error:

@@ -16,10 +16,12 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from types import TracebackType
+from typing import Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.fsck import CheckReport, check_log
+from zkp_nb.ledger.lineage import lineage_of
 from zkp_nb.ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
 from zkp_nb.ledger.note import Checkpoint, open_checkpoint
 from zkp_nb.ledger.receipt import MAX_STEPS, Inclusion, NamedDataset, ProvenStep, ReceiptFile
@@ -28,6 +30,7 @@ from zkp_nb.ledger.records import (
     DatasetEntry,
     DatasetRecord,
     ProofEntry,
+    UnreadableEntry,
     parse_leaf,
     utc_now,
 )
@@ -36,6 +39,9 @@ from zkp_nb.ledger.store import LogReader, LogStore, StoredLeaf
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT
 
 AnyEntry = DatasetEntry | ProofEntry | AssertedEntry
+
+MAX_BATCH: Final = 256
+"""Most entries in one request to a server."""
 
 Verifier = Callable[[ProofEntry, Mapping[str, DatasetRecord]], None]
 """Verifies a proof entry, given the records of the datasets it names by id; raises `ProofRejected`."""
@@ -74,6 +80,21 @@ class LoggedEntry:
     entry: AnyEntry
     logged_at: str
     submitter: str = ""
+
+
+@dataclass(frozen=True)
+class Lineage:
+    """The entries about some datasets, their ancestors and their descendants.
+
+    Attributes:
+        entries: ascending.
+        unreadable: indices of those that this version cannot parse.
+        complete: false if there are more than a lineage holds.
+    """
+
+    entries: list[LoggedEntry]
+    unreadable: list[int]
+    complete: bool
 
 
 @dataclass(frozen=True)
@@ -220,6 +241,18 @@ class Ledger:
         """
         with self._store.reading() as reader:
             return [_logged(_leaf_at(reader, index)) for index in reader.naming(dataset, roles)]
+
+    def lineage(self, datasets: Sequence[str]) -> Lineage:
+        """The entries about these dataset ids, what they came from and what came from them, however old."""
+        entries, unreadable = [], []
+        with self._store.reading() as reader:
+            indices, complete = lineage_of(reader, datasets)
+            for index in indices:
+                try:
+                    entries.append(_logged(_leaf_at(reader, index)))
+                except UnreadableEntry:
+                    unreadable.append(index)
+        return Lineage(entries, unreadable, complete)
 
     def dataset(self, dataset: str) -> DatasetRecord:
         """The record of a dataset id; `LedgerError` where the log does not hold it."""

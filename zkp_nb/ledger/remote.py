@@ -13,6 +13,7 @@ import os
 import ssl
 import uuid
 from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
@@ -20,11 +21,12 @@ from pydantic import TypeAdapter
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ReceiptError
-from zkp_nb.ledger.http import Http, nonsense, safe_url
+from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
 from zkp_nb.ledger.known import KnownLogs
-from zkp_nb.ledger.log import AnyEntry, LoggedEntry, Verifier
+from zkp_nb.ledger.lineage import MAX_DATASETS
+from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
 from zkp_nb.ledger.merkle import leaf_hash, verify_inclusion
-from zkp_nb.ledger.note import Checkpoint, VerifierKey, decode_base64
+from zkp_nb.ledger.note import Checkpoint, VerifierKey, decode_base64, open_checkpoint
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import (
     DatasetEntry,
@@ -33,8 +35,10 @@ from zkp_nb.ledger.records import (
     ProofEntry,
     UnreadableEntry,
     canonical_json,
+    canonical_object,
     parsing_entry,
 )
+from zkp_nb.ledger.remote_records import RecordCache
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder
 
@@ -45,6 +49,8 @@ _CATCH_UP: Final = 5.0
 """Seconds for which a server may show less than before: of several nodes behind it, one may be late for a moment."""
 
 _PAGE: Final = 1000
+_BATCH_BYTES: Final = 2**20
+_JSON: Final = {"Content-Type": "application/json"}
 _ENTRY: Final[TypeAdapter[AnyEntry]] = TypeAdapter(Entry)
 
 
@@ -81,6 +87,9 @@ class RemoteLedger:
         self._known = known if known is not None else KnownLogs.open()
         self._verification_key = verification_key
         self._newest = 0
+        self._records = RecordCache()
+        self._appended: dict[bytes, int] = {}  # the last batch, by leaf hash
+        self._offered: dict[tuple[int, int | None], list[bytes]] = {}  # a consistency proof that came with it
         self._patience = patience
         try:
             shown = self._http.json("/api/v1/log")
@@ -127,30 +136,35 @@ class RemoteLedger:
             LedgerError: the server cannot be reached or refuses the entry.
             LedgerInconsistent: the log shrank, forked, or does not hold the entry where the server says.
         """
-        leaf = entry.leaf()
-        body: dict[str, Any] = {"entry": entry.model_dump(mode="json")}
-        if isinstance(entry, ProofEntry):
-            named = dict.fromkeys(each for ids in entry.named().values() for each in ids)
-            verifier(entry, {each: self.dataset(each) for each in named})
-            if self._verification_key is not None:
-                body["verification_key"] = base64.b64encode(self._verification_key()).decode()
-        accepted = self._http.json(
-            "/api/v1/entries",
-            method="POST",
-            content=canonical_json(body),
-            headers={"Content-Type": "application/json", "Idempotency-Key": uuid.uuid4().hex},
-        )
-        index = _integer(accepted.get("index"))
-        self._check_included(index, leaf)
-        return index
+        return self.extend([entry], verifier=verifier)[0]
 
     def extend(self, entries: Sequence[AnyEntry], *, verifier: Verifier) -> tuple[int, ...]:
-        """Append entries one after the other, each as `append` does. Returns their indices."""
-        return tuple(self.append(entry, verifier=verifier) for entry in entries)
+        """Append entries as `append` does, in as few requests as fit. Returns their indices.
+
+        An entry may name datasets that precede it. Each request is logged whole or not at all.
+        """
+        preceding: dict[str, DatasetRecord] = {}
+        batches: list[list[AnyEntry]] = []
+        room = 0
+        for entry in entries:
+            entry.leaf()  # refuses one that is too large
+            if isinstance(entry, DatasetEntry):
+                preceding[entry.record.id] = entry.record
+            elif isinstance(entry, ProofEntry):
+                named = dict.fromkeys(each for ids in entry.named().values() for each in ids)
+                verifier(entry, {each: preceding.get(each) or self.dataset(each) for each in named})
+            if len(entry.canonical()) > room or len(batches[-1]) == MAX_BATCH:
+                batches.append([])
+                room = _BATCH_BYTES
+            batches[-1].append(entry)
+            room -= len(entry.canonical())
+        return tuple(index for batch in batches for index in self._submit(batch))
 
     def index_of(self, entry: AnyEntry) -> int | None:
         """The index of exactly this entry; None if it is not in the log."""
         leaf = entry.leaf()
+        if (index := self._appended.get(leaf_hash(leaf))) is not None:
+            return index
         found = self._http.json(f"/api/v1/leaves/{leaf_hash(leaf).hex()}", missing=True)
         if not found:
             return None
@@ -179,17 +193,42 @@ class RemoteLedger:
         """
         return self._pages(f"/api/v1/datasets/{dataset}/entries", {"role": sorted(roles)}, 0, None)
 
+    def lineage(self, datasets: Sequence[str]) -> Lineage:
+        """The entries about these dataset ids, their ancestors and their descendants, as the server lists them."""
+        entries: dict[int, LoggedEntry] = {}
+        unreadable, complete = set[int](), True
+        for start in range(0, len(datasets), MAX_DATASETS):
+            part = datasets[start : start + MAX_DATASETS]
+            found = self._http.json("/api/v1/lineage", missing=True, params={"dataset": list(part)})
+            if not found:  # an older server: only what names them
+                entries |= {logged.index: logged for each in part for logged in self.find(each)}
+            for document in _list(found, "entries"):
+                try:
+                    logged = _logged(document)
+                    entries[logged.index] = logged
+                except UnreadableEntry:
+                    unreadable.add(_integer(document.get("index")))
+            unreadable.update(map(_integer, _list(found, "unreadable")))
+            complete &= found.get("complete") is True
+        self._records.note(each.entry for each in entries.values())
+        return Lineage([entries[index] for index in sorted(entries)], sorted(unreadable), complete)
+
     def dataset(self, dataset: str) -> DatasetRecord:
         """The record of a dataset id, checked against that id; `LedgerError` if the log does not hold it."""
+        if self._records.get(dataset) is None and len(wanted := self._records.to_fetch(dataset)) > 1:
+            listed = self._http.json("/api/v1/records", missing=True, params={"dataset": wanted})
+            for record in _list(listed, "records"):
+                with suppress(UnreadableEntry):  # reported if that one is asked for
+                    self._records.note([_dataset_entry(record)])
+        if (known := self._records.get(dataset)) is not None:
+            return known
         found = self._http.json(f"/api/v1/datasets/{dataset}", missing=True)
         if not found:
-            raise LedgerError(
-                f"The dataset {dataset[:12]} is not in this log.",
-                todo="Commit it to this ledger first, then try again.",
-            )
-        entry = _entry({"version": 1, "kind": "dataset", "record": found.get("record")})
+            raise UnknownDataset(dataset)
+        entry = _dataset_entry(found.get("record"))
         if not isinstance(entry, DatasetEntry) or entry.record.id != dataset:
             raise nonsense()
+        self._records.note([entry])
         return entry.record
 
     def checkpoint(self, size: int | None = None) -> bytes:
@@ -217,8 +256,10 @@ class RemoteLedger:
 
     def consistency(self, old: int, new: int | None = None) -> list[bytes]:
         """Proof that the log of `old` entries is a prefix of the log of `new` (the current size if None)."""
+        if (offered := self._offered.get((old, new))) is not None:
+            return offered
         query = {"old": old} if new is None else {"old": old, "new": new}
-        return _hashes(self._http.json("/api/v1/consistency", params=query))
+        return _hashes(self._http.json("/api/v1/consistency", params=query).get("hashes"))
 
     def receipt(self, index: int, *, verification_key: bytes | None = None) -> ReceiptFile:
         """The receipt of entry `index`, after it was verified against what is remembered of the log.
@@ -231,15 +272,70 @@ class RemoteLedger:
             LedgerError: there is no such entry, or the receipt does not hold.
             LedgerInconsistent: it is of another history than the one remembered.
         """
-        self._known.observe(self)
-        receipt = ReceiptFile.parse(self._http.content(f"/api/v1/receipts/{index}"))
+        try:
+            receipt = ReceiptFile.parse(self._http.content(f"/api/v1/receipts/{index}"))
+        except Refused as refusal:
+            if refusal.slug == "not-found":
+                self._known.observe(self)  # the log may have shrunk
+            raise
         if verification_key is not None:
             receipt = receipt.with_key(verification_key)
         receipt.verify_inclusion()
         if receipt.ledger_key != self.key or receipt.inclusion.index != index:
             raise ReceiptError("The server gave the receipt of another entry, or of another log.")
-        self._known.compare(receipt.checkpoint.encode(), self, vkey=self.key)
+        self._accept(receipt.checkpoint.encode())
         return receipt
+
+    def _submit(self, batch: Sequence[AnyEntry]) -> list[int]:
+        """Append a batch. The answer carries all proofs that the client needs, so it takes one request."""
+        seen = self._newest
+        listed = b"[" + b",".join(entry.canonical() for entry in batch) + b"]"
+        body = canonical_object({"entries": listed, "known_size": b"%d" % seen, **self._key_for(batch)})
+        try:
+            answer = self._http.json("/api/v1/batches", method="POST", content=body, headers=_JSON)
+        except Refused as refusal:
+            # An older server lacks the route, and any may be set to take only small bodies.
+            if refusal.slug not in ("not-found", "too-large"):
+                raise
+            return [self._submit_alone(entry) for entry in batch]
+        accepted, evidence = _list(answer, "entries"), answer.get("evidence")
+        inclusions = _list(evidence, "inclusions")
+        if not isinstance(evidence, dict) or not len(batch) == len(accepted) == len(inclusions):
+            raise nonsense()
+        note = str(evidence.get("checkpoint")).encode()
+        self._offered = {(seen, open_checkpoint(note, self._key).size): _hashes(evidence.get("consistency"))}
+        try:
+            head = self._accept(note)
+        finally:
+            self._offered = {}
+        indices = [_integer(each.get("index") if isinstance(each, dict) else None) for each in accepted]
+        for entry, index, proof in zip(batch, indices, inclusions, strict=True):
+            self._verify_inclusion(index, entry.leaf(), head, _hashes(proof))
+        self._appended = {leaf_hash(entry.leaf()): index for entry, index in zip(batch, indices, strict=True)}
+        self._records.note(batch)
+        return indices
+
+    def _submit_alone(self, entry: AnyEntry) -> int:
+        body = canonical_object({"entry": entry.canonical(), **self._key_for([entry])})
+        index = _integer(
+            self._http.json("/api/v1/entries", method="POST", content=body, headers=_JSON).get("index")
+        )
+        self._check_included(index, entry.leaf())
+        self._records.note([entry])
+        return index
+
+    def _key_for(self, entries: Sequence[AnyEntry]) -> dict[str, bytes]:
+        if self._verification_key is None or not any(isinstance(each, ProofEntry) for each in entries):
+            return {}
+        return {"verification_key": canonical_json(base64.b64encode(self._verification_key()).decode())}
+
+    def _accept(self, note: bytes) -> Checkpoint:
+        """Check a checkpoint that came with an answer against what is remembered."""
+        head = open_checkpoint(note, self._key)
+        if self._known.observe(self, note) != head:  # a later one was seen meanwhile
+            self._known.compare(note, self, vkey=self.key)
+        self._newest = max(self._newest, head.size)
+        return head
 
     def _checkpoint(self, query: Mapping[str, int]) -> tuple[bytes, Checkpoint]:
         note = self._http.content("/api/v1/checkpoint", params=query)
@@ -248,7 +344,10 @@ class RemoteLedger:
     def _check_included(self, index: int, leaf: bytes) -> None:
         head = self._known.observe(self)
         path = f"/api/v1/inclusion/{index}?size={head.size}"
-        proof = _hashes(self._http.json(path)) if 0 <= index < head.size else []
+        proof = _hashes(self._http.json(path).get("hashes")) if 0 <= index < head.size else []
+        self._verify_inclusion(index, leaf, head, proof)
+
+    def _verify_inclusion(self, index: int, leaf: bytes, head: Checkpoint, proof: Sequence[bytes]) -> None:
         try:
             verify_inclusion(index, head.size, leaf_hash(leaf), proof, head.root)
         except LedgerError as error:
@@ -265,9 +364,7 @@ class RemoteLedger:
         while cursor is not None and (limit is None or len(found) < limit):
             wanted = _PAGE if limit is None else min(_PAGE, limit - len(found))
             page = self._http.json(path, missing=True, params={**query, "start": cursor, "limit": wanted})
-            listed = page.get("entries", [])
-            if not isinstance(listed, list):
-                raise nonsense()
+            listed = _list(page, "entries")
             if page.get("unreadable"):
                 raise UnreadableEntry(why="The server's version cannot read it.")
             found += [_logged(each) for each in listed]
@@ -275,6 +372,7 @@ class RemoteLedger:
             if following is not None and _integer(following) <= cursor:
                 raise nonsense()
             cursor = following
+        self._records.note(each.entry for each in found)
         return found
 
 
@@ -303,14 +401,27 @@ def _pin(file: Path, url: str, vkey: str) -> None:
         raise LedgerInconsistent(
             f"The server {url} shows another log than before.",
             why=f"It was {str(pins[url]).partition('+')[0]} and is now {vkey.partition('+')[0]}.",
-            todo=f"Ask its operator why. To accept the new log, remove the server from {file}.",
+            todo=f"Ask its operator why. To accept the new log, remove the server from {file}."
+            " If your token is for another namespace than before, add /namespaces/NAME to the address.",
         )
 
 
 def _logged(document: object) -> LoggedEntry:
     if not isinstance(document, dict) or not isinstance(document.get("logged_at"), str):
         raise nonsense()
-    return LoggedEntry(_integer(document.get("index")), _entry(document.get("entry")), document["logged_at"])
+    index, submitter = _integer(document.get("index")), str(document.get("submitter") or "")
+    return LoggedEntry(index, _entry(document.get("entry")), document["logged_at"], submitter)
+
+
+def _dataset_entry(record: object) -> AnyEntry:
+    return _entry({"version": 1, "kind": "dataset", "record": record})
+
+
+def _list(document: object, name: str) -> list[Any]:
+    listed = document.get(name, []) if isinstance(document, dict) else None
+    if not isinstance(listed, list):
+        raise nonsense()
+    return listed
 
 
 def _entry(document: object) -> AnyEntry:
@@ -320,8 +431,7 @@ def _entry(document: object) -> AnyEntry:
         return _ENTRY.validate_json(canonical_json(document))
 
 
-def _hashes(document: Mapping[str, Any]) -> list[bytes]:
-    texts = document.get("hashes")
+def _hashes(texts: object) -> list[bytes]:
     if not isinstance(texts, Sequence) or not all(isinstance(each, str) for each in texts):
         raise nonsense()
     return [decode_base64(each, "a proof of the log") for each in texts]

@@ -457,6 +457,17 @@ class Project:
         """
         return self._vault.datasets_of(digest)
 
+    def newest_ids(self, limit: int) -> list[str]:
+        """Returns the ids of the datasets that this project committed last, in any session, the newest first.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> dataset = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.newest_ids(10) == [dataset.id]
+            True
+        """
+        return self._vault.newest(limit)
+
     def _dataset(self, record: DatasetRecord, seconds: float | None = None) -> Dataset:
         index = self._ledger.index_of(DatasetEntry(record=record))
         assert index is not None
@@ -753,7 +764,7 @@ class Project:
             self._tables.check_receipt_size(chain(*last.named().values()), last)
         self._gate.admit(entries)
         *_, index = self._ledger.extend(entries, verifier=self._verify)
-        if not self._dry:
+        if not self._dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
             self._logs.observe(self._ledger)
         return index
 

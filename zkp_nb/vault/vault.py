@@ -149,6 +149,14 @@ class Vault:
             ).fetchall()
         return [dataset for (dataset,) in rows]
 
+    def newest(self, limit: int) -> list[str]:
+        """Ids of the datasets that were committed last, the newest first."""
+        with self._database.reading() as connection:
+            rows = connection.execute(
+                "SELECT dataset FROM openings ORDER BY rowid DESC LIMIT ?", (limit,)
+            ).fetchall()
+        return [dataset for (dataset,) in rows]
+
     def location(self, dataset_id: str) -> str | None:
         """Where the data of a dataset lies; None where that was not said."""
         with self._database.reading() as connection:

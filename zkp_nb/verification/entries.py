@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Mapping
+from typing import Final
 
 from zkp_nb.errors import ProofRejected, SetupError, StatementError
 from zkp_nb.ledger.receipt import ReceiptFile, Written
-from zkp_nb.ledger.records import DatasetRecord, ProofEntry, Proven, TypeProof
+from zkp_nb.ledger.records import DatasetRecord, ProofEntry, Proven, TypeProof, canonical_json
 from zkp_nb.srs import srs_id_of
 from zkp_nb.statements.overflow import check_no_overflow
 from zkp_nb.statements.programs.usage import Properties
@@ -20,6 +22,11 @@ from zkp_nb.statements.statement import (
 from zkp_nb.statements.type_safety import assumption_text, check_results, coverage, type_statement
 from zkp_nb.verification.edges import ordered, read
 from zkp_nb.verifiers import Claim, Verifier, verify_all
+
+_MAX_REMEMBERED: Final = 100_000
+
+_logged_type_proofs: Final[set[bytes]] = set()
+"""Digests of the type proofs that `verify_entry` has accepted: later entries about a table carry the same ones."""
 
 
 def verify_entry(
@@ -47,7 +54,9 @@ def verify_entry(
     """
     if any(record.id != name for name, record in records.items()):
         raise StatementError("A dataset record does not hash to the id under which the statement names it.")
-    return _verify_entry(entry, records, verification_key, context, verifier)[0]
+    if len(_logged_type_proofs) > _MAX_REMEMBERED:
+        _logged_type_proofs.clear()
+    return _verify_entry(entry, records, verification_key, context, verifier, _logged_type_proofs)[0]
 
 
 def _verify_entry(
@@ -56,14 +65,14 @@ def _verify_entry(
     verification_key: bytes,
     context: str,
     verifier: Verifier,
+    verified: set[bytes],
     written: bytes = b"",
-    verified: list[TypeProof] | None = None,
 ) -> tuple[str, Properties]:
     """As `verify_entry`, for records whose ids were computed from them.
 
     Args:
+        verified: digests of the type proofs that need no second check; those of this entry are added.
         written: the statement's canonical JSON, where it is known.
-        verified: type proofs that need no second check; those of this entry are added.
 
     Returns:
         The sentence, and the column types that the entry assumes.
@@ -73,12 +82,11 @@ def _verify_entry(
     if any(record.srs_id != srs_id for record in records.values()):
         raise SetupError("A dataset was committed under another setup than the verification key at hand.")
     _verify_proofs(entry, statement, records, verification_key, context, verifier)
-    verified = [] if verified is None else verified
     for proof in entry.type_proofs:
         about_types = type_statement(proof, statement)
-        if proof not in verified:
+        if (digest := _digest(proof, srs_id, context, verifier)) not in verified:
             _verify_proofs(proof, about_types, records, verification_key, context, verifier)
-            verified.append(proof)
+            verified.add(digest)
     assumed = coverage(entry, statement, records).assumed
     if assumed and entry.version > 1:
         raise ProofRejected(
@@ -90,6 +98,11 @@ def _verify_entry(
     else:
         check_no_overflow(statement, records)
     return sentence_with_notes(statement, records), assumed
+
+
+def _digest(proof: TypeProof, srs_id: str, context: str, verifier: Verifier) -> bytes:
+    """Covers all that the verification depends on: the proof's statement names its record by hash."""
+    return hashlib.sha256(canonical_json([proof.model_dump(mode="json"), srs_id, context, verifier])).digest()
 
 
 def _verify_proofs(
@@ -131,11 +144,11 @@ def verify_steps(
     verifier: Verifier,
 ) -> tuple[str, tuple[str, ...]]:
     """Checks the proofs of the steps and of the entry; returns their sentences, and their assumptions."""
-    sentences, assumed, verified = [], Properties(), list[TypeProof]()
+    sentences, assumed, verified = [], Properties(), set[bytes]()
     for entry in document.entries:
         assert isinstance(entry, ProofEntry)
         canonical = written.statement if entry is document.entry else b""
-        sentence, own = _verify_entry(entry, records, key, document.ledger_id, verifier, canonical, verified)
+        sentence, own = _verify_entry(entry, records, key, document.ledger_id, verifier, verified, canonical)
         sentences.append(sentence)
         assumed |= own
     names = names_of(records)

@@ -9,7 +9,8 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, Literal
 
-from zkp_nb.ledger.listing import Unreadable, listing
+from zkp_nb.ledger.lineage import MAX_DATASETS
+from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
 from zkp_nb.statements.exactness import Chain, parts_of
@@ -28,7 +29,7 @@ State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]
 _BEST_FIRST: Final = ("proven", "weak", "asserted")
 
 MAX_ENTRIES: Final = 500
-"""The newest entries of the ledger that a graph shows."""
+"""The newest entries of the ledger that the graph of a project shows, beside the lineage of its own tables."""
 
 
 @dataclass(frozen=True)
@@ -77,18 +78,25 @@ class Node:
 
 @dataclass(frozen=True)
 class Graph:
-    """Nodes in the order of the log, and how many entries are left out because this version cannot read them."""
+    """Nodes in the order of the log.
+
+    Attributes:
+        unreadable: how many entries are left out because this version cannot read them.
+        complete: false if others are left out because there are too many.
+    """
 
     nodes: tuple[Node, ...]
     unreadable: int = 0
+    complete: bool = True
 
     @property
     def note(self) -> str:
         """What is missing from the graph; empty if nothing is."""
-        if not self.unreadable:
-            return ""
-        entries = "1 entry" if self.unreadable == 1 else f"{self.unreadable:,} entries"
-        return f"Not shown: {entries} that this version cannot read; see zkp log."
+        notes = [] if self.complete else ["Only a part of the log is shown; see zkp log."]
+        if self.unreadable:
+            entries = "1 entry" if self.unreadable == 1 else f"{self.unreadable:,} entries"
+            notes.append(f"Not shown: {entries} that this version cannot read; see zkp log.")
+        return " ".join(notes)
 
     @property
     def edges(self) -> tuple[tuple[int, int], ...]:
@@ -125,7 +133,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         names.update(names_of(spoken_of))
         return logged.index, entry, sentence
 
-    found = listing(ledger, max(0, ledger.size - MAX_ENTRIES), MAX_ENTRIES, read)
+    logged, complete = _entries(project, about)
+    found = [each if isinstance(each, Unreadable) else described(each, read) for each in logged]
     entries = [each for each in found if isinstance(each, tuple)]
     steps: dict[str, tuple[int | None, State, str, tuple[str, ...], str]] = {}
     facts: dict[str, list[str]] = {}
@@ -183,7 +192,24 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         )
     nodes += _on_the_way(versions, {node.id for node in nodes})
     unreadable = sum(isinstance(each, Unreadable) for each in found)
-    return Graph(tuple(nodes if about is None else _around(nodes, about)), unreadable)
+    return Graph(tuple(nodes if about is None else _around(nodes, about)), unreadable, complete)
+
+
+def _entries(project: Project, about: str | None) -> tuple[list[LoggedEntry | Unreadable], bool]:
+    """The entries to draw, ascending, and whether they are all. In a shared log, the newest may be a colleague's."""
+    ledger = project.ledger
+    newest: list[LoggedEntry | Unreadable] = []
+    if about is None:
+        start = max(0, ledger.size - MAX_ENTRIES)
+        newest = listing(ledger, start, MAX_ENTRIES, lambda logged: logged)
+        if not start:
+            return newest, True
+    lineage = ledger.lineage([about] if about else project.newest_ids(MAX_DATASETS))
+    found = {each.index: each for each in newest}
+    found |= {each.index: each for each in lineage.entries}
+    found |= {index: Unreadable(index, "") for index in lineage.unreadable}
+    complete = lineage.complete if about else len(found) == start + MAX_ENTRIES
+    return [found[index] for index in sorted(found)], complete
 
 
 def columns_of(record: DatasetRecord) -> tuple[tuple[str, str], ...]:

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Annotated, Final, Literal
 
 from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import Response
-from pydantic import BaseModel
+from pydantic import BaseModel, Field
 
+from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, listing
-from zkp_nb.ledger.log import LoggedEntry
-from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, Entry, ProofEntry
+from zkp_nb.ledger.log import LoggedEntry, UnknownDataset
+from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, Entry, ProofEntry, UnreadableEntry
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.http import (
     FRESH,
@@ -36,6 +38,9 @@ Index = Annotated[int, Path(ge=0, le=2**53 - 1)]
 Hex32 = Annotated[str, Path(pattern=r"^[0-9a-f]{64}$")]
 Start = Annotated[int, Query(ge=0, le=2**53 - 1, description="Index of the first entry: the cursor.")]
 Limit = Annotated[int, Query(ge=1, le=MAX_PAGE)]
+DatasetIds = Annotated[
+    list[Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]], Query(min_length=1, max_length=MAX_DATASETS)
+]
 EntryKind = Literal["dataset", "proof", "asserted"]
 EntryRole = Literal["dataset", "inputs", "outputs", "witnesses"]
 
@@ -58,6 +63,20 @@ class PageDocument(BaseModel):
     entries: list[EntryDocument]
     next: int | None
     unreadable: list[int]
+
+
+class LineageDocument(BaseModel):
+    """Entries in order, with `unreadable` as in a page. `complete` is false if distant ones are left out."""
+
+    entries: list[EntryDocument]
+    unreadable: list[int]
+    complete: bool
+
+
+class RecordList(BaseModel):
+    """The records of those datasets that the log holds."""
+
+    records: list[DatasetRecord]
 
 
 class DatasetDocument(BaseModel):
@@ -164,6 +183,18 @@ async def get_history(
     return answer_json(
         request, await node.work(_history, caller.namespace, dataset_id, role or [], start, limit)
     )
+
+
+@router.get("/records", response_model=RecordList, responses=responses(), operation_id="listRecords")
+async def list_records(request: Request, caller: Reader, dataset: DatasetIds) -> Response:
+    """The records of several datasets."""
+    return answer_json(request, await node_of(request).work(_records, caller.namespace, dataset))
+
+
+@router.get("/lineage", response_model=LineageDocument, responses=responses(), operation_id="getLineage")
+async def get_lineage(request: Request, caller: Reader, dataset: DatasetIds) -> Response:
+    """The entries about these datasets, what they came from and what came from them."""
+    return answer_json(request, await node_of(request).work(_lineage, caller.namespace, dataset))
 
 
 @router.get(
@@ -279,6 +310,20 @@ def _dataset(namespace: Namespace, dataset: str) -> DatasetDocument:
     if not indices:
         raise Problem("not-found", "The log holds no dataset with this id.")
     return DatasetDocument(id=dataset, index=indices[0], record=namespace.ledger.dataset(dataset))
+
+
+def _records(namespace: Namespace, datasets: list[str]) -> RecordList:
+    records = []
+    for dataset in dict.fromkeys(datasets):
+        with suppress(UnknownDataset, UnreadableEntry):  # asking for it alone gives the reason
+            records.append(namespace.ledger.dataset(dataset))
+    return RecordList(records=records)
+
+
+def _lineage(namespace: Namespace, datasets: list[str]) -> LineageDocument:
+    found = namespace.ledger.lineage(datasets)
+    entries = _with_submitters(namespace, [_document(each) for each in found.entries])
+    return LineageDocument(entries=entries, unreadable=found.unreadable, complete=found.complete)
 
 
 def _receipt(cache: Cache, namespace: Namespace, index: int) -> bytes:

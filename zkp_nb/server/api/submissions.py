@@ -12,10 +12,10 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from zkp_nb.errors import LedgerError, SetupError
-from zkp_nb.ledger.log import AnyEntry, UnknownDataset
+from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, UnknownDataset
 from zkp_nb.ledger.merkle import leaf_hash
 from zkp_nb.ledger.note import NoteError, decode_base64
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, Entry, first_complaint
+from zkp_nb.ledger.records import DatasetEntry, Entry, ProofEntry, first_complaint
 from zkp_nb.server.http import IdempotencyKey, Submitter, node_of, once, read_body
 from zkp_nb.server.namespaces import Access, Namespace
 from zkp_nb.server.node import Node
@@ -23,9 +23,6 @@ from zkp_nb.server.problems import Problem, Responses, responses
 from zkp_nb.srs import srs_id_of
 
 router = APIRouter(prefix="/api/v1", tags=["entries"])
-
-MAX_BATCH: Final = 256
-"""Most entries in one request."""
 
 MAX_VERIFICATION_KEY: Final = 65_536
 """Longest verification key that is kept, in bytes."""
@@ -179,7 +176,7 @@ async def _append(
     if namespace is node.namespaces.home:
         node.metrics.log_size.set(namespace.sequencer.size)
     # A key that belongs to nothing in the log is not kept.
-    if key is not None and not all(isinstance(each, AssertedEntry) for each in new):
+    if key is not None and any(_uses(each, key) for each in new):
         await node.work(namespace.state.put_verification_key, key)
     return [
         Accepted(index=placed.index, leaf_hash=leaf_hash(entry.leaf()).hex(), new=placed.new)
@@ -187,9 +184,16 @@ async def _append(
     ]
 
 
+def _uses(entry: AnyEntry, key: bytes) -> bool:
+    """Whether this is the key of an entry's setup. For a proof, its verification shows that."""
+    if isinstance(entry, DatasetEntry):
+        return entry.record.srs_id == srs_id_of(key)
+    return isinstance(entry, ProofEntry)
+
+
 def _verify(node: Node, namespace: Namespace, entries: Sequence[AnyEntry], key: bytes | None) -> None:
-    setups = {each.record.srs_id for each in entries if isinstance(each, DatasetEntry)}
-    if key is not None and setups - {srs_id_of(key)}:
+    records = any(isinstance(each, DatasetEntry) for each in entries)
+    if key is not None and records and not any(_uses(each, key) for each in entries):
         raise SetupError("The verification key is not that of the setup which the record names.")
     try:
         namespace.ledger.verify_all(entries, verifier=partial(node.check_proof, namespace, key))
