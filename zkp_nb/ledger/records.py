@@ -7,18 +7,12 @@ statement names; what it claims is left to the verifier.
 
 from __future__ import annotations
 
-import hashlib
-import json
-import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from datetime import UTC, datetime
 from functools import cached_property, lru_cache
-from typing import Annotated, Any, Final, Literal, Self, TypeAlias, TypeVar
+from typing import Annotated, Any, Final, Literal, Self, TypeAlias
 
-import rfc8785
 from pydantic import (
-    BaseModel,
     ConfigDict,
     Field,
     JsonValue,
@@ -29,8 +23,19 @@ from pydantic import (
 )
 
 from zkp_nb.errors import LedgerError
+from zkp_nb.ledger.canonical import SAFE_INTEGER as SAFE_INTEGER
+from zkp_nb.ledger.canonical import canonical_json as canonical_json
+from zkp_nb.ledger.canonical import canonical_object as canonical_object
+from zkp_nb.ledger.canonical import is_canonical_json_of as is_canonical_json_of
+from zkp_nb.ledger.documents import Document as Document
+from zkp_nb.ledger.documents import Frozen as Frozen
+from zkp_nb.ledger.documents import check_hex32 as check_hex32
+from zkp_nb.ledger.documents import check_time as check_time
+from zkp_nb.ledger.documents import first_complaint as first_complaint
+from zkp_nb.ledger.documents import is_printable as is_printable
+from zkp_nb.ledger.documents import sha256_hex as sha256_hex
+from zkp_nb.ledger.documents import utc_now as utc_now
 from zkp_nb.ledger.note import NoteError, decode_base64
-from zkp_nb.util.text import UNPRINTABLE
 
 MAX_LEAF_BYTES: Final = 65_535
 """Longest leaf: the length prefix of a leaf in c2sp.org/tlog-tiles has 16 bits."""
@@ -44,160 +49,12 @@ ROLES: Final = ("inputs", "outputs", "witnesses")
 MAX_NAME: Final = 200
 """Longest name of a dataset, in characters."""
 
-SAFE_INTEGER: Final = 2**53 - 1
-"""Largest integer that every JSON reader takes back as it was; larger ones are decimal text."""
-
-_TIME: Final = "%Y-%m-%dT%H:%M:%SZ"
-_TIME_FORM: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-9]{2}:[0-9]{2}Z")
-_HEX32 = re.compile(r"[0-9a-f]{64}")
-
-Model = TypeVar("Model", bound=BaseModel)
-
 
 class UnreadableEntry(LedgerError):
     """An entry of a log is not of a form that this version knows."""
 
     def __init__(self, what: str = "An entry of the log cannot be read.", *, why: str = "") -> None:
         super().__init__(what, why=why, todo="A newer version may have written it: upgrade zkp-nb.")
-
-
-def is_printable(text: str) -> bool:
-    """Like `str.isprintable`, but independent of the interpreter's Unicode version: unassigned code points pass."""
-    return UNPRINTABLE.search(text) is None
-
-
-def canonical_json(document: Any) -> bytes:
-    """RFC 8785 bytes of a JSON document.
-
-    Raises:
-        LedgerError: it holds something that JSON cannot carry unchanged (NaN, an integer beyond 2^53 - 1,
-            half a surrogate pair).
-    """
-    try:
-        if type(document) is str or _is_plain(document):
-            return _PLAIN_JSON.encode(document).encode()
-        data = rfc8785.dumps(document)
-        if not _has_unsafe_float(document):
-            return data
-    except (rfc8785.CanonicalizationError, ValueError, RecursionError):
-        # ValueError: half a surrogate pair, or an integer of more digits than Python writes.
-        pass
-    raise LedgerError(
-        "The document cannot be written as canonical JSON.",
-        why="It holds a number or a text that JSON does not carry unchanged.",
-        todo="Write integers beyond 2^53 - 1 as text, and leave out NaN and infinities.",
-    )
-
-
-def is_canonical_json_of(data: bytes, document: Any) -> bool:
-    """Whether these bytes, known to be canonical JSON, are the document's RFC 8785 bytes."""
-    # What the plain encoder writes is JSON of the document; if it is canonical, it is the document's canonical form.
-    return _PLAIN_JSON.encode(document).encode() == data or canonical_json(document) == data
-
-
-def canonical_object(members: Mapping[str, bytes]) -> bytes:
-    """RFC 8785 bytes of an object, from those of its members; the names are of ASCII."""
-    written = (canonical_json(name) + b":" + members[name] for name in sorted(members))
-    return b"{" + b",".join(written) + b"}"
-
-
-_PLAIN_JSON: Final = json.JSONEncoder(
-    ensure_ascii=False, check_circular=False, sort_keys=True, separators=(",", ":")
-)
-
-
-def _is_plain(document: Any) -> bool:
-    """Whether the standard library's encoder, which is ten times as fast, gives the same bytes. That needs
-    no floats, and keys that sort the same by code points and by UTF-16 units.
-    """
-    waiting: list[Iterable[Any]] = [(document,)]
-    keys: set[str] = set()
-    while waiting:
-        for value in waiting.pop():
-            kind = type(value)
-            if kind is str or kind is bool or value is None:
-                continue
-            if kind is int:
-                if not -SAFE_INTEGER <= value <= SAFE_INTEGER:
-                    return False
-            elif kind is list or kind is tuple:
-                waiting.append(value)
-            elif kind is dict:
-                if not keys.issuperset(value):
-                    if not all(type(key) is str and key.isascii() for key in value):
-                        return False
-                    keys.update(value)
-                waiting.append(value.values())
-            else:
-                return False
-    return True
-
-
-def _has_unsafe_float(document: Any) -> bool:
-    # From 2^53 to 10^21 a float is written as plain digits, which are read back as an integer out of range.
-    if isinstance(document, float):
-        return 2.0**53 <= abs(document) < 1e21
-    if isinstance(document, dict):
-        return any(map(_has_unsafe_float, document.values()))
-    return isinstance(document, list | tuple) and any(map(_has_unsafe_float, document))
-
-
-def sha256_hex(data: bytes) -> str:
-    """SHA-256 as 64 lower-case hexadecimal digits."""
-    return hashlib.sha256(data).hexdigest()
-
-
-def check_hex32(text: str, what: str) -> str:
-    """`text`, if it is 32 bytes in lower-case hexadecimal; else a `LedgerError` that names `what`."""
-    if not _HEX32.fullmatch(text):
-        raise LedgerError(f"{what} is not 64 lower-case hexadecimal digits.")
-    return text
-
-
-def check_time(text: str) -> str:
-    """`text`, if it is an RFC 3339 time in UTC with whole seconds; else a `LedgerError`."""
-    try:
-        # What `fromisoformat` accepts and how `strftime` pads years depend on the interpreter; the pattern does not.
-        exact = bool(_TIME_FORM.fullmatch(text) and datetime.fromisoformat(text))
-    except ValueError:
-        exact = False
-    if not exact:
-        raise LedgerError("A time is not written like 2026-11-23T20:00:00Z.")
-    return text
-
-
-def utc_now() -> str:
-    """The current time, in the format of all documents here."""
-    return datetime.now(UTC).strftime(_TIME)
-
-
-class Frozen(BaseModel):
-    """Base of documents and their parts: frozen, no unknown fields, no silent conversion.
-
-    Derived values are cached on the instance (`cached_property`), and are not carried over to modified
-    copies.
-    """
-
-    model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
-
-    def model_copy(self, *, update: Mapping[str, Any] | None = None, deep: bool = False) -> Self:
-        """A copy with other values in some fields, which are not validated."""
-        copied = super().model_copy(update=update, deep=deep)
-        for name in copied.__dict__.keys() - type(self).model_fields.keys():
-            del copied.__dict__[name]
-        return copied
-
-
-class Document(Frozen):
-    """Base of everything written here."""
-
-    def canonical(self) -> bytes:
-        """RFC 8785 bytes of the whole document."""
-        return self._canonical
-
-    @cached_property
-    def _canonical(self) -> bytes:
-        return canonical_json(self.model_dump(mode="json"))
 
 
 MADE_FOR_A_PROOF: Final = {"made for": "a proof"}
@@ -570,16 +427,6 @@ def parsing_entry() -> Iterator[None]:
         raise UnreadableEntry(why=first_complaint(error)) from None
     except LedgerError as error:
         raise UnreadableEntry(why=error.what) from None
-
-
-def first_complaint(error: ValidationError) -> str:
-    """The location and kind of a document's first validation error, without its content, which may be
-    secret or huge.
-    """
-    first = error.errors(include_input=False, include_url=False, include_context=False)[0]
-    where = ".".join(str(part)[:40] for part in first["loc"]) or "the document"
-    more = error.error_count() - 1
-    return f"At {where}: {first['msg']}" + (f" (and {more} more)." if more else ".")
 
 
 def _proof_bytes(encoded: str) -> bytes:
