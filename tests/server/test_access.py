@@ -24,6 +24,9 @@ pytestmark = pytest.mark.anyio
 
 ROLE_OF: tuple[tuple[str, str, tuple[str, ...]], ...] = (
     ("GET", "/api/v1/log", ("reader",)),
+    ("GET", f"/api/v1/records?dataset={'0' * 64}", ("reader",)),
+    ("GET", f"/api/v1/lineage?dataset={'0' * 64}", ("reader",)),
+    ("POST", "/api/v1/batches", ("submitter",)),
     ("GET", "/api/v1/checkpoint", ("reader",)),
     ("GET", "/api/v1/inclusion/0", ("reader",)),
     ("GET", "/api/v1/consistency?old=0", ("reader",)),

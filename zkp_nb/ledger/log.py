@@ -352,7 +352,11 @@ class Ledger:
     def _commit(self, submissions: Sequence[_Submission], submitters: Sequence[str]) -> list[Placed]:
         with self._store.writing() as writer:
             before, now = self._head(writer).size, utc_now()
-            indices = writer.indices_of([each.digest for each in submissions])
+            digests = [each.digest for each in submissions]
+            if submitters:  # a server's store; a user's own need not have its methods
+                indices = writer.indices_of(digests)
+            else:
+                indices = {each: at for each in digests if (at := writer.index_of(each)) is not None}
             places, added = list[Placed](), list[bytes]()
             for submission in submissions:
                 new = submission.digest not in indices

@@ -43,7 +43,7 @@ class LogReader(Protocol):
         """Index of the leaf with this hash, None where there is none."""
 
     def indices_of(self, leaf_hashes: Sequence[bytes]) -> dict[bytes, int]:
-        """Indices of those of these leaves that the log holds, by hash."""
+        """Indices of those of these leaves that the log holds, by hash. Only a server calls it."""
 
     def submitters(self, indices: Sequence[int]) -> dict[int, str]:
         """Who submitted these entries, by index; only after `LogWriter.prepare_submitters`."""
