@@ -81,6 +81,7 @@ nav:
       - Command line: command-line.md
   - Deployment:
       - Server: server.md
+      - Teams: teams.md
       - Cluster: cluster.md
       - Monitoring: monitoring.md
       - Operations: operations.md
