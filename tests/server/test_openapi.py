@@ -55,7 +55,8 @@ def test_every_operation_does_what_its_document_says(node: FastAPI, mode: Genera
     assert len(operations) == sum(len(item) for item in node.openapi()["paths"].values())
     for operation in operations:
         name = operation.definition.raw["operationId"]
-        if name == "submitBatch":  # Entries are slow to generate, and "submitEntry" has them. The deep run has both.
+        # Entries are slow to generate, and "submitEntry" has them too. The deep run covers both.
+        if name == "submitBatch":
             continue
         try:
             try_operation(operation, mode, [positive_data_acceptance] if name in MEANING_COUNTS else [])

@@ -47,6 +47,8 @@ async def known_query(request: Request) -> None:
     Raises:
         Problem: "invalid"; the sentence does not repeat what was sent.
     """
+    if not request.scope["query_string"]:
+        return
     described = request.app.openapi()["paths"][request.scope["route"].path_format]
     parameters = described[request.method.lower()].get("parameters", ())
     names = sorted(each["name"] for each in parameters if each["in"] == "query")
