@@ -1,0 +1,229 @@
+"""The Compose stack, run from its images. The tests build on each other; `.ci/jobs/containers` runs them."""
+
+import json
+import os
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import sys
+from pathlib import Path
+
+import httpx
+import pytest
+
+from tests.containers.stack import Stack, run, until
+
+ROOT = Path(__file__).parents[2]
+NODES = ("zkp-ledger-primary", "zkp-ledger-secondary-1", "zkp-ledger-secondary-2")
+POSTGRES = ("postgres-primary", "postgres-standby", "postgres-standby-2")
+SECRETS = {
+    "DB_PASSWORD": "it's a $ecret: 100% \\ @/",
+    "JWT_SECRET": "j" * 40,
+    "GRAFANA_ADMIN_PASSWORD": "grafana",
+}
+
+PROVE = """
+import sys, pandas as pd, zkp_nb as zkp
+url, token, name, prover = sys.argv[1:]
+zkp.connect(url, token, prover=prover)
+people = pd.DataFrame({"age": [12, 30, 45, 17, 71]})
+people.zkp.commit(name)
+people[people.age >= 18].zkp.prove(zkp.filter("age >= 18")).save("adults.zkp")
+assert zkp.verify("adults.zkp")
+"""
+
+
+@pytest.fixture(scope="module")
+def checkout(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("checkout")
+    for name in ("deploy.sh", "docker-compose.production.yml"):
+        shutil.copy(ROOT / name, folder)
+    shutil.copytree(ROOT / "config", folder / "config")
+    return folder
+
+
+@pytest.fixture(scope="module")
+def environment(checkout):
+    return {
+        "PATH": os.environ["PATH"],
+        "HOME": str(checkout),
+        "DOCKER_HOST": f"unix://{checkout}/no.sock",
+        **SECRETS,
+    }
+
+
+@pytest.fixture(scope="module")
+def stack(tmp_path_factory, checkout, environment):
+    stack = Stack(Path(os.environ["ZKP_NB_IMAGES"]), tmp_path_factory.mktemp("stack"))
+    try:
+        files = [checkout / "docker-compose.production.yml"]
+        stack.resolve(files, environment)
+        stack.resolve(files, environment | {"ZKP_PUBLIC_NAME": stack.addresses["nginx"]})
+        stack.execute("setup")
+        stack.start("etcd-1", "etcd-2", "etcd-3", "valkey", "nginx", *POSTGRES)
+        stack.start(*NODES)
+        yield stack
+    finally:
+        stack.close()
+
+
+class Client:
+    def __init__(self, stack, folder):
+        self.folder, self.authority = folder, folder / "authority.pem"
+        self.authority.write_text(stack.execute("setup", "zkp-container", "authority"))
+        (port,) = stack.services["nginx"]["ports"]
+        assert port["published"] == "443"
+        self.address = stack.addresses["nginx"], port["target"]
+        self.url = "https://{}:{}".format(*self.address)
+        roles = ("--role=reader", "--role=submitter", "--role=prover")
+        self.token = stack.execute(NODES[0], "zkp-container", "zkp", "token", "alice", *roles).strip()
+
+    def get(self, path):
+        """The answer's document, or None while there is none."""
+        tls = ssl.create_default_context(cafile=self.authority)
+        headers = {"Authorization": f"Bearer {self.token}"}
+        answer = httpx.get(self.url + path, headers=headers, verify=tls, trust_env=False, timeout=60)
+        return answer.json() if answer.is_success else None
+
+    def size(self):
+        return until(lambda: self.get("/api/cluster/status"), "no status")["checkpoint"]["size"]
+
+    def prove(self, name, prover="local"):
+        """Logs a table and a proof. The client keeps its checkpoints, so it would notice a fork."""
+        before = self.size()
+        variables = {"SSL_CERT_FILE": str(self.authority), "ZKP_NB_DATA": str(self.folder / "data")}
+        variables |= {
+            "ZKP_NB_CACHE": str(self.folder / "cache"),
+            "ZKP_NB_PROJECT": str(self.folder / "project"),
+        }
+        run(
+            sys.executable,
+            "-c",
+            PROVE,
+            self.url,
+            self.token,
+            name,
+            prover,
+            cwd=self.folder,
+            env=os.environ | variables,
+        )
+        assert self.size() >= before + 2
+
+
+@pytest.fixture(scope="module")
+def client(stack, tmp_path_factory):
+    return Client(stack, tmp_path_factory.mktemp("client"))
+
+
+def upstreams(stack):
+    text = (stack.folder / "tmp/nginx/etc/nginx.conf").read_text()
+    return sorted(
+        (int(port), int(weight)) for port, weight in re.findall(r"server \S+:(\d+) weight=(\d+)", text)
+    )
+
+
+def metric(stack, query):
+    url = f"http://{stack.addresses['prometheus']}:9091/api/v1/query"
+    return httpx.get(url, params={"query": query}, trust_env=False, timeout=60).json()["data"]["result"]
+
+
+def test_deploy_sh_stops_only_at_the_engine(checkout, environment, tmp_path):
+    if not shutil.which("docker"):
+        (tmp_path / "docker").symlink_to(shutil.which("false"))
+    environment = environment | {"PATH": f"{environment['PATH']}:{tmp_path}"}
+    done = subprocess.run([checkout / "deploy.sh"], env=environment, capture_output=True, text=True)
+    assert (done.returncode, done.stderr.partition(".")[0]) == (1, "Error: The Docker engine does not answer")
+
+
+def test_proofs_are_logged_through_nginx(stack, client):
+    until(lambda: upstreams(stack) == [(8080, 3), (8081, 2), (8082, 2)], "nginx does not find the nodes")
+    client.prove("first")
+    client.prove("second", "remote")
+    assert sorted(node["id"] for node in client.get("/api/cluster/status")["nodes"]) == list(NODES)
+    old = ssl.create_default_context(cafile=client.authority)
+    old.maximum_version = ssl.TLSVersion.TLSv1_2
+    with (
+        socket.create_connection(client.address) as connection,
+        pytest.raises(ssl.SSLError, match="PROTOCOL_VERSION"),
+    ):
+        old.wrap_socket(connection, server_hostname=client.address[0])
+
+
+def test_setup_again_changes_nothing(stack):
+    def files():
+        return {path: path.read_bytes() for path in stack.volume("").glob("secrets-*/*")}
+
+    before = files()
+    stack.execute("setup")
+    assert files() == before != {}
+    assert len(list(stack.volume("grafana-provisioning").rglob("*.json"))) == 5
+
+
+def test_one_more_service_is_one_more_node(stack, client, checkout, environment):
+    name = "zkp-ledger-secondary-3"
+    # The function of deploy.sh itself, without the step that needs an engine.
+    functions = (checkout / "deploy.sh").read_text().partition("\ncommand=")[0]
+    script = f"{functions}\nfind_compose; start() {{ :; }}; add_secondary"
+    run("bash", "-c", script, checkout / "deploy.sh", env=environment)
+    stack.resolve(sorted(checkout.glob("docker-compose.*.yml")), environment)
+    stack.start(name)
+    until(lambda: (8083, 2) in upstreams(stack), "nginx does not find the new node")
+    until(lambda: len(client.get("/api/cluster/status")["nodes"]) == 4, "the node is no member")
+    stack.execute(NODES[0], "zkp-container", "forget", name)
+    until(lambda: len(upstreams(stack)) == 3, "nginx keeps the removed node")
+    assert stack.stop(name) == [0]
+
+
+def test_everything_is_monitored_and_backed_up(stack):
+    stack.start("prometheus", "alertmanager")
+    wanted = {"ledger": "3", "patroni": "3", "etcd": "3", "backup": "3"}
+
+    def up():
+        return {each["metric"]["job"]: each["value"][1] for each in metric(stack, "sum by (job) (up)")}
+
+    until(lambda: up() == wanted, "Prometheus does not reach everything")
+    found = httpx.get(f"http://{stack.addresses['prometheus']}:9091/api/v1/alertmanagers", trust_env=False)
+    assert found.json()["data"]["activeAlertmanagers"] == [{"url": "http://alertmanager:9093/api/v2/alerts"}]
+    until(lambda: metric(stack, "zkp_backup_time_seconds > 0"), "no backup is made")
+    stack.stop("prometheus", "alertmanager")
+
+
+def test_the_database_fails_over(stack, client):
+    listed = stack.execute(POSTGRES[0], "patronictl", "-c", "/tmp/etc/patroni.yml", "list", "-f", "json")
+    (leader,) = (each["Member"] for each in json.loads(listed) if each["Role"] == "Leader")
+    size = client.size()
+    stack.kill(leader)
+    client.prove("third")
+    assert client.size() > size
+    stack.start(leader)
+
+
+def test_a_restore_with_another_password_keeps_the_log(stack, client, checkout, environment):
+    """The steps of `./deploy.sh restore`."""
+    size = client.size()
+    assert stack.stop(*NODES) == [0, 0, 0]
+    assert stack.stop(*POSTGRES) == [0, 0, 0]
+    stack.resolve([checkout / "docker-compose.production.yml"], environment | {"DB_PASSWORD": "another"})
+    stack.execute(POSTGRES[0], "zkp-container", "restore", "--restore-from=/opt/zkp-ledger/backups")
+    for name in POSTGRES[1:]:
+        stack.execute(name, "zkp-container", "set-aside")
+    stack.start(POSTGRES[0])
+    leads = stack.command(POSTGRES[0], "patronictl", "-c", "/tmp/etc/patroni.yml", "dsn")
+    until(
+        lambda: subprocess.run(leads, capture_output=True).returncode == 0,
+        "the restored server does not lead",
+    )
+    stack.start(*POSTGRES[1:], NODES[0])
+    assert client.size() == size
+    client.prove("fourth")
+
+
+def test_nothing_is_written_to_the_images_and_no_secret_to_the_logs(stack):
+    assert stack.written_to_images() == []
+    logs = "".join(path.read_text() for path in stack.folder.glob("*.log"))
+    generated = [path.read_text() for path in stack.volume("secrets-authority").glob("*_password")]
+    assert [
+        each for each in (SECRETS["DB_PASSWORD"], SECRETS["JWT_SECRET"], *generated) if each in logs
+    ] == []

@@ -1,0 +1,172 @@
+"""k8s/ on a real API server. Its controllers create the pods, which pass admission; no kubelet runs them."""
+
+import base64
+import contextlib
+import json
+import os
+import secrets
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import trustme
+from cryptography.hazmat.primitives.asymmetric import rsa
+
+from tests.containers.stack import run, until
+from zkp_nb.deploy import credentials
+from zkp_nb.deploy.containers import provisioning
+from zkp_nb.deploy.containers.context import Container
+
+ROOT = Path(__file__).parents[2]
+PORT = 6443
+"""The job has a network namespace of its own, so every port is free."""
+PASSWORD = "it's a $ecret: 100% \\ @/"
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    folder, token, authority = tmp_path_factory.mktemp("kubernetes"), secrets.token_hex(), trustme.CA()
+    authority.cert_pem.write_to_path(folder / "ca.crt")
+    authority.issue_cert("127.0.0.1").private_key_and_cert_chain_pem.write_to_path(folder / "server.pem")
+    (folder / "accounts.key").write_text(credentials.pem(rsa.generate_private_key(65537, 2048)))
+    (folder / "tokens.csv").write_text(f"{token},admin,admin,system:masters\n")
+    cluster = {"server": f"https://127.0.0.1:{PORT}", "certificate-authority": str(folder / "ca.crt")}
+    config = {
+        "clusters": [{"name": "test", "cluster": cluster}],
+        "users": [{"name": "test", "user": {"token": token}}],
+        "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
+        "current-context": "test",
+    }
+    (folder / "kubeconfig").write_text(json.dumps(config))
+    commands = [
+        [Path(os.environ["ZKP_NB_PROGRAMS"], "etcd"), "--data-dir=etcd"],
+        [
+            *("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--secure-port={PORT}"),
+            *("--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"),
+            *(
+                "--tls-cert-file=server.pem",
+                "--tls-private-key-file=server.pem",
+                "--token-auth-file=tokens.csv",
+            ),
+            *("--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key"),
+            *(
+                "--service-account-issuer=test",
+                "--authorization-mode=RBAC",
+                "--service-cluster-ip-range=10.96.0.0/24",
+            ),
+        ],
+        [
+            *(
+                "kube-controller-manager",
+                "--kubeconfig=kubeconfig",
+                "--leader-elect=false",
+                "--secure-port=0",
+            ),
+            "--controllers=deployment,replicaset,statefulset,job,serviceaccount,disruption,garbagecollector",
+        ],
+    ]
+    with contextlib.ExitStack() as stack:
+        log = stack.enter_context((folder / "log").open("w"))
+        for command in commands:
+            process = stack.enter_context(subprocess.Popen(command, cwd=folder, stdout=log, stderr=log))
+            stack.callback(process.kill)
+            if command[0] == "kube-apiserver":
+                until(lambda server=process: is_ready(folder, server), f"no API server: {folder}")
+        yield folder
+
+
+def environment(folder):
+    return {"PATH": os.environ["PATH"], "HOME": str(folder), "KUBECONFIG": str(folder / "kubeconfig")}
+
+
+def attempt(folder, *arguments):
+    command = ["kubectl", "--namespace=zkp-ledger", *map(str, arguments)]
+    return subprocess.run(command, env=environment(folder), capture_output=True, text=True)
+
+
+def is_ready(folder, server):
+    assert server.poll() is None, (folder / "log").read_text()[-2000:]
+    return attempt(folder, "get", "--raw=/readyz").returncode == 0
+
+
+def kubectl(folder, *arguments):
+    return run("kubectl", "--namespace=zkp-ledger", *arguments, env=environment(folder))
+
+
+def items(folder, *what):
+    return json.loads(kubectl(folder, "get", *what, "-o", "json"))["items"]
+
+
+def stored_secrets(folder):
+    return {each["metadata"]["name"]: each["data"] for each in items(folder, "secrets")}
+
+
+def test_all_pods_are_admitted_at_the_restricted_level(folder):
+    kubectl(folder, "apply", "--validate=strict", "--warnings-as-errors", "-f", ROOT / "k8s")
+    until(lambda: len(items(folder, "pods")) == 17, "some pods are not created")
+    assert "violates PodSecurity" in attempt(folder, "run", "unconfined", "--image=none").stderr
+    assert attempt(folder, "diff", "-f", ROOT / "k8s").returncode == 0
+
+
+def test_the_secondaries_scale_to_five(folder):
+    kubectl(folder, "scale", "deployment", "zkp-ledger-secondary", "--replicas=5")
+    until(
+        lambda: len(items(folder, "pods", "-l", "app.kubernetes.io/name=zkp-ledger-secondary")) == 5,
+        "no pods",
+    )
+
+    def covered():
+        return {each["metadata"]["name"]: each["status"]["expectedPods"] for each in items(folder, "pdb")}
+
+    until(lambda: covered() == {"zkp-ledger-nodes": 6, "postgres": 3, "etcd": 3, "nginx": 2}, "wrong budgets")
+
+
+def test_the_setup_job_may_create_every_secret_that_a_pod_needs(folder, monkeypatch):
+    (folder / "token").write_text(kubectl(folder, "create", "token", "setup"))
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+    monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(PORT))
+    kubectl(
+        folder,
+        "create",
+        "secret",
+        "generic",
+        "zkp-ledger-secrets",
+        "--from-literal=jwt-secret=the operator's",
+    )
+    with contextlib.closing(provisioning.KubernetesSecrets(folder)) as store:
+        assert provisioning.provide(store, "kubernetes")
+        assert provisioning.provide(store, "kubernetes") == []
+        assert store.read("secrets")["jwt-secret"] == "the operator's"
+    stored = stored_secrets(folder)
+    for pod in items(folder, "pods"):
+        assert {
+            each["secret"]["secretName"] for each in pod["spec"]["volumes"] if "secret" in each
+        } <= stored.keys()
+        for variable in pod["spec"]["containers"][0]["env"]:
+            source = variable.get("valueFrom", {}).get("secretKeyRef")
+            assert source is None or source.get("optional") or source["key"] in stored[source["name"]]
+
+
+def test_deploy_sh_applies_the_operators_secrets_and_registry(folder, tmp_path):
+    shutil.copy(ROOT / "deploy.sh", tmp_path)
+    for name in ("k8s", "config"):
+        shutil.copytree(ROOT / name, tmp_path / name)
+    given = {"DB_PASSWORD": PASSWORD, "JWT_SECRET": "j" * 40, "GRAFANA_ADMIN_PASSWORD": "grafana"}
+    given |= {
+        "ZKP_REGISTRY": "registry.example.org/team",
+        "ZKP_TAG": "1",
+        "ZKP_PUBLIC_NAME": "ledger.example.org",
+    }
+    run(tmp_path / "deploy.sh", "kubernetes", env=environment(folder) | given)
+    stored = stored_secrets(folder)
+    run(tmp_path / "deploy.sh", "kubernetes", env=environment(folder) | given)
+    assert stored_secrets(folder) == stored
+    url = base64.b64decode(stored["zkp-ledger-secrets"]["database-url"]).decode()
+    assert Container({"DATABASE_URL": url}).database_password() == PASSWORD
+    secondary = json.loads(kubectl(folder, "get", "deployment", "zkp-ledger-secondary", "-o", "json"))["spec"]
+    assert (
+        secondary["template"]["spec"]["containers"][0]["image"]
+        == "registry.example.org/team/zkp-dataset-ledger:1"
+    )
+    assert secondary["replicas"] == 5

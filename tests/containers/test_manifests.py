@@ -1,0 +1,227 @@
+"""The manifests agree with their source and with the node's settings. Nothing here needs an engine."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import trustme
+import yaml
+from cryptography import x509
+
+from zkp_nb.deploy.containers import compose, kubernetes, layout, manifests, nodes, provisioning, services
+from zkp_nb.deploy.containers.context import Container
+from zkp_nb.errors import ZkpError
+from zkp_nb.server.settings import Settings
+
+ROOT = Path(__file__).parents[2]
+COMPOSE = compose.document()["services"]
+KUBERNETES = {
+    (each["kind"], each["metadata"]["name"]): each for file in kubernetes.files().values() for each in file
+}
+SECRETS = {"DB_PASSWORD": "p@ss", "JWT_SECRET": "j" * 32, "GRAFANA_ADMIN_PASSWORD": "grafana"}
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux")
+
+
+def test_the_files_are_what_the_generator_writes():
+    paths = [ROOT / "docker-compose.production.yml", *(ROOT / "k8s").iterdir()]
+    found = {path.relative_to(ROOT).as_posix(): path.read_text("utf-8") for path in paths}
+    assert found == manifests.generated(), "run: python -m zkp_nb.deploy.containers.manifests"
+
+
+def test_every_container_is_confined():
+    for service in COMPOSE.values():
+        assert (service["read_only"], service["cap_drop"]) == (True, ["ALL"])
+        assert not service["user"].startswith("0")
+        assert all(
+            port.startswith("127.0.0.1:") or service is COMPOSE["nginx"] for port in service.get("ports", ())
+        )
+    for (kind, _), manifest in KUBERNETES.items():
+        if kind in ("Deployment", "StatefulSet"):
+            (container,) = manifest["spec"]["template"]["spec"]["containers"]
+            assert container["securityContext"]["readOnlyRootFilesystem"]
+            assert {"startupProbe", "readinessProbe", "livenessProbe"} <= container.keys()
+
+
+def test_only_nginx_takes_connections_from_anywhere():
+    policies = {name: each["spec"] for (kind, name), each in KUBERNETES.items() if kind == "NetworkPolicy"}
+    assert policies["default-deny"] == {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
+    assert [
+        name for name, spec in policies.items() for rule in spec.get("ingress", ()) if "from" not in rule
+    ] == ["nginx"]
+
+
+def container_of(root, platform, group, variables):
+    """A container with the mounts of its service."""
+    secrets = provisioning.Volumes(root / "secrets")
+    provisioning.provide(secrets, platform)
+    container = Container(variables, root)
+    container.path(layout.HOME).mkdir(parents=True)
+    container.path(layout.CERTS).symlink_to(root / "secrets" / group)
+    container.path(layout.PUBLIC).symlink_to(root / "secrets" / "tls")
+    container.path(layout.CONFIG).symlink_to(ROOT / "config")
+    return container
+
+
+def settings_of(container, monkeypatch):
+    variables = nodes.environment(container)
+    for name, value in variables.items():
+        monkeypatch.setenv(name, value)
+    return Settings.load(Path(variables["ZKP_CONFIG"]))
+
+
+@pytest.mark.parametrize("name", [name for name in COMPOSE if name.startswith("zkp-ledger-")])
+def test_a_node_on_compose_accepts_its_settings(name, tmp_path, monkeypatch):
+    variables = {key: SECRETS.get(key, value) for key, value in COMPOSE[name]["environment"].items() if value}
+    settings = settings_of(container_of(tmp_path, "compose", "node", variables), monkeypatch)
+    assert (settings.cluster.node_id, settings.database.engine) == (name, "postgresql")
+    assert settings.server.address == ("0.0.0.0", {"y": 8080, "1": 8081, "2": 8082}[name[-1]])
+    assert settings.database.hosts[:2] == ("postgres-primary:5432", "postgres-standby:5433")
+    assert settings.security.client_authority.is_file()
+    assert f":{settings.monitoring.prometheus_port}/health/ready" in COMPOSE[name]["healthcheck"]["test"][-1]
+
+
+@pytest.mark.parametrize("name", ["zkp-ledger-primary", "zkp-ledger-secondary"])
+def test_a_node_on_kubernetes_accepts_its_settings(name, tmp_path, monkeypatch):
+    (spec,) = KUBERNETES["Deployment", name]["spec"]["template"]["spec"]["containers"]
+    filled = SECRETS | {
+        "DATABASE_URL": "postgresql://zkp_ledger:p%40ss@postgres/zkp_ledger",
+        "ZKP_LEDGER_NODE_ID": "pod",
+    }
+    variables = {each["name"]: each.get("value") or filled.get(each["name"], "") for each in spec["env"]}
+    settings = settings_of(container_of(tmp_path, "kubernetes", "node", variables), monkeypatch)
+    assert settings.secrets.db_password.get_secret_value() == "p@ss"
+    ports = {each["name"]: each["containerPort"] for each in spec["ports"]}
+    assert ports == {"api": settings.server.address[1], "metrics": settings.monitoring.prometheus_port}
+    assert spec["readinessProbe"]["httpGet"] == {"path": "/health/ready", "port": ports["metrics"]}
+    assert spec["resources"] == {
+        "requests": {"memory": "2Gi", "cpu": "1000m"},
+        "limits": {"memory": "4Gi", "cpu": "2000m"},
+    }
+    assert settings.performance.max_memory_usage_mb < 4096
+    allowed = {
+        port["port"] for rule in KUBERNETES["NetworkPolicy", name]["spec"]["egress"] for port in rule["ports"]
+    }
+    called = (
+        *settings.database.hosts,
+        *settings.cluster.etcd_endpoints,
+        settings.security.rate_limit_storage,
+    )
+    for host, port in (re.search(r"([\w.-]+):(\d+)$", each).groups() for each in called):
+        assert int(port) in allowed
+        assert (
+            KUBERNETES["Service", host.partition(".")[2] or host]["spec"].get("clusterIP") == "None"
+            or "." not in host
+        )
+
+
+def test_the_image_alone_is_a_single_node(tmp_path, monkeypatch):
+    container = container_of(tmp_path, "compose", "node", {"JWT_SECRET": "j" * 32})
+    settings = settings_of(container, monkeypatch)
+    assert (settings.database.engine, settings.server.data_folder) == ("sqlite", container.path(layout.DATA))
+
+
+@pytest.mark.parametrize(
+    "url", ["postgresql://me:pw@elsewhere/db", "postgresql://postgres/db", "pw", "postgres://["]
+)
+def test_another_database_is_refused(url):
+    with pytest.raises(ZkpError, match="database-url"):
+        Container({"DATABASE_URL": url}).database_password()
+
+
+def test_nginx_has_the_announced_nodes(tmp_path):
+    container = container_of(tmp_path, "compose", "nginx", {"ZKP_PLATFORM": "compose"})
+    for number, name in enumerate(name for name in COMPOSE if name.startswith("zkp-ledger-")):
+        nodes.announce(Container(COMPOSE[name]["environment"], tmp_path), f"192.0.2.{number}")
+    services.nginx(container)
+    text = (container.etc / "nginx.conf").read_text()
+    assert sorted(re.findall(r":(\d+) weight=(\d)", text)) == [("8080", "3"), ("8081", "2"), ("8082", "2")]
+    assert f"listen {COMPOSE['nginx']['ports'][0].rpartition(':')[2]} ssl" in text
+
+
+@pytest.mark.parametrize("platform", ["compose", "kubernetes"])
+def test_the_members_of_etcd_have_their_names_in_their_certificate(platform, tmp_path):
+    container = container_of(tmp_path, platform, "etcd", {"ZKP_PLATFORM": platform, "ZKP_MEMBER": "etcd-1"})
+    services.etcd(container)
+    members = yaml.safe_load((container.etc / "etcd.yml").read_text())["initial-cluster"]
+    hosts = set(re.findall(r"//([\w.-]+):", members))
+    assert len(hosts) == 3
+    assert hosts <= names_in(container.secret("server.crt"))
+
+
+def names_in(text):
+    extensions = x509.load_pem_x509_certificate(text.encode()).extensions
+    return set(
+        extensions.get_extension_for_class(x509.SubjectAlternativeName).value.get_values_for_type(
+            x509.DNSName
+        )
+    )
+
+
+def test_secrets_are_made_once_and_certificates_follow_the_name(tmp_path, monkeypatch):
+    store = provisioning.Volumes(tmp_path)
+    assert set(provisioning.provide(store, "compose")) == set(layout.GROUPS)
+    key = store.read("node")["log_signing_key"]
+    assert [group for group in layout.GROUPS if key in store.read(group).values()] == ["authority", "node"]
+    assert provisioning.provide(store, "compose") == []
+    assert provisioning.provide(store, "compose", "ledger.example.org") == ["tls"]
+    assert "ledger.example.org" in names_in(store.read("tls")["tls.crt"])
+    with pytest.raises(ZkpError, match="no host name"):
+        provisioning.provide(store, "compose", "https://ledger.example.org")
+    monkeypatch.setattr(provisioning, "RENEW_WITHIN", provisioning.RENEW_WITHIN * 100)
+    assert set(provisioning.provide(store, "compose")) == set(layout.GROUPS) - {"authority"}
+    assert store.read("node")["log_signing_key"] == key
+    shutil.rmtree(tmp_path / "authority")
+    with pytest.raises(ZkpError, match="signs the log"):
+        provisioning.provide(store, "compose")
+
+
+def test_exported_secrets_move_to_a_new_server_only(tmp_path):
+    old, new, used = (provisioning.Volumes(tmp_path / name) for name in ("old", "new", "used"))
+    for store in (old, used):
+        provisioning.provide(store, "compose")
+    exported = json.loads(json.dumps(old.read("authority")))
+    provisioning.import_authority(new, exported)
+    provisioning.provide(new, "compose")
+    assert new.read("node")["log_signing_key"] == old.read("node")["log_signing_key"]
+    with pytest.raises(ZkpError, match="already has other secrets"):
+        provisioning.import_authority(used, exported)
+    with pytest.raises(ZkpError, match="not the output"):
+        provisioning.import_authority(new, {"authority": ""})
+
+
+def test_the_operators_certificate_is_checked_and_kept(tmp_path):
+    store, (own, other) = (
+        provisioning.Volumes(tmp_path),
+        (trustme.CA().issue_cert(name) for name in ("a.test", "b.test")),
+    )
+    chain = own.cert_chain_pems[0].bytes().decode()
+    with pytest.raises(ZkpError, match="does not belong"):
+        provisioning.import_certificate(store, chain + other.private_key_pem.bytes().decode())
+    provisioning.import_certificate(store, chain + own.private_key_pem.bytes().decode())
+    provisioning.provide(store, "compose", "c.test")
+    assert store.read("tls")["tls.crt"] == chain
+
+
+@pytest.mark.parametrize(
+    ("command", "variables", "messages"),
+    [
+        ("up", {}, [*(f"{name} is not set" for name in SECRETS), "Docker is not", "Docker Compose is not"]),
+        ("up", SECRETS | {"JWT_SECRET": "short"}, ["at least 32"]),
+        ("up", SECRETS | {"S3_BUCKET": "b"}, ["S3_ENDPOINT is not set", "S3_SECRET_KEY is not set"]),
+        ("kubernetes", {}, ["kubectl is not installed"]),
+        ("upp", {}, ["Usage"]),
+    ],
+)
+def test_deploy_sh_names_everything_that_is_missing(command, variables, messages, tmp_path):
+    for program in ("bash", "cat", "dirname"):
+        (tmp_path / program).symlink_to(shutil.which(program))
+    environment = variables | {"PATH": os.fspath(tmp_path)}
+    done = subprocess.run([ROOT / "deploy.sh", command], env=environment, capture_output=True, text=True)
+    assert done.returncode != 0
+    assert [each for each in messages if each not in done.stderr] == []
