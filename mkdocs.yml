@@ -82,6 +82,7 @@ nav:
   - Deployment:
       - Server: server.md
       - Teams: teams.md
+      - Containers: deployment.md
       - Cluster: cluster.md
       - Monitoring: monitoring.md
       - Operations: operations.md
