@@ -233,6 +233,7 @@ def test_a_starved_node_raises_slow_proof_generation(watched: Watched, project: 
 def test_the_loss_of_the_leading_node_is_counted(watched: Watched) -> None:
     with watched.client() as client:
         leader = client.get("/api/cluster/status").json()["leader"]
-    before = max(watched.values("zkp_cluster_leader_changes_total"))
+    others = f'sum(zkp_cluster_leader_changes_total{{instance!~"{watched.cluster.machines[leader]}:.*"}})'
+    before = sum(watched.values(others))
     watched.cluster.services[leader]["zkp-ledger"].stop()
-    until(lambda: max(watched.values("zkp_cluster_leader_changes_total")) > before, "no change was counted")
+    until(lambda: sum(watched.values(others)) > before, "no change was counted")

@@ -6,6 +6,7 @@ import json
 import re
 import shlex
 import subprocess
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +20,8 @@ from tests.server import services
 from zkp_nb.deploy import grafana
 from zkp_nb.deploy.configuration import Configuration
 from zkp_nb.deploy.topology import Topology
+from zkp_nb.server import Settings
+from zkp_nb.server.node import Node
 
 Series = dict[str, str]
 
@@ -214,6 +217,19 @@ def test_grafana_finds_five_dashboards_and_their_data_source() -> None:
     assert len({each["uid"] for each in boards}) == len(boards) == 5
     panels = [panel for board in boards for panel in board["panels"] if panel["type"] != "row"]
     assert {panel["datasource"]["uid"] for panel in panels} == {"prometheus"}
+
+
+def test_a_single_node_exports_what_its_panels_ask_for(tmp_path: Path) -> None:
+    asked, row = set(), ""
+    for file in grafana.DASHBOARDS.glob("*.json"):
+        for panel in json.loads(file.read_text())["panels"]:
+            row = panel["title"] if panel["type"] == "row" else row
+            for target in () if "cluster only" in row else panel.get("targets", ()):
+                asked |= set(re.findall(r"\b(?:zkp|node|patroni|etcd|http|memory|proof)_\w+", target["expr"]))
+    with closing(Node.open(Settings(server={"data_folder": tmp_path}))) as node:
+        families = {each.name for each in node.metrics.registry.collect()}
+    exported = {name + suffix for name in families for suffix in ("", "_total", "_bucket", "_count", "_sum")}
+    assert asked - exported == {"zkp_backup_time_seconds"}  # which needs [backup] enabled
 
 
 def test_the_manual_lists_every_alert() -> None:
