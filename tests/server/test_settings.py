@@ -75,7 +75,7 @@ def test_every_setting_is_used() -> None:
         if not {(section, key), ("settings", key)} & found
     }
     idle -= {("cluster", "election_timeout_ms")}  # through `etcd_timeout`
-    assert {each for each in idle if each[0] != "backup"} == ONE_VALUE.keys() | OF_OTHERS
+    assert idle == ONE_VALUE.keys() | OF_OTHERS
     for (section, key), value in ONE_VALUE.items():
         with pytest.raises(ValueError, match=key):
             Settings(**{section: {key: value}})
