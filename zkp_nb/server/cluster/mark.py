@@ -1,7 +1,7 @@
 """The high-water mark: the newest checkpoint that anybody may have seen, kept in etcd, separately from the
 log.
 
-An entry is first committed in PostgreSQL, then the mark is raised to the new checkpoint, then PostgreSQL
+An entry is first committed on two machines, then the mark is raised to the new checkpoint, then PostgreSQL
 records that size as published, and only then is the entry served. So a database that loses its newest
 entries, in a failover or a restore, cannot fork the log: either the lost entries were never served, or the
 mark shows that they were and nothing more is signed. Readers query only the database, so all nodes serve the
@@ -65,7 +65,9 @@ class HighWaterMark:
                 return head
             if before is not None:
                 check_continues(log, self._key, before.value, shown)
-            if (before is not None and before.value == shown) or self._coordination.swap(_KEY, shown, before):
+            if (before is not None and before.value == shown) or (
+                self._replicate(log, head, shown) and self._coordination.swap(_KEY, shown, before)
+            ):
                 self._publish(head.size)
                 return head
 
@@ -76,6 +78,16 @@ class HighWaterMark:
         """Whether the log may lack entries (`zkp_nb.server.backups.database`): a mark would vouch for it."""
         with self._database.reading() as connection:
             return connection.execute("SELECT to_regclass('public.restore_fence')").fetchone()[0] is not None
+
+    def _replicate(self, log: LogView, head: Checkpoint, shown: bytes) -> bool:
+        """Waits until the standby holds a checkpoint; False if a failover has replaced that checkpoint.
+
+        The primary alone shows a commit whose wait for the standby was cancelled, or cut off by a restart. A later
+        commit that the standby confirms covers all earlier ones.
+        """
+        with self._database.writing() as connection:
+            connection.execute("UPDATE published SET size = size")
+        return log.checkpoint(head.size) == shown
 
     def _publish(self, size: int) -> None:
         with self._database.reading() as connection:
