@@ -64,7 +64,7 @@ def certificate(
 
 def make(inventory: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:
     """All secrets for the machines of an inventory; what is kept stays as it is, but for certificates."""
-    made = {name: secrets.token_urlsafe(32) for name in PASSWORDS}
+    made: dict[str, Any] = {name: secrets.token_urlsafe(32) for name in PASSWORDS}
     made["log_signing_key"] = pem(ed25519.Ed25519PrivateKey.generate())
     if "authority_key" not in kept:
         key = ec.generate_private_key(ec.SECP256R1())

@@ -49,6 +49,7 @@ database_clients: "{{ (endpoints.node + endpoints.postgres) | map(attribute='hos
 
 etc: /etc/zkp-ledger          # settings, each file readable by the one service that needs it
 state: /var/lib/zkp-ledger    # data, a folder for each service
+setup_cache: "{{ state }}/zkp-ledger/cache"   # nodes that prove must have the same trusted setup there
 units: /etc/systemd/system
 postgres_programs: /usr/lib/postgresql/17/bin
 users: {etcd: etcd, postgres: postgres, valkey: valkey, node: zkp-ledger, nginx: www-data, prometheus: prometheus}

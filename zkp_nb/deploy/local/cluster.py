@@ -135,7 +135,9 @@ class LocalCluster:
     def database(self) -> dict[str, str]:
         """Returns the role of each running PostgreSQL server, as Patroni sees it; empty if no Patroni answers."""
         for machine in self.machines:
-            answer = self.ask(machine, "patroni", "/cluster")
+            answer = (
+                self.ask(machine, "patroni", "/cluster") if self.services[machine]["patroni"].runs else None
+            )
             if answer is not None and answer.status_code == 200:
                 return {
                     each["name"]: each["role"]

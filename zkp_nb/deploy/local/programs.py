@@ -31,7 +31,7 @@ def search_path() -> str:
     versions = sorted(
         Path("/usr/lib/postgresql").glob("[0-9]*/bin"), key=lambda each: -float(each.parent.name)
     )
-    folders = [os.environ.get("ZKP_NB_PROGRAMS", ""), *os.get_exec_path(), "/usr/sbin", *versions]
+    folders = [os.environ.get("ZKP_NB_PROGRAMS", ""), *os.get_exec_path(), "/usr/sbin", *map(str, versions)]
     return os.pathsep.join(os.path.abspath(each) for each in folders if each)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -106,8 +107,7 @@ class Service:
         for line in self.definition.get("also", "").splitlines():
             key, _, value = line.partition("=")
             if key == "EnvironmentFile":
-                lines = Path(value).read_text().splitlines()
-                found.update(each.split("=", 1) for each in lines if "=" in each and each[0] != "#")
+                found.update(re.findall(r"^(\w+)=(.*)$", Path(value).read_text(), re.MULTILINE))
         return found
 
 
