@@ -1,143 +1,189 @@
-"""Clients that log entries while something breaks, and what they hold against the operator afterwards."""
+"""Clients that log proofs while something breaks, and what they hold against the operator afterwards."""
 
 from __future__ import annotations
 
+import base64
 import threading
 import time
+from collections import defaultdict
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import partial
 from pathlib import Path
-from types import TracebackType
 
 import httpx
+import pandas as pd
 
-from tests.deploy.cluster import Cluster, until
-from tests.server.conftest import bearer, body_of, make_record, token
-from zkp_nb.ledger import DatasetEntry
-from zkp_nb.ledger.known import KnownLogs
-from zkp_nb.ledger.remote import RemoteLedger
+from tests.deploy.cluster import lasting_token, remote_ledger, report, until
+from tests.server.conftest import bearer, body_of
+from zkp_nb.deploy.local.cluster import LocalCluster
+from zkp_nb.ledger import ProofEntry
+from zkp_nb.ledger.merkle import verify_consistency
+from zkp_nb.ledger.note import Checkpoint, VerifierKey
+from zkp_nb.project import Project
+from zkp_nb.proving import LocalProver
+from zkp_nb.statements import claims
 
-CLIENTS = 4
-PAUSE = 0.05
+PAUSE = 0.5
 """Seconds between two requests of a client: the processors are needed for what is tested."""
-LAST_ANSWER = 300
-"""Seconds that the clients get at the end for the entries that are not acknowledged yet."""
-TOKEN_LIFETIME = 24 * 3600
-"""Seconds; longer than any test may run."""
+
+
+class Proofs(LocalProver):
+    """Real proofs of one filter. Each is blinded anew, so each is another entry, and the node verifies it."""
+
+    def __init__(self, cluster: LocalCluster, folder: Path) -> None:
+        super().__init__()
+        self._one_at_a_time = threading.Lock()
+        people = pd.DataFrame({"age": range(60)})
+        with closing(Project(folder / "project", self, remote_ledger(cluster, folder))) as project:
+            project.prove(people[people.age >= 18], [claims.filter("age >= 18")], parents=[people])
+
+    def prove(self, task, progress=None):
+        self._last_task = task
+        return super().prove(task, progress)
+
+    def new(self) -> ProofEntry:
+        with self._one_at_a_time:
+            task = self._last_task
+            texts = tuple(base64.b64encode(each).decode() for each in self.prove(task))
+            layouts = task.statement.layouts(task.records)
+        return ProofEntry(statement=task.statement.document(), proofs=texts, layouts=layouts, prover="load")
 
 
 class Load:
-    """Entries from several clients, each submitted until it is acknowledged, and a reader who watches the log.
+    """Proofs from the SDK and from a plain HTTP client of each machine's nginx, each sent until it is acknowledged.
+
+    Readers meanwhile collect checkpoints from every node. At the end, nothing acknowledged may be lost or moved, every
+    checkpoint must be part of the one log, and the SDK must have raised nothing.
 
     Attributes:
-        errors: every other answer than an acknowledgement, and every broken connection.
-        gap: longest time without an acknowledgement, in seconds.
+        errors: by machine, what its plain client got instead of an acknowledgement.
+        acknowledged: by machine, how many of its plain client's proofs.
+        by_sdk: how many of the SDK's proofs.
+        roots: by size, those of the checkpoints that any node showed.
+        gap: longest time without any acknowledgement, in seconds.
     """
 
-    def __init__(self, cluster: Cluster, name: str, folder: Path) -> None:
-        self._cluster, self._name, self._folder = cluster, name, folder
-        self._token = token(cluster.secrets["jwt_secret"], exp=int(time.time()) + TOKEN_LIFETIME)
-        self._indices: dict[str, int] = {}
-        self._last = time.monotonic()
-        self._ending, self._given_up = threading.Event(), threading.Event()
-        work = [*(partial(self._submit, each) for each in range(CLIENTS)), self._watch]
-        self._threads = [threading.Thread(target=self._guard(each), daemon=True) for each in work]
+    def __init__(self, cluster: LocalCluster, proofs: Proofs, name: str, folder: Path) -> None:
+        self._cluster, self._proofs, self._name = cluster, proofs, name
+        self._ledger = remote_ledger(cluster, folder)
+        self._first = self._ledger.size
+        self._indices: dict[bytes, int] = {}
+        self._ending, self._given_up, self._lock = threading.Event(), threading.Event(), threading.Lock()
+        work = [
+            partial(each, machine) for each in (self._submit, self._watch) for machine in cluster.machines
+        ]
+        self._threads = [
+            threading.Thread(target=self._guard, args=[each], daemon=True) for each in (*work, self._append)
+        ]
         self._failed: list[BaseException] = []
-        self._seen: set[int] = set()
-        self.errors: list[str] = []
+        self._last: float | None = None
+        self.errors: dict[str, list[str]] = defaultdict(list)
+        self.acknowledged = dict.fromkeys(cluster.machines, 0)
+        self.roots: dict[int, set[bytes]] = defaultdict(set)
+        self.by_sdk = 0
         self.gap = 0.0
 
     def __enter__(self) -> Load:
         for thread in self._threads:
             thread.start()
+        self.more()
         return self
 
-    def __exit__(self, kind: type[BaseException] | None, error: object, trace: TracebackType | None) -> None:
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         self._ending.set()
         try:
             if kind is None:
-                until(self._ended, f"an entry is never acknowledged: {self.errors[-3:]}", LAST_ANSWER)
+                until(self._ended, f"a proof is never acknowledged: {self.all_errors()[-3:]}")
+                self._check()
         finally:
             self._given_up.set()
-            until(self._ended, "a client does not end")
-        if kind is None:
-            self._check()
+            self._ledger.close()
+
+    def all_errors(self) -> list[str]:
+        return [error for errors in list(self.errors.values()) for error in errors]
+
+    def more(self, entries: int = 8) -> None:
+        """Wait until so many more proofs are acknowledged."""
+        wanted = len(self._indices) + entries
+        until(lambda: self._failed or len(self._indices) >= wanted, "no proof is acknowledged")
+        if self._failed:
+            raise self._failed[0]
 
     def _ended(self) -> bool:
         return not any(thread.is_alive() for thread in self._threads)
 
-    def more(self, entries: int = 40) -> None:
-        """Wait until so many more entries are acknowledged."""
-        wanted = len(self._indices) + entries
-        until(lambda: len(self._indices) >= wanted, f"nothing is acknowledged: {self.errors[-3:]}")
-
-    def ledger(self) -> RemoteLedger:
-        """The log as a client sees it who takes nobody's word."""
-        known = KnownLogs.open(self._folder / "known.sqlite")
-        pins = self._folder / "servers.json"
-        return RemoteLedger(self._cluster.url, self._token, known=known, pins=pins, tls=self._cluster.tls())
-
-    def _submit(self, number: int) -> None:
-        with httpx.Client(
-            base_url=self._cluster.url, headers=bearer(self._token), verify=self._cluster.tls()
-        ) as client:
-            client.timeout = httpx.Timeout(60)
-            place = 0
-            while not self._ending.is_set():
-                name = f"{self._name} {number} {place}"
-                body = body_of(DatasetEntry(record=make_record(name)))
-                while not self._acknowledged(client, name, body):
-                    if self._given_up.wait(0.1):
-                        return
-                place += 1
-                self._ending.wait(PAUSE)
-
-    def _acknowledged(self, client: httpx.Client, name: str, body: object) -> bool:
+    def _guard(self, work: Callable[[], None]) -> None:
         try:
-            answer = client.post("/api/v1/entries", json=body)
+            work()
+        except BaseException as error:  # noqa: BLE001  # raised again where the test sees it
+            self._failed.append(error)
+
+    def _client(self, url: str, timeout: float) -> httpx.Client:
+        tls = self._cluster.tls()
+        tls.load_cert_chain(self._cluster.folder / "ledger-1/node.pem")  # a node asks for it, nginx does not
+        headers = bearer(lasting_token(self._cluster))
+        return httpx.Client(base_url=url, headers=headers, verify=tls, timeout=timeout, trust_env=False)
+
+    def _note(self, entry: ProofEntry, index: int) -> None:
+        with self._lock:
+            self._indices[entry.leaf()] = index
+            now = time.monotonic()
+            self.gap, self._last = max(self.gap, now - (self._last or now)), now
+
+    def _append(self) -> None:
+        while not self._ending.wait(PAUSE):
+            entry = self._proofs.new()
+            self._note(entry, self._ledger.append(entry, verifier=lambda *_: None))
+            self.by_sdk += 1
+
+    def _submit(self, machine: str) -> None:
+        with self._client(self._cluster.url_of(machine, "public"), 120) as client:
+            while not self._ending.wait(PAUSE):
+                entry = self._proofs.new()
+                while error := self._post(client, entry):
+                    self.errors[machine].append(error)
+                    if self._given_up.wait(PAUSE):
+                        return
+                self.acknowledged[machine] += 1
+
+    def _post(self, client: httpx.Client, entry: ProofEntry) -> str | None:
+        try:
+            answer = client.post("/api/v1/entries", json=body_of(entry))
         except httpx.TransportError as error:
-            self.errors.append(repr(error))
-            return False
+            return repr(error)
+        assert not answer.is_client_error, answer.text
         if not answer.is_success:
-            self.errors.append(f"{answer.status_code} {answer.text[:300]}")
-            return False
-        self._indices[name] = answer.json()["index"]
-        now = time.monotonic()
-        self.gap, self._last = max(self.gap, now - self._last), now
-        return True
+            return f"{answer.status_code} {answer.text[:300]}"
+        self._note(entry, answer.json()["index"])
+        return None
 
-    def _guard(self, work: Callable[[], None]) -> Callable[[], None]:
-        def run() -> None:
-            try:
-                work()
-            except BaseException as error:  # noqa: BLE001  # raised again where the test sees it
-                self._failed.append(error)
-
-        return run
-
-    def _watch(self) -> None:
-        """Each checkpoint must continue the one before, whichever node answers."""
-        with closing(self.ledger()) as ledger:
-            while not self._ending.is_set():
-                self._seen.add(ledger.size)
-                self._ending.wait(PAUSE)
+    def _watch(self, machine: str) -> None:
+        key = VerifierKey.parse(self._ledger.key)
+        with self._client(self._cluster.url_of(machine, "node"), 3) as client:
+            while not self._ending.wait(PAUSE):
+                with suppress(httpx.TransportError):
+                    answer = client.get("/api/v1/checkpoint")
+                    if answer.is_success:
+                        shown = Checkpoint.open(answer.content, key)
+                        with self._lock:
+                            self.roots[shown.size].add(shown.root)
 
     def _check(self) -> None:
-        """Nothing that was acknowledged is lost or moved, and nothing else is there."""
         if self._failed:
             raise self._failed[0]
-        ledger = self.ledger()
-        first, size = min(self._indices.values()), ledger.size
-        assert sorted(self._indices.values()) == list(range(first, size))
-        found = {
-            each.entry.record.name: each.index
-            for each in ledger.entries(first, size)
-            if isinstance(each.entry, DatasetEntry)
-        }
-        assert found == self._indices
-        ledger.close()
-        print(
-            f"\n{self._name}: {len(self._indices)} entries, {len(self._seen)} checkpoints seen, "
-            f"{len(self.errors)} errors, at most {self.gap:.1f} s without an acknowledgement"
+        ledger = self._ledger
+        head = Checkpoint.open(ledger.checkpoint(), VerifierKey.parse(ledger.key))
+        assert {
+            each.entry.leaf(): each.index for each in ledger.entries(self._first, head.size)
+        } == self._indices
+        assert self.roots
+        for size, roots in self.roots.items():
+            (root,) = roots
+            verify_consistency(size, head.size, root, head.root, ledger.consistency(size, head.size))
+        report(
+            self._name,
+            f"{len(self._indices)} proofs acknowledged, none lost; longest write gap {self.gap:.1f} s;"
+            f" checkpoints of {len(self.roots)} sizes, one root each;"
+            f" {len(self.all_errors())} errors for plain HTTP clients, none for the SDK",
         )

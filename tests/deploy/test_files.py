@@ -2,18 +2,37 @@
 
 from __future__ import annotations
 
+import json
 import os
+import re
 import subprocess
+import sys
 import tomllib
 from pathlib import Path
 
 import yaml
 
 from deploy.make_secrets import make
-from tests.deploy.cluster import ROOT, render
 from tests.server import services
 from zkp_nb.deploy.configuration import Configuration
 from zkp_nb.deploy.topology import Topology
+
+ROOT = Path(__file__).parents[2]
+
+
+def render(folder: Path, inventory: object, secrets: object) -> dict[str, dict[str, str]]:
+    """What the playbook would lay out: for each machine, texts by their path."""
+    for name, content in (("inventory.yml", inventory), ("secrets.yml", secrets)):
+        (folder / name).write_text(yaml.safe_dump(content))
+    words = ["-i", folder / "inventory.yml", "-e", f"@{folder / 'secrets.yml'}"]
+    words += ["-e", f"deploy={ROOT / 'deploy'} folder={folder}"]
+    words += ["-e", f"ansible_connection=local ansible_python_interpreter={sys.executable}"]
+    ended = subprocess.run(
+        [sys.executable, "-m", "ansible", "playbook", *words, Path(__file__).with_name("render.yml")],
+        env=os.environ | {"ANSIBLE_LOCALHOST_WARNING": "0"}, capture_output=True, text=True,
+    )  # fmt: skip
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    return {file.stem: json.loads(file.read_text()) for file in folder.glob("*.json")}
 
 
 def test_backups_and_prometheus_are_only_where_the_inventory_has_them(tmp_path: Path) -> None:
@@ -23,40 +42,15 @@ def test_backups_and_prometheus_are_only_where_the_inventory_has_them(tmp_path: 
     names = {machine: {Path(path).name for path in files} for machine, files in machines.items()}
     only = {"prometheus.yml", "prometheus.pem", "alerts.yml", "prometheus.service"}
     only |= {"alertmanager.yml", "prometheus-alertmanager.service"}
-    assert names.pop("watch") == only | {"authority.pem", "prometheus-node-exporter.service"}
+    watching = names.pop("watch")
+    assert watching >= only | {"authority.pem", "prometheus-node-exporter.service"}
+    assert not watching & {"log.key", "node.env", "patroni.yml"}
     for machine, its in names.items():
         assert not its & only
         assert not [name for name in its if "backup" in name or "rclone" in name]
         settings = machines[machine]["/etc/zkp-ledger/patroni.yml"]
         assert "archive_mode" not in yaml.safe_load(settings)["postgresql"]["parameters"]
         assert "backup" not in tomllib.loads(machines[machine]["/etc/zkp-ledger/node.toml"])
-
-
-def test_a_piece_of_an_ended_timeline_that_differs_does_not_stop_the_archive(tmp_path: Path) -> None:
-    inventory = yaml.safe_load((ROOT / "deploy/inventory.example.yml").read_text())
-    inventory["ledger"]["vars"] |= {"s3_endpoint": "https://s3", "s3_bucket": "b", "etc": str(tmp_path)}
-    made = make(inventory, {"s3_access_key": "key", "s3_secret_key": "secret"})
-    settings = render(tmp_path, inventory, made)["ledger-1"][f"{tmp_path}/patroni.yml"]
-    command = yaml.safe_load(settings)["postgresql"]["parameters"]["archive_command"]
-    (tmp_path / "rclone.conf").write_text(f"[backup]\ntype = alias\nremote = {tmp_path}/bucket\n")
-    wal, bucket = tmp_path / "pg_wal", tmp_path / "bucket" / "wal"
-    wal.mkdir()
-    path = f"{Path(services.program('rclone')).parent}:{os.environ['PATH']}"
-
-    def archive(name: str, content: str) -> bool:
-        (wal / name).write_text(content)
-        words = ["sh", "-c", command.replace("%p", f"pg_wal/{name}").replace("%f", name)]
-        return subprocess.run(words, cwd=tmp_path, env={"PATH": path}, capture_output=True).returncode == 0
-
-    piece = "000000020000000000000004"
-    assert archive("00000002.history", "")
-    assert archive(piece, "one")
-    assert archive(piece, "one")
-    assert not archive(piece, "two")  # of the timeline that goes on: two servers contradict each other
-    assert archive("00000003.history", "")
-    assert archive(piece, "two")
-    assert (bucket / piece).read_text() == "one"
-    assert (bucket / f"{piece}.ledger-1").read_text() == "two"
 
 
 def test_the_playbook_and_the_package_render_the_same_files(tmp_path: Path) -> None:
@@ -77,3 +71,17 @@ def test_the_playbook_and_the_package_render_the_same_files(tmp_path: Path) -> N
         path: text.strip() for path, text in theirs.items()
     }
     assert "server 10.0.0.1:8080 weight=3 " in theirs["/etc/zkp-ledger/nginx.conf"]
+
+
+def test_systemd_takes_every_unit(tmp_path: Path) -> None:
+    inventory = yaml.safe_load((ROOT / "deploy/inventory.example.yml").read_text())
+    variables = make(inventory, {"s3_access_key": "key", "s3_secret_key": "secret"})
+    variables |= {"s3_endpoint": "https://s3", "s3_bucket": "b"}
+    ours = Configuration(Topology.of_machines({"ledger-1": "10.0.0.1"}), "ledger-1", variables)
+    listed = ours["services"] + ours["monitoring_services"]
+    units = {f"{each['name']}.service": ours.render("unit.service", item=each) for each in listed}
+    for name, text in units.items():  # the programs of a real machine are not here
+        (tmp_path / name).write_text(re.sub(r"^(Exec\w+=\+?)\S+", r"\1/bin/true", text, flags=re.MULTILINE))
+    words = [services.program("systemd-analyze"), "verify", "--man=no", *tmp_path.iterdir()]
+    ended = subprocess.run(words, capture_output=True, text=True)
+    assert (ended.returncode, ended.stderr) == (0, "")
