@@ -7,6 +7,9 @@ import shutil
 import tempfile
 from typing import Any
 
+collect_ignore = ["08-a-failover.ipynb"]
+"""It starts a whole cluster, so the slow job `cluster` runs it, by name."""
+
 _made: list[str] = []
 
 
