@@ -59,6 +59,7 @@ nav:
       - tutorials/05-an-auditor.md
       - tutorials/06-a-shared-server.md
       - tutorials/07-the-catalogue.md
+      - tutorials/08-a-failover.md
   - Guides:
       - Notebooks: notebook.md
       - Tracking: tracking.md
