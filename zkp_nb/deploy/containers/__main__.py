@@ -5,10 +5,11 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import resource
 import signal
 import subprocess
 import sys
-import threading
+import time
 from collections.abc import Callable, Sequence
 from typing import Final
 
@@ -29,24 +30,27 @@ STARTS: Final[dict[str, Callable[[Container], Start]]] = {
 
 def supervise(start: Start) -> int:
     """Runs the processes until one ends or the container is stopped, and returns the container's exit code."""
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]  # some runtimes start with a soft limit of 1,024
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 65_536), most))
     environment = {**os.environ, **start.environment}
     if len(start.commands) == 1 and start.repeat is None:
         os.execvpe(start.commands[0][0], list(start.commands[0]), environment)
-    stopping = threading.Event()
+    received: list[int] = []
     for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: stopping.set())
+        signal.signal(number, lambda got, _: received.append(got))
     first, *others = processes = [subprocess.Popen(each, env=environment) for each in start.commands]
     try:
-        while not stopping.wait(2) and all(each.poll() is None for each in processes):
+        while not received and all(each.poll() is None for each in processes):
             if start.repeat is not None:
                 start.repeat(first)
+            time.sleep(2)
     finally:
         first.send_signal(start.stop)
         for each in others:
             each.terminate()
         for each in processes:
             each.wait()
-    return 0 if stopping.is_set() else 1
+    return 0 if received else 1
 
 
 def _setup(container: Container, volumes: provisioning.Store) -> None:

@@ -65,7 +65,8 @@ def start(container: Container) -> Start:
         nonlocal is_set
         is_set = is_set or _set_password(container, sockets, port)
 
-    command = ["patroni", container.write("patroni.yml", yaml.safe_dump(patroni))]
+    # PGPASSWORD is for the backups. It would override the password with which a standby replicates.
+    command = ["env", "-u", "PGPASSWORD", "patroni", container.write("patroni.yml", yaml.safe_dump(patroni))]
     return Start([command, backups], _backup_environment(container), set_password)
 
 

@@ -35,22 +35,24 @@ def nginx(container: Container) -> Start:
     container.path("/tmp/nginx").mkdir(parents=True, exist_ok=True)
     # nginx needs one server. Until a node appears, this one refuses, and clients get status 502.
     known = [Member("none", "127.0.0.1", {"node": PORTS["node"]})]
-    written: dict[str, str] = {}
+    written: tuple[list[Member], str] | None = None
 
     def update() -> bool:
-        known[:] = nodes.discover(container) or known  # an outage of DNS must not empty the list
-        configuration = container.configure(layout.NGINX, me, *known, public_listen=layout.HTTPS)
-        public = (container.path(layout.PUBLIC / name).read_text("utf-8") for name in ("tls.crt", "tls.key"))
-        files = {"nginx.conf": configuration.render("nginx.conf"), "public.pem": "\n".join(public)}
-        if files == written:
+        nonlocal known, written
+        known = nodes.discover(container) or known  # an outage of DNS must not empty the list
+        folder = container.path(layout.PUBLIC)
+        public = "\n".join((folder / name).read_text("utf-8") for name in ("tls.crt", "tls.key"))
+        if written == (known, public):
             return False
-        for name, text in files.items():
-            container.write(name, text)
-        written.update(files)
+        configuration = container.configure(layout.NGINX, me, *known, public_listen=layout.HTTPS)
+        container.write("nginx.conf", configuration.render("nginx.conf"))
+        container.write("public.pem", public)
+        written = known, public
         return True
 
     def reload(process: subprocess.Popen[bytes]) -> None:
-        if update():
+        # Until nginx has written this file, the signal would end it.
+        if container.path("/tmp/nginx/pid").exists() and update():
             log("info", f"reloading nginx with the nodes {', '.join(each.name for each in known)}")
             process.send_signal(signal.SIGHUP)
 
