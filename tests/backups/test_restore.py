@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
+import sys
 import time
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
@@ -213,6 +214,10 @@ def test_schedules_verification_and_a_local_restore(folder, bucket, monkeypatch)
             plan.take("incr")
         assert plan.verified == verified
 
+    shutil.rmtree(folder / "data")
+    with running(folder / "data"), pytest.raises(BackupError, match="backups of another database"):
+        plan.take("full")
+
 
 def test_a_restore_does_not_hide_what_it_left_out(folder, bucket, monkeypatch):
     folder = folder / "timelines"
@@ -239,3 +244,9 @@ def test_a_restore_does_not_hide_what_it_left_out(folder, bucket, monkeypatch):
         plan.take("full")
     assert sizes(Target(times[1])) == {2}
     assert sizes(Target(timeline=1)) == {3}
+
+
+def test_the_playbook_that_restores_is_well_formed():
+    deploy = Path(__file__).parents[2] / "deploy"
+    words = ["--syntax-check", "-i", deploy / "inventory.example.yml", deploy / "restore.yml"]
+    subprocess.run([sys.executable, "-m", "ansible", "playbook", *words], check=True)

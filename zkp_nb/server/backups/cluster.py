@@ -77,10 +77,16 @@ class ClusterPlan:
         """Back up to every location, and restore each copy to check it. Returns the size of each log."""
         with self._connect() as session:
             history = _history(session)
+            if history is None:
+                raise BackupError("This server is a standby.", todo="Run the command on the primary.")
             with database_logs(session) as found:
                 signed = logs.heads(found)
         for left in self._folder.glob(".verifying-*"):  # of a process that was killed
             shutil.rmtree(left, ignore_errors=True)
+        for (
+            repository
+        ) in self._repositories:  # before any is bound to a database that is about to be replaced
+            repository.check_owner(int(history.partition("/")[0]))
         self._repositories[0].create()
         sizes: dict[str, int] = {}
         for repository in self._repositories:

@@ -83,7 +83,16 @@ def run(metrics_port: int | None, metrics_file: Path | None, **server: Any) -> N
 @click.option("--incremental", is_flag=True, help="Only what changed since the last backup.")
 def take(incremental: bool, **server: Any) -> None:
     """Take and verify one backup of a cluster now. Run it on the primary, as PostgreSQL's user."""
-    _report(_plan(**server).take("incr" if incremental else "full"))
+    plan = _plan(**server)
+    import psycopg
+
+    from zkp_nb.server.backups.config import BackupError
+
+    try:
+        _report(plan.take("incr" if incremental else "full"))
+    except psycopg.OperationalError as error:
+        why, todo = " ".join(str(error).split()), "Check --socket-folder, --port and PGPASSWORD."
+        raise BackupError("PostgreSQL cannot be reached.", why=why, todo=todo) from None
 
 
 @backups.command("list")

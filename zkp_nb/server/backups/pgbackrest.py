@@ -133,6 +133,14 @@ class Repository:
         self._run("backup", f"--type={kind}")
         return self.backups()[-1]
 
+    def check_owner(self, system: int) -> None:
+        """Raise a `BackupError` if it holds backups of a database with another system identifier."""
+        if any(each["system-id"] != system % 2**64 for each in self._info()["db"][-1:]):
+            raise BackupError(
+                f"{self.location} holds the backups of another database.",
+                todo="Restore that one with scripts/disaster-recovery.sh, or name another folder or bucket.",
+            )
+
     def exists(self) -> bool:
         """Whether a server has ever archived to it."""
         return bool(self._info()["status"]["code"] != _NO_STANZA)
