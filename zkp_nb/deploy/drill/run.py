@@ -71,7 +71,7 @@ class _Drill:
         _output(site.on_node("backups", "resume", *newest))
         self._log(1)
         self._say("Given the readers' newest checkpoints, the logs resumed and took new entries.")
-        site.wait_for_backup()
+        site.archive()
         self._destroy()
 
         self._recover(then, "--to-time", then.isoformat())

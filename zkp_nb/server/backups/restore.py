@@ -187,12 +187,12 @@ def _last_signed(
     """The newest checkpoints in the archive, which a restore to an earlier time must never contradict."""
     say("Reading what was signed after that time.")
     backups = archive.backups()
-    ends: dict[Backup, int | None] = {
-        [each for each in backups if each.timeline == chosen.timeline][-1]: chosen.timeline,
-        backups[-1]: None,
-    }
+    same = [each for each in backups if each.timeline == chosen.timeline]
+    ends = [(same[-1], chosen.timeline or None)]
+    if chosen.timeline and not archive.newest_segment(None).startswith(f"{chosen.timeline:08X}"):
+        ends.append((backups[-1], None))
     notes = []
-    for backup, timeline in ends.items():
+    for backup, timeline in ends:
         end = Target(None, target.more_wal, timeline)
         try:
             with (
