@@ -27,6 +27,8 @@ SERVICE_PORTS: Mapping[str, Port] = {
 }  # fmt: skip
 
 _START_SECONDS = 300
+_RESTARTS = 6
+"""Of a service that ends while starting, as a node does if etcd is slow to answer."""
 
 
 class LocalCluster:
@@ -89,7 +91,7 @@ class LocalCluster:
             raise programs.missing(lacking)
         self._write_files()
         chosen = self._chosen(monitoring)
-        for name in dict.fromkeys(each.name for each in chosen):  # nothing restarts one that starts too early
+        for name in dict.fromkeys(each.name for each in chosen):  # each needs those before it
             tell(name)
             for service in self.every(name):
                 service.start()
@@ -195,10 +197,14 @@ class LocalCluster:
         return all(self.ready(machine, name) for machine, its in self.services.items() if name in its)
 
     def _wait(self, ready: Callable[[], bool], name: str) -> None:
-        end = time.monotonic() + _START_SECONDS
+        end, restarts = time.monotonic() + _START_SECONDS, 0
         while not ready():
             if ended := [each for each in self.every(name) if not each.runs]:
-                raise _failure(f"{name} ended while it was starting.", ended)
+                if restarts == _RESTARTS:
+                    raise _failure(f"{name} ended while it was starting.", ended)
+                restarts += 1
+                for each in ended:
+                    each.start()
             if time.monotonic() > end:
                 raise _failure(f"{name} is not ready after {_START_SECONDS} seconds.", self.every(name))
             time.sleep(0.25)
