@@ -1,0 +1,89 @@
+"""Scalar expressions. Nulls propagate, and logic has three values, as in SQL."""
+
+from __future__ import annotations
+
+import typing
+from collections.abc import Iterable, Iterator
+from typing import Annotated, Final, TypeAlias
+
+from pydantic import BaseModel, ConfigDict, Field
+
+from zkp_nb.errors import StatementError
+
+
+class Unsupported(StatementError):
+    """A query or plan uses something that cannot be proven. The message names it, and holds no literal."""
+
+
+class Node(BaseModel):
+    """A part of a plan: immutable, and equal to any other with the same content."""
+
+    model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
+
+
+class Column(Node):
+    """A column of the operator's input."""
+
+    op: typing.Literal["column"] = "column"
+    name: str
+
+
+class Literal(Node):
+    """A constant as it was written.
+
+    Attributes:
+        value: a number in plain decimal digits, a date or timestamp in ISO 8601, "true" or "false"; "" for null.
+    """
+
+    op: typing.Literal["literal"] = "literal"
+    type: typing.Literal["number", "string", "bool", "date", "timestamp", "null"]
+    value: str = ""
+
+
+class Call(Node):
+    """A scalar function; docs/specification/plans.md lists them."""
+
+    op: typing.Literal["call"] = "call"
+    function: str
+    args: tuple[Expr, ...]
+
+
+Expr: TypeAlias = Annotated[Column | Literal | Call, Field(discriminator="op")]
+
+TRUE: Final = Literal(type="bool", value="true")
+NULL: Final = Literal(type="null")
+
+
+def call(function: str, *args: Expr) -> Call:
+    """A call with positional arguments."""
+    return Call(function=function, args=args)
+
+
+def walk(expr: Expr) -> Iterator[Expr]:
+    """The expression and all that it contains."""
+    yield expr
+    for arg in expr.args if isinstance(expr, Call) else ():
+        yield from walk(arg)
+
+
+def columns_of(*exprs: Expr | None) -> set[str]:
+    """The names of the columns that the expressions read."""
+    return {each.name for expr in exprs if expr for each in walk(expr) if isinstance(each, Column)}
+
+
+def all_of(terms: Iterable[Expr]) -> Expr:
+    """The conjunction of any number of terms."""
+    listed = tuple(terms)
+    return call("and", *listed) if len(listed) > 1 else listed[0] if listed else TRUE
+
+
+def conjuncts(expr: Expr) -> list[Expr]:
+    """Terms whose conjunction is the expression. A term that all branches of an OR share is taken out of it."""
+    if isinstance(expr, Call) and expr.function == "and":
+        return [term for arg in expr.args for term in conjuncts(arg)]
+    if isinstance(expr, Call) and expr.function == "or" and expr.args:
+        branches = [conjuncts(arg) for arg in expr.args]
+        if shared := [term for term in branches[0] if all(term in branch for branch in branches)]:
+            rests = (all_of(term for term in branch if term not in shared) for branch in branches)
+            return [*shared, call("or", *rests)]
+    return [] if expr == TRUE else [expr]
