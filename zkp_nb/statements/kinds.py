@@ -7,6 +7,7 @@ from typing import Final
 
 _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "conjunctions": ("all",),
+    "plans.statement": ("plan",),
     "columns.binning": ("cut",),
     "columns.case_when": ("choice",),
     "columns.codes": ("codes",),

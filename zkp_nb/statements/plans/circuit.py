@@ -1,0 +1,156 @@
+"""The constraint system of one plan: its witness columns, its constraints, and the prover's public choices.
+
+Prover and verifier run the same lowering. Only the prover has data, so every witness is given as a function that the
+verifier never calls.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.errors import StatementError
+from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.constraints import Balance, Constraint, Side, Zero, cells_of
+from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.terms import ONE, Term, Wire, evaluate, lift
+from zkp_nb.table import Column, ColumnType, Table
+
+WIDTHS: Final = (64, 128, 192)
+"""The widths of range checks that a prover chooses from."""
+
+MAX_CONSTRAINTS: Final = 1000
+"""More do not fit one entry. The limit also bounds the work that a forged statement causes."""
+
+_FIELD: Final = ColumnType.decimal(0, 128)
+
+
+class TooNarrow(StatementError):
+    """A compared number needs a wider range check."""
+
+
+class Circuit:
+    """Collects what a plan is lowered to.
+
+    Args:
+        width: no range check is wider. Any of `WIDTHS` is sound; one that is too small cannot be satisfied.
+        choices: those that the prover made; None for the prover.
+        tables: the data by dataset id, for the prover.
+    """
+
+    def __init__(
+        self, width: int, choices: Sequence[int] | None = None, tables: Mapping[str, Table] | None = None
+    ) -> None:
+        self.width, self.proving = width, tables is not None
+        self.constraints: dict[Constraint, None] = {}
+        self.choices: list[int] = []
+        self.witness_types: dict[int, list[ColumnType]] = {}
+        self._given, self._tables = choices, tables or {}
+        self._cells: dict[Wire, Integers] = {}
+        self._spaces: dict[int, Space] = {}
+
+    def space(self, rows: int) -> Space:
+        """The columns with that many rows."""
+        return self._spaces.setdefault(rows, Space(self, rows))
+
+    def choose(self, options: int, pick: Callable[[], int]) -> int:
+        """A public number below `options`, which the prover picks. Every option must be sound."""
+        at = len(self.choices)
+        chosen = pick() if self._given is None else self._given[at] if at < len(self._given) else -1
+        if not 0 <= chosen < options:
+            raise StatementError("The join strategies of the statement do not fit its plan.")
+        self.choices.append(chosen)
+        return chosen
+
+    def add(self, constraint: Constraint) -> None:
+        """Adds a constraint; a repeated one is added once."""
+        self.constraints[constraint] = None
+        if len(self.constraints) > MAX_CONSTRAINTS:
+            raise Unsupported("The plan is too large for one receipt.", todo="Prove it in several steps.")
+
+    def balance(self, left: Sequence[Side], right: Sequence[Side]) -> None:
+        """Adds a `Balance`, after making the terms of its sides linear."""
+
+        def flat(side: Side) -> Side:
+            key, amounts = (tuple(each.flat() for each in terms) for terms in (side.key, side.amounts))
+            return Side(side.rows, side.weight.flat(), key, amounts)
+
+        self.add(Balance(tuple(map(flat, left)), tuple(map(flat, right))))
+
+    def allocate(self, rows: int, type_: ColumnType, cells: Callable[[], Integers]) -> Wire:
+        """A new column of the witness table with that many rows."""
+        types = self.witness_types.setdefault(rows, [])
+        wire = Wire("", rows, len(types))
+        types.append(type_)
+        if self.proving:
+            self._cells[wire] = integers.narrowed(cells())
+        return wire
+
+    def cells(self, wire: Wire) -> Integers:
+        """The cells of a wire, for the prover."""
+        if wire not in self._cells:
+            self._cells[wire] = cells_of(wire, self._tables.get(wire.dataset))
+        return self._cells[wire]
+
+    def witness_tables(self) -> list[Table]:
+        """The witness tables, for the prover. Their types depend on the plan alone, so they tell nothing."""
+
+        def column(rows: int, number: int, type_: ColumnType) -> Column:
+            numbers = self._cells[Wire("", rows, number)]
+            cells = integers.to_field(numbers) if type_.wide else numbers.astype(np.bool_)
+            return Column.of(f"w{number}", type_, [np.ascontiguousarray(cells)], None)
+
+        return [
+            Table(rows, tuple(column(rows, *each) for each in enumerate(types)))
+            for rows, types in self.witness_types.items()
+        ]
+
+
+class Space:
+    """All columns with one number of rows: those of committed tables, and those of one witness table."""
+
+    def __init__(self, circuit: Circuit, rows: int) -> None:
+        self.circuit, self.rows = circuit, rows
+        self._stored: dict[Term, Term] = {}
+
+    def term(self, wire: Wire, low: int, high: int) -> Term:
+        """A column as a term."""
+        return Term((((wire, 1),), 0), low, high, self)
+
+    @property
+    def index(self) -> Term:
+        """The row number."""
+        return self.term(Wire("", self.rows, 0, "index"), 0, self.rows - 1)
+
+    def first(self, count: int) -> Term:
+        """1 on the first rows."""
+        if count in (0, self.rows):
+            return lift(int(count > 0))
+        return self.term(Wire("", self.rows, count, "first"), 0, 1)
+
+    def values(self, term: Term) -> Integers:
+        """A term on every row, for the prover."""
+        return evaluate(term, self.rows, self.circuit.cells)
+
+    def wire(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:
+        """An unconstrained witness column. The caller's constraints must imply the interval on live rows."""
+        return self.term(self.circuit.allocate(self.rows, _FIELD, cells), low, high)
+
+    def bit(self, cells: Callable[[], Integers], *, proven: bool = True) -> Term:
+        """A witness column that is 0 or 1 on every row; unless `proven`, the caller's constraints must imply that."""
+        bit = self.term(self.circuit.allocate(self.rows, ColumnType("bool"), cells), 0, 1)
+        if proven:
+            self.circuit.add(Zero(self.rows, ONE, (bit * (bit - 1),)))
+        return bit
+
+    def stored(self, term: Term) -> Term:
+        """A witness column that equals the term on every row."""
+        if term not in self._stored:
+            stored = self._stored[term] = self.wire(term.low, term.high, lambda: self.values(term))
+            # Put together by hand: subtracting could store the term again.
+            linear = ((*term.linear[0], (stored.linear[0][0][0], -1)), term.linear[1])
+            self.circuit.add(Zero(self.rows, ONE, (Term(linear, 0, 0, self, term.products),)))
+        return self._stored[term].within(term.low, term.high)

@@ -1,0 +1,172 @@
+"""The four kinds of constraint that plans are lowered to. Each is one task of the statement."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple, TypeAlias
+
+import numpy as np
+
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.terms import ONE, Form, Term, Wire, evaluate
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.expr import Expr
+from zkp_nb.statements.programs.sources import Cell, Source
+from zkp_nb.table import Table
+
+
+@dataclass(frozen=True)
+class Zero:
+    """`weight * term` is 0 on every row, for each of the terms."""
+
+    rows: int
+    weight: Term
+    terms: tuple[Term, ...]
+
+
+@dataclass(frozen=True)
+class Nonnegative:
+    """On rows of weight 1, the term lies in [0, 2^w), where w is `width` rounded up to whole limbs."""
+
+    rows: int
+    weight: Term
+    term: Term
+    width: int
+
+
+@dataclass(frozen=True)
+class IsZero:
+    """On rows of weight 1, `result` is 1 where the term is 0, and 0 elsewhere."""
+
+    rows: int
+    weight: Term
+    term: Term
+    result: Term
+
+
+class Side(NamedTuple):
+    """Each row adds `weight` times its amounts to the totals of its key. Keys and amounts are linear."""
+
+    rows: int
+    weight: Term
+    key: tuple[Term, ...]
+    amounts: tuple[Term, ...] = (ONE,)
+
+
+@dataclass(frozen=True)
+class Balance:
+    """For every key, the left sides have the same totals as the right sides."""
+
+    left: tuple[Side, ...]
+    right: tuple[Side, ...]
+
+
+Constraint: TypeAlias = Zero | Nonnegative | IsZero | Balance
+
+
+def cells_of(wire: Wire, table: Table | None) -> Integers:
+    """The cells of a public column, or of a column of this table."""
+    if wire.part in ("index", "first"):
+        index = np.arange(wire.rows)
+        return index if wire.part == "index" else (index < wire.column).astype(np.int64)
+    assert table is not None
+    return integers.of_cells(next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part))
+
+
+class Compiler:
+    """Adds constraints to a program.
+
+    Args:
+        witnesses: the witness table of each row count.
+        tables: some table of each row count.
+    """
+
+    def __init__(self, builder: Builder, witnesses: Mapping[int, str], tables: Mapping[int, str]) -> None:
+        self._builder, self._witnesses, self._tables = builder, witnesses, tables
+
+    def add(self, constraint: Constraint) -> None:
+        """Adds one."""
+        if isinstance(constraint, Balance):
+            self._balance(constraint)
+            return
+        builder, rows = self._builder, constraint.rows
+        source, weight = self._source(rows), self._term(constraint.weight)
+        match constraint:
+            case Zero(terms=terms):
+                for term in terms:
+                    builder.require(source, weight * self._term(term))
+            case Nonnegative(term=term, width=width):
+                builder.certified(weight, lambda: self._values(constraint.weight, rows))
+                expr = self._term(term)
+                builder.nonnegative(
+                    source, expr, width, weight, lambda: integers.to_words(self._values(term, rows))
+                )
+            case IsZero(term=term, result=result):
+
+                def live() -> Integers:
+                    return integers.multiply(self._values(term, rows), self._values(constraint.weight, rows))
+
+                expr, bit = self._term(term), self._term(result)
+                inverse = builder.aux(source, "inverse", lambda: integers.inverses(live()))
+                builder.require(source, weight * bit * expr)
+                builder.require(source, weight * (expr * inverse + bit - 1))
+
+    def _balance(self, balance: Balance) -> None:
+        family = self._builder.family()
+        for sides, left in ((balance.left, True), (balance.right, False)):
+            for side in sides:
+                key = self._folded(side.key, family.alpha)
+                amount = self._folded(side.amounts, self._builder.challenge("plan/delta"))
+                family.tally(self._source(side.rows), key, self._term(side.weight) * amount, left=left)
+
+    def _source(self, rows: int) -> Source:
+        return self._builder.table(self._tables[rows])
+
+    def _cell(self, wire: Wire) -> Cell:
+        source = self._builder.table(wire.dataset or self._witnesses[wire.rows])
+        return source.columns[wire.column].cell(wire.part)
+
+    def _values(self, term: Term, rows: int) -> Integers:
+        def cells(wire: Wire) -> Integers:
+            public = wire.part in ("index", "first")
+            return cells_of(wire, None if public else self._cell(wire).source.table)
+
+        return evaluate(term, rows, cells)
+
+    def _term(self, term: Term) -> Expr:
+        total = self._form(term.linear)
+        for factor, forms in term.products:
+            product = self._builder.constant(factor)
+            for form in forms:
+                product = product * self._form(form)
+            total = total + product
+        return total
+
+    def _form(self, form: Form) -> Expr:
+        if len(form[0]) == 1:  # the plain column, so that all its uses share one operand
+            ((wire, factor),), constant = form
+            return self._combined([(self._builder.constant(1), (((wire, 1),), 0))]) * factor + constant
+        return self._combined([(self._builder.constant(1), form)])
+
+    def _folded(self, terms: Sequence[Term], challenge: Expr) -> Expr:
+        assert not any(term.products for term in terms)
+        powers = self._builder.powers(challenge, len(terms))
+        return self._combined([(power, term.linear) for power, term in zip(powers, terms, strict=True)])
+
+    def _combined(self, forms: Sequence[tuple[Expr, Form]]) -> Expr:
+        """A sum of linear forms with scalar coefficients. All committed columns in it make one operand."""
+        builder = self._builder
+        total, committed = builder.constant(0), dict[Wire, Expr]()
+        for scalar, (wires, constant) in forms:
+            total = total + scalar * constant
+            for wire, factor in wires:
+                if wire.part == "index":
+                    total = total + scalar * factor * builder.index(self._source(wire.rows))
+                elif wire.part == "first":
+                    total = total + scalar * factor * builder.first(self._source(wire.rows), wire.column)
+                else:
+                    committed[wire] = scalar * factor + committed.get(wire, 0)
+        terms = [(scalar, self._cell(wire)) for wire, scalar in committed.items()]
+        return total + builder.operand("plan", terms) if terms else total

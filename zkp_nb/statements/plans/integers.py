@@ -1,0 +1,100 @@
+"""Vectors of exact integers for witnesses: int64 where that cannot overflow, otherwise Python integers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, Final, TypeAlias
+
+import numpy as np
+import numpy.typing as npt
+
+from zkp_nb.statements.programs.witness import Words, words
+from zkp_nb.table import vectors
+from zkp_nb.table.cells import FIELD_MODULUS, Cells, to_ints, wide_from_ints
+
+Integers: TypeAlias = "npt.NDArray[Any]"
+Places: TypeAlias = "npt.NDArray[np.int64]"
+
+_LIMIT: Final = 2**63
+
+
+def of_cells(cells: Cells) -> Integers:
+    """Committed cells as signed integers."""
+    if cells.ndim == 2:
+        narrow = words(cells).view(np.int64)
+        return narrow if np.array_equal(vectors.scaled(narrow, 1), cells) else np.array(to_ints(cells), object)
+    return cells.astype(object if cells.dtype == np.uint64 else np.int64, copy=False)
+
+
+def to_field(numbers: Integers) -> Cells:
+    """Field elements of 32 bytes."""
+    numbers = narrowed(numbers)
+    return wide_from_ints(numbers.tolist()) if numbers.dtype == object else vectors.scaled(numbers, 1)
+
+
+def to_words(numbers: Integers) -> Words:
+    """The integers modulo 2^64."""
+    return (numbers % 2**64).astype(np.uint64) if numbers.dtype == object else numbers.view(np.uint64)
+
+
+def largest(numbers: Integers) -> int:
+    """The greatest absolute value."""
+    return max(-int(numbers.min(initial=0)), int(numbers.max(initial=0)))
+
+
+def narrowed(numbers: Integers) -> Integers:
+    """The same as int64, if they fit."""
+    fits = numbers.dtype != object or largest(numbers) < _LIMIT
+    return numbers.astype(np.int64, copy=False) if fits else numbers
+
+
+def full(rows: int, value: int) -> Integers:
+    """The same integer in each row."""
+    return np.full(rows, value, np.int64 if abs(value) < _LIMIT else object)
+
+
+def add(a: Integers, b: Integers) -> Integers:
+    """The sums, row by row."""
+    return a + b if _narrow(a, b) and largest(a) + largest(b) < _LIMIT else a.astype(object) + b.astype(object)
+
+
+def multiply(a: Integers, b: Integers) -> Integers:
+    """The products, row by row."""
+    return a * b if _narrow(a, b) and largest(a) * largest(b) < _LIMIT else a.astype(object) * b.astype(object)
+
+
+def _narrow(a: Integers, b: Integers) -> bool:
+    return a.dtype != object and b.dtype != object
+
+
+def take(numbers: Integers, places: Places, otherwise: int = 0) -> Integers:
+    """The integers at these places, and `otherwise` where a place is negative."""
+    return np.concatenate([numbers, full(1, otherwise)])[np.where(places < 0, len(numbers), places)]
+
+
+def totals(numbers: Integers, places: Places, rows: int) -> Integers:
+    """For each of so many rows, the sum of the integers that are sent there. A negative place is none."""
+    narrow = numbers.dtype != object and largest(numbers) * len(numbers) < _LIMIT
+    found, sent = np.zeros(rows, np.int64 if narrow else object), places >= 0
+    np.add.at(found, places[sent], numbers[sent].astype(found.dtype))
+    return found
+
+
+def ranks(parts: Sequence[Integers], rows: int) -> Places:
+    """For each row, how many distinct rows come before it in lexicographic order."""
+    found = np.zeros(rows, np.int64)
+    for part in parts:
+        if part.dtype == object and rows and part.min() >= 0 and part.max() < 2**64:
+            part = part.astype(np.uint64)
+        own = np.unique(part, return_inverse=True)[1]
+        found = np.unique(found * rows + own, return_inverse=True)[1] if found.any() else own
+    return found
+
+
+def inverses(numbers: Integers) -> Cells:
+    """The inverses in the field, and 0 for 0."""
+    numbers = narrowed(numbers)
+    if numbers.dtype != object:
+        return vectors.inverses(numbers.view(np.uint64), True, [0])
+    distinct, places = np.unique(numbers, return_inverse=True)
+    return wide_from_ints(pow(each, -1, FIELD_MODULUS) if each else 0 for each in distinct.tolist())[places]

@@ -1,0 +1,191 @@
+"""Joins of any kind, on any condition.
+
+Where the right keys are distinct, each left row looks up its partner, and the result stays in the left space.
+Otherwise the pairs are listed in a space of their own. Which of the two is used is the prover's public choice.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from functools import cache
+from itertools import permutations
+from typing import NamedTuple
+
+import numpy as np
+
+from zkp_nb.plan.expressions import NULL, Call, Expr, Unsupported, columns_of
+from zkp_nb.srs import MAX_ROWS
+from zkp_nb.statements.plans.integers import Places
+from zkp_nb.statements.plans.keys import Groups, Key, chain, copied, is_unique, key_ranks, look_up, match
+from zkp_nb.statements.plans.relation import Relation, null_unless, union
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.terms import ONE, Term, all_bits
+from zkp_nb.statements.plans.values import Value, key_of, of_literal, rebuilt, terms_of, unified
+
+
+class Keyed(NamedTuple):
+    """The rows of a relation whose key has no null."""
+
+    relation: Relation
+    values: Sequence[Value]
+
+    def resolve(self) -> tuple[Rows, Key]:
+        """These rows, and their key."""
+        rows = self.relation.rows.where(all_bits(each.present for each in self.values))
+        return rows, key_of(self.values, nulls=False)
+
+
+class Equijoin:
+    """Two relations with the equalities among some conditions as their keys.
+
+    Attributes:
+        rest: the other conditions.
+    """
+
+    def __init__(self, left: Relation, right: Relation, conditions: Sequence[Expr]) -> None:
+        self.left, self.right = left, right
+        self.rest: list[Expr] = []
+        keys: list[list[Value]] = []
+        for condition in conditions:
+            sides = _sides(condition, left.columns, right.columns)
+            pair = unified(left.value(sides[0]), right.value(sides[1])) if sides else None
+            if pair and all(each.divisor == ONE for each in pair):
+                keys.append(pair)
+            else:
+                self.rest.append(condition)
+        self.has_keys = bool(keys)
+        self.probe, self.probe_key = Keyed(left, [pair[0] for pair in keys]).resolve()
+        self.build, self.build_key = Keyed(right, [pair[1] for pair in keys]).resolve()
+
+    def is_unique(self) -> bool:
+        """Whether the right keys are distinct, for the prover."""
+        return is_unique(self.build, self.build_key)
+
+    def look_up(self, wanted: Collection[str]) -> Relation:
+        """The left rows that have a partner, with its columns. Requires the right keys to be distinct."""
+        values = self.right.only(wanted)
+        build = chain(self.build, self.build_key, self.probe_key)
+        hit, terms = match(self.probe, self.probe_key, build, terms_of(values))
+        return Relation(self.probe.where(hit), self.left.columns | rebuilt(values, terms))
+
+    def counted(self) -> tuple[Rows, Term]:
+        """The left rows that have partners, and how many."""
+        groups = Groups(self.build, self.build_key, self.probe_key)
+        groups.close()
+        hit, (count,) = match(self.probe, self.probe_key, groups.chain, [groups.size])
+        return self.probe.where(hit), count
+
+    def pairs(self, wanted: Collection[str]) -> tuple[Relation, Term]:
+        """All pairs of rows with equal keys, and the number of the left row of each."""
+        matched, count = self.counted()
+        left, right, circuit = self.left.only(wanted), self.right.only(wanted), self.probe.circuit
+        bits = circuit.choose(MAX_ROWS.bit_length(), lambda: _room(int(matched.values(count).sum())))
+        space = circuit.space(1 << bits)
+
+        @cache
+        def places() -> tuple[Places, Places]:
+            own, theirs = key_ranks((matched, self.probe_key), (self.build, self.build_key))
+            order, counts = np.argsort(theirs, kind="stable"), matched.values(count)
+            lefts = np.repeat(np.arange(matched.count), counts)
+            offsets = np.arange(len(lefts)) - (np.cumsum(counts) - counts)[lefts]
+            rights = order[np.searchsorted(theirs[order], own[lefts]) + offsets]
+            padding = np.full(space.rows - len(lefts), -1)
+            return np.append(lefts, padding), np.append(rights, padding)
+
+        rows = Rows(space, space.bit(lambda: places()[0] >= 0))
+        sent = [matched.space.index, *self.probe_key.parts, *terms_of(left)]
+        copies = copied(sent, matched.space, space, lambda: places()[0])
+        circuit.balance([rows.side(copies)], [matched.side(sent, [count])])
+        key = copies[1 : 1 + len(self.probe_key.parts)]
+        wanted_terms = [self.build.space.index, *terms_of(right)]
+        partner, *terms = look_up(rows, key, self.build, self.build_key.parts, wanted_terms, lambda: places()[1])
+        # Each left row is listed as often as it has partners, and no pair twice: so every pair is there.
+        chain(rows, Key.of([copies[0] * self.build.count + partner]))
+        return Relation(rows, rebuilt(left, copies[1 + len(key) :]) | rebuilt(right, terms)), copies[0]
+
+
+def _room(pairs: int) -> int:
+    """The base-2 logarithm of a space for that many pairs, which tells their number only roughly."""
+    bits = max(pairs - 1, 63).bit_length()
+    if 1 << bits > MAX_ROWS:
+        raise Unsupported(f"A join has more than {1 << MAX_ROWS.bit_length() - 1:,} pairs of rows with equal keys.")
+    return bits
+
+
+def _sides(condition: Expr, left: Collection[str], right: Collection[str]) -> tuple[Expr, Expr] | None:
+    """The left and the right expression of an equality between two relations."""
+    if isinstance(condition, Call) and condition.function == "=" and len(condition.args) == 2:
+        for a, b in (condition.args, condition.args[::-1]):
+            if (ours := columns_of(a)) and (theirs := columns_of(b)) and ours <= {*left} and theirs <= {*right}:
+                return a, b
+    return None
+
+
+def _filtered(relation: Relation, conditions: Sequence[Expr]) -> tuple[Relation, list[Expr]]:
+    """Applies the conditions that read only this relation, and returns the others."""
+    own = [each for each in conditions if columns_of(each) <= relation.columns.keys()]
+    return relation.where(relation.holds(own)), [each for each in conditions if each not in own]
+
+
+def inner_join(inputs: Sequence[Relation], conditions: Sequence[Expr], needed: Collection[str]) -> Relation:
+    """The rows of the product of any number of relations for which all conditions are true."""
+    relations = []
+    for each in inputs:
+        each, conditions = _filtered(each, conditions)
+        relations.append(each)
+    while len(relations) > 1:
+        join, unique = _next_join(relations, conditions)
+        wanted = {*needed, *columns_of(*join.rest)}
+        joined, conditions = _filtered(join.look_up(wanted) if unique else join.pairs(wanted)[0], join.rest)
+        relations = [joined, *(each for each in relations if each is not join.left and each is not join.right)]
+    return relations[0]
+
+
+def _next_join(relations: Sequence[Relation], conditions: Sequence[Expr]) -> tuple[Equijoin, bool]:
+    """The two relations to join next, and whether the right keys are distinct. Lookups of small tables come first."""
+    joins = [Equijoin(left, right, conditions) for left, right in permutations(relations, 2)]
+    joins = [each for each in joins if each.has_keys] or joins
+    joins.sort(key=lambda each: (each.probe.count, each.build.count))
+
+    def pick() -> int:
+        return next((2 * at + 1 for at, each in enumerate(joins) if each.is_unique()), 0)
+
+    at, unique = divmod(relations[0].rows.circuit.choose(2 * len(joins), pick), 2)
+    return joins[at], bool(unique)
+
+
+def outer_join(
+    how: str, left: Relation, right: Relation, conditions: Sequence[Expr], needed: Collection[str]
+) -> Relation:
+    """A `left`, `right`, `full`, `semi` or `anti` join."""
+    if how == "right":
+        return outer_join("left", right, left, conditions, needed)
+    if how == "full":
+        kept = outer_join("left", left, right, conditions, needed)
+        return _with_unmatched(kept, outer_join("anti", right, left, conditions, needed), needed)
+    right, conditions = _filtered(right, conditions)
+    join, circuit = Equijoin(left, right, conditions), left.rows.circuit
+    wanted = {*needed, *columns_of(*join.rest)}
+    if how != "left" and not join.rest:
+        hit = join.counted()[0].live
+    elif circuit.choose(2, lambda: int(join.is_unique())):
+        joined = _filtered(join.look_up(wanted), join.rest)[0]
+        hit = joined.rows.live
+        if how == "left":
+            taken = {name: null_unless(hit, joined.columns[name]) for name in right.only(needed)}
+            return Relation(left.rows, left.columns | taken)
+    else:
+        pairs, number = join.pairs(wanted)
+        pairs, own = _filtered(pairs, join.rest)[0], Key.of([left.rows.space.index])
+        groups = Groups(pairs.rows, Key.of([number]), own)
+        groups.close()
+        hit = match(left.rows, own, groups.chain, [])[0]
+        if how == "left":
+            return _with_unmatched(pairs, left.where(1 - hit), needed)
+    return left.where(hit if how == "semi" else 1 - hit)
+
+
+def _with_unmatched(matched: Relation, unmatched: Relation, needed: Collection[str]) -> Relation:
+    columns = matched.only(needed)
+    padded = {name: unmatched.columns.get(name, of_literal(NULL)) for name in columns}
+    return union(Relation(matched.rows, columns), Relation(unmatched.rows, padded))

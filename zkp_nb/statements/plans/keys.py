@@ -1,0 +1,235 @@
+"""Gadgets that relate rows by their keys: distinctness, lookups that may fail, and groups."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import cache, partial
+from typing import NamedTuple
+
+import numpy as np
+
+from zkp_nb.errors import StatementError
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.circuit import Space
+from zkp_nb.statements.plans.integers import Integers, Places
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
+
+
+class Key(NamedTuple):
+    """The key of each row.
+
+    Attributes:
+        order: the parts by which keys are told apart, the most significant first; at least one.
+        rest: further parts that equal keys share: the tails of hashes.
+    """
+
+    order: tuple[Term, ...]
+    rest: tuple[Term, ...] = ()
+
+    @classmethod
+    def of(cls, order: Sequence[Term], rest: Sequence[Term] = ()) -> Key:
+        """A key of linear parts."""
+        return cls(tuple(each.flat() for each in order) or (ZERO,), tuple(each.flat() for each in rest))
+
+    @property
+    def parts(self) -> tuple[Term, ...]:
+        """All of it."""
+        return self.order + self.rest
+
+
+def key_ranks(*sides: tuple[Rows, Key]) -> list[Places]:
+    """The rank of each row's key among those of all sides, and -1 for rows that are not live; for the prover."""
+    masks = [rows.mask for rows, _ in sides]
+    parts = [
+        np.concatenate([rows.space.values(key.order[at])[mask] for (rows, key), mask in zip(sides, masks, strict=True)])
+        for at in range(len(sides[0][1].order))
+    ]
+    ranks, found = integers.ranks(parts, len(parts[0])), []
+    for mask in masks:
+        own, count = np.full(len(mask), -1), int(mask.sum())
+        own[mask], ranks = ranks[:count], ranks[count:]
+        found.append(own)
+    return found
+
+
+def is_unique(rows: Rows, key: Key) -> bool:
+    """Whether no two live rows have the same key, for the prover."""
+    (ranks,) = key_ranks((rows, key))
+    return int(ranks.max()) + 1 == int((ranks >= 0).sum())
+
+
+def copied(terms: Sequence[Term], source: Space, target: Space, places: Callable[[], Places]) -> list[Term]:
+    """Witness columns that hold the terms of other rows; constants stay as they are. The caller proves the copy."""
+
+    def cells(term: Term) -> Integers:
+        return integers.take(source.values(term), places())
+
+    made = {
+        term: term if term.constant is not None else target.wire(term.low, term.high, partial(cells, term))
+        for term in dict.fromkeys(terms)
+    }
+    return [made[term].within(term.low, term.high) for term in terms]
+
+
+def uses(places: Callable[[], Places], source: Space) -> Term:
+    """How often each row is looked up. It needs no constraint: a row that is not there cannot cancel."""
+    return source.wire(0, 0, lambda: integers.totals(np.ones_like(places()), places(), source.rows))
+
+
+def look_up(
+    rows: Rows, key: Sequence[Term], source: Rows, source_key: Sequence[Term], terms: Sequence[Term],
+    places: Callable[[], Places],
+) -> list[Term]:  # fmt: skip
+    """The terms of some live row of the source with the same key, for every live row."""
+    found = copied(terms, source.space, rows.space, places)
+    rows.circuit.balance(
+        [rows.side([*key, *found])], [source.side([*source_key, *terms], [uses(places, source.space)])]
+    )
+    return found
+
+
+@dataclass(frozen=True)
+class Chain:
+    """Rows with distinct keys, each with the next key in ascending order.
+
+    Attributes:
+        after: the next key; after the last one, a bound above all keys.
+        first: the least key or that bound, in the space of one row.
+        least: a bound below all keys.
+    """
+
+    rows: Rows
+    key: Key
+    after: Sequence[Term]
+    first: Sequence[Term]
+    least: Sequence[Term]
+
+
+def chain(rows: Rows, key: Key, probe: Key | None = None) -> Chain:
+    """Requires the keys to be distinct.
+
+    Args:
+        probe: keys that will be looked for, which the bounds must enclose too.
+    """
+    leading = [each.order[0] for each in (key, probe or key)]
+    zeros = [ZERO] * (len(key.order) - 1)
+    least, end = min(each.low for each in leading) - 1, max(each.high for each in leading) + 1
+    ends, unit = [lift(end), *zeros], Rows(rows.circuit.space(1))
+
+    @cache
+    def ascending() -> Places:
+        (ranks,) = key_ranks((rows, key))
+        return np.append(np.argsort(ranks, kind="stable")[int((ranks < 0).sum()) :], -1)
+
+    def following(at: int) -> Integers:
+        places = np.full(rows.count, -1)
+        places[ascending()[:-1]] = ascending()[1:]
+        found = integers.take(rows.space.values(key.order[at]), places, end if at == 0 else 0)
+        return np.where(rows.mask, found, 0)
+
+    def smallest(at: int) -> Integers:
+        return integers.take(rows.space.values(key.order[at]), ascending()[:1], end if at == 0 else 0)
+
+    bounds = [(min(it.low, 0), max(it.high, top.high)) for it, top in zip(key.order, ends, strict=True)]
+    after = [rows.space.wire(*bound, partial(following, at)) for at, bound in enumerate(bounds)]
+    first = [unit.space.wire(*bound, partial(smallest, at)) for at, bound in enumerate(bounds)]
+    rows.circuit.balance([rows.side(key.order), unit.side(ends)], [rows.side(after), unit.side(first)])
+    rows.ordered([next_ - own for next_, own in zip(after, key.order, strict=True)], strict=True)
+    return Chain(rows, key, after, first, [lift(least), *zeros])
+
+
+def match(rows: Rows, key: Key, build: Chain, terms: Sequence[Term]) -> tuple[Term, list[Term]]:
+    """Whether the chain has the key of each live row; and the terms of that row, where it has.
+
+    Each row looks up the two neighbouring keys of the chain that enclose its own.
+    """
+    source, unit, width = build.rows, Rows(rows.circuit.space(1)), len(key.order)
+
+    @cache
+    def places() -> Places:
+        """The chain's row with the greatest key that is not greater; -1 if there is none, -2 on dead rows."""
+        own, theirs = key_ranks((rows, key), (source, build.key))
+        live = np.flatnonzero(theirs >= 0)
+        live = live[np.argsort(theirs[live])]
+        found = np.append(live, -1)[np.searchsorted(theirs[live], own, "right") - 1]
+        return np.where(own < 0, -2, found)
+
+    def neighbour(term: Term, before: Term) -> Term:
+        def cells() -> Integers:
+            found = integers.take(source.space.values(term), places(), int(unit.space.values(before)[0]))
+            return np.where(places() == -2, 0, found)
+
+        return rows.space.wire(min(term.low, before.low), max(term.high, before.high), cells)
+
+    carried = [each for each in dict.fromkeys(terms) if each.constant is None]
+    real = [*build.key.order, *build.after, *build.key.rest, ONE, *carried]
+    before = [*build.least, *build.first, *[ZERO] * (len(real) - 2 * width)]
+    found = [neighbour(*pair) for pair in zip(real, before, strict=True)]
+    below = unit.space.wire(0, 0, lambda: np.array([(places() == -1).sum()]))
+    rows.circuit.balance(
+        [rows.side(found)], [source.side(real, [uses(places, source.space)]), unit.side(before, [below])]
+    )
+    lower, upper, others = found[:width], found[width : 2 * width], found[2 * width :]
+    hit = rows.ordered([own - each for own, each in zip(key.order, lower, strict=True)])
+    rows.ordered([each - own for own, each in zip(key.order, upper, strict=True)], strict=True)
+    for own, each in zip([*key.rest, ONE], others, strict=False):
+        rows.zero(hit * (own - each))
+    taken = dict(zip(carried, others[len(key.rest) + 1 :], strict=True))
+    return hit, [taken.get(term, term).within(term.low, term.high) for term in terms]
+
+
+class Groups:
+    """The groups of rows with equal keys. Each is represented by one of its rows, so their number stays hidden.
+
+    Args:
+        key: None for one group of all rows, which exists even without rows.
+        probe: see `chain`.
+
+    Attributes:
+        heads: the representatives.
+    """
+
+    def __init__(self, rows: Rows, key: Key | None, probe: Key | None = None) -> None:
+        self.rows, self.key = rows, key
+        self.places = cache(self._places)
+        self._totals: dict[Term, Term] = {}
+        self._closed = False
+        if key is None:
+            self.heads = Rows(rows.circuit.space(1))
+        else:
+            self.heads = rows.subset(lambda: self.places() == np.arange(rows.count))
+            self.chain = chain(self.heads, key, probe)
+        self.size = self.total(ONE).within(int(key is not None), rows.count)
+
+    def _places(self) -> Places:
+        """The representative of each row, or -1."""
+        if self.key is None:
+            return np.where(self.rows.mask, 0, -1)
+        (ranks,) = key_ranks((self.rows, self.key))
+        _, first, group = np.unique(ranks, return_index=True, return_inverse=True)
+        return np.where(ranks < 0, -1, first[group])
+
+    def total(self, term: Term) -> Term:
+        """The sum of a term over each group. It is proven by `close`."""
+        if self._closed:
+            raise StatementError("A sum was asked of groups that are closed.")
+        term, count = term.flat(), self.rows.count
+        if term not in self._totals:
+            self._totals[term] = self.heads.space.wire(
+                0, 0, lambda: integers.totals(self.rows.space.values(term), self.places(), self.heads.count)
+            )
+        return self._totals[term].within(min(term.low, 0) * count, max(term.high, 0) * count)
+
+    def spread(self, terms: Sequence[Term]) -> list[Term]:
+        """Terms of the representatives, on every row of their groups."""
+        key = self.key.parts if self.key else (ZERO,)
+        return look_up(self.rows, key, self.heads, key, terms, self.places)
+
+    def close(self) -> None:
+        """Proves all sums."""
+        key, self._closed = self.key.parts if self.key else (ZERO,), True
+        self.rows.circuit.balance(
+            [self.rows.side(key, [*self._totals])], [self.heads.side(key, [*self._totals.values()])]
+        )

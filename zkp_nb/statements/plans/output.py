@@ -1,0 +1,96 @@
+"""Ties the result of a plan to the committed output table."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+
+import numpy as np
+
+from zkp_nb.errors import StatementFalse
+from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.functions import difference
+from zkp_nb.statements.plans.integers import Integers, Places
+from zkp_nb.statements.plans.keys import copied
+from zkp_nb.statements.plans.ordering import require_ascending, sort_ranks
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, too_large
+from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of, unified
+from zkp_nb.statements.programs.sources import Source
+
+
+def require_output(rows: Rows, columns: Sequence[Value], order: dict[int, Value], output: Source) -> None:
+    """Requires the live rows to be those of the output, in an order in which the values of `order` ascend.
+
+    A column of a rounded type may differ from the exact result by one unit of its last digit.
+    """
+    if len(columns) != len(output.columns):
+        raise StatementFalse(f"The plan has {len(columns)} columns, and the table has {len(output.columns)}.")
+    if not output.extent.rows:
+        rows.zero(ONE)
+        return
+    target = Rows(rows.circuit.space(output.extent.rows))
+    ours: list[Term] = [ONE]
+    theirs: list[Term] = [ONE]
+    inexact: dict[int, Value] = {}
+    shown: dict[int, tuple[Value, int]] = {}
+    for value, column in zip(columns, output.columns, strict=True):
+        committed = of_column(column, target.space)
+        if value.kind == "null" or value.null == ONE:
+            value = Value("null", ZERO, ONE)
+        try:
+            value, scaled = unified(value, committed)
+        except Unsupported as error:
+            raise Unsupported(f"Column {column.name!r} does not have the plan's type.", why=error.what) from None
+        value = value.cleaned()
+        ours.append(value.null)
+        theirs.append(scaled.null)
+        if column.type.rounded or value.divisor != ONE:
+            inexact[column.number] = value
+            shown[column.number] = scaled, int(committed.unit / scaled.unit) if column.type.rounded else 0
+        else:
+            ours += [value.number, value.tail or ZERO]
+            theirs += [scaled.number, scaled.tail or ZERO]
+    if any(each.size >= LIMIT for each in (*ours, *theirs)):
+        raise too_large()
+
+    @cache
+    def places() -> Places:
+        """The live row that each output row is."""
+        live = np.flatnonzero(rows.mask)
+        if len(live) != target.count:
+            raise StatementFalse(f"The plan gives {len(live):,} rows, and the table has {target.count:,}.")
+        both = [np.concatenate([rows.values(a)[live], target.values(b)]) for a, b in zip(ours, theirs, strict=True)]
+        own, given = np.split(integers.ranks(both, 2 * len(live)), 2)
+        if not np.array_equal(np.sort(own), np.sort(given)):
+            raise StatementFalse("The table does not have the rows that the plan gives.")
+        near = [_nearest(rows, inexact[at], step)[live] for at, (_, step) in shown.items()]
+        near_given = [_nearest(target, value, step) for value, step in shown.values()]
+        found = np.empty(len(live), np.int64)
+        found[np.argsort(integers.ranks([given, *near_given], len(live)), kind="stable")] = live[
+            np.argsort(integers.ranks([own, *near, sort_ranks(rows, order)[live]], len(live)))
+        ]
+        return found
+
+    if rows.circuit.proving:
+        places()
+    inexact_terms = terms_of(inexact)
+    sent = [*inexact_terms, *terms_of(order)]
+    copies = copied(sent, rows.space, target.space, places)
+    rows.circuit.balance([rows.side([*ours, *sent])], [target.side([*theirs, *copies])])
+    for at, value in rebuilt(inexact, copies).items():
+        scaled, step = shown[at]
+        error = difference(target, scaled, value).flat()
+        if step:
+            for side in (error, -error):
+                target.nonnegative(value.divisor * step + side)
+        else:
+            target.zero(error)
+    require_ascending(target, rebuilt(order, copies[len(inexact_terms) :]))
+
+
+def _nearest(rows: Rows, value: Value, step: int) -> Integers:
+    """The nearest multiple of the step, by which rows are paired that agree in all exact columns."""
+    divisors = np.maximum(rows.values(value.divisor), 1).astype(object) * max(step, 1)
+    return integers.narrowed((2 * rows.values(value.number).astype(object) + divisors) // (2 * divisors))

@@ -1,0 +1,198 @@
+"""Row-wise gadgets. Each holds on the live rows; on the others its results mean nothing, and cost little."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.errors import StatementFalse
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.circuit import Space, TooNarrow
+from zkp_nb.statements.plans.constraints import IsZero, Nonnegative, Side, Zero
+from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, lift, too_large
+from zkp_nb.statements.programs.compare import Mask
+from zkp_nb.statements.programs.ranges import MAX_WIDTH
+
+_ROOM: Final = 2**200
+"""Factors of a larger product are range-checked first, which leaves room for sums and changes of unit."""
+
+_SLACK: Final = 22
+"""A range check rounds its width up to whole limbs, so it allows up to this many more bits."""
+
+
+class Rows:
+    """Some rows of a space.
+
+    Attributes:
+        live: 1 on these rows, and 0 on all others.
+    """
+
+    def __init__(self, space: Space, live: Term = ONE) -> None:
+        self.space, self.live = space, live.flat()
+        self.circuit, self.count = space.circuit, space.rows
+        self._known: dict[tuple[str, Term], Term] = {}
+
+    def where(self, bit: Term) -> Rows:
+        """The live rows on which the bit is 1."""
+        return self if bit == ONE else Rows(self.space, all_bits([self.live, bit]))
+
+    def side(self, key: Sequence[Term], amounts: Sequence[Term] = (ONE,)) -> Side:
+        """These rows as one side of a balance."""
+        return Side(self.count, self.live, tuple(key), tuple(amounts))
+
+    @property
+    def mask(self) -> Mask:
+        """Which rows are live, for the prover."""
+        return np.asarray(self.space.values(self.live) != 0)
+
+    def values(self, term: Term) -> Integers:
+        """A term on the live rows, and 0 on the others, for the prover."""
+        return integers.narrowed(np.where(self.mask, self.space.values(term), 0))
+
+    def zero(self, term: Term) -> None:
+        """Requires the term to be 0."""
+        _check_size(term)
+        if self.circuit.proving and self.values(term).any():
+            raise _false()
+        if term != ZERO and self.live != ZERO:
+            self.circuit.add(Zero(self.count, self.live, (term,)))
+
+    def nonnegative(self, term: Term) -> int:
+        """Requires the term not to be negative, and returns a bound that it is then proven to be below."""
+        _check_size(term)
+        width = min(max(term.high, 1).bit_length(), self.circuit.width)
+        if self.circuit.proving:
+            values = self.values(term)
+            if values.min() < 0:
+                raise _false()
+            if int(values.max()) >> width:
+                raise TooNarrow("The numbers of a comparison are too far apart for a proof.")
+        rest = term
+        for start in range(MAX_WIDTH, width, MAX_WIDTH):
+            chunk = self.space.wire(0, 2**MAX_WIDTH - 1, partial(self._chunk, term, start))
+            self.circuit.add(Nonnegative(self.count, self.live, chunk, min(width - start, MAX_WIDTH)))
+            rest = rest - chunk * (1 << start)
+        if rest.constant is None or not 0 <= rest.constant < 1 << width:
+            self.circuit.add(Nonnegative(self.count, self.live, rest, min(width, MAX_WIDTH)))
+        return 1 << width + _SLACK
+
+    def _chunk(self, term: Term, start: int) -> Integers:
+        return (self.values(term).astype(object) >> start) % 2**MAX_WIDTH
+
+    def is_zero(self, term: Term) -> Term:
+        """The bit `term == 0`."""
+        _check_size(term)
+        if term.constant is not None:
+            return lift(int(term.constant == 0))
+        if ("zero", term) not in self._known:
+            bit = self.space.bit(lambda: self.mask & (self.values(term) == 0), proven=False)
+            self.circuit.add(IsZero(self.count, self.live, term, bit))
+            self._known["zero", term] = bit
+        return self._known["zero", term]
+
+    def is_nonnegative(self, term: Term) -> Term:
+        """The bit `term >= 0`."""
+        _check_size(term)
+        if term.low >= 0 or term.high < 0:
+            return lift(int(term.low >= 0))
+        if ("sign", term) not in self._known:
+            bit = self.space.bit(lambda: self.mask & (self.values(term) >= 0))
+            size = max(term.high, -term.low - 1)
+            self.nonnegative(((2 * bit - 1) * term.flat() + bit - 1).within(-size - 1, size))
+            self._known["sign", term] = bit
+        return self._known["sign", term]
+
+    def times(self, a: Term, b: Term) -> Term:
+        """The product. Factors whose intervals would make it too large are proven to be smaller."""
+        if a.size * b.size >= _ROOM:
+            a, b = self._narrowed(a), self._narrowed(b)
+        product = a * b
+        _check_size(product)
+        return product
+
+    def _narrowed(self, term: Term) -> Term:
+        half = 1 << self.circuit.width - 1
+        if term.constant is not None or term.size <= half << _SLACK + 1:
+            return term
+        term = term.flat()
+        if self.circuit.proving and integers.largest(self.values(term)) >= half:
+            raise TooNarrow("The factors of a product are too large for a proof.")
+        bound = self.nonnegative(term + half)
+        return term.within(max(term.low, -half), min(term.high, bound))
+
+    def divide(self, a: Term, b: Term) -> tuple[Term, Term]:
+        """The quotient, rounded down, and the remainder of a division by a positive term."""
+        if b == ONE:
+            return a, ZERO
+        if a.constant is not None and b.constant is not None:
+            return lift(a.constant // b.constant), lift(a.constant % b.constant)
+        a, b = self._narrowed(a).flat(), self._narrowed(b).flat()
+        least = max(b.low, 1)
+        low, high = min(a.low // least, 0), max(a.high // least, 0)
+        quotient = self.space.wire(low, high, lambda: self.values(a) // np.maximum(self.values(b), 1))
+        # Without a bound on the quotient, any remainder would have a solution in the field.
+        offset = min(-low, 1 << self.circuit.width - 1)
+        bound = self.nonnegative(quotient + offset)
+        remainder = (a - quotient.within(-offset, bound) * b).flat()
+        self.nonnegative(remainder.within(remainder.low, b.high - 1) if _fits(remainder) else remainder)
+        remainder = remainder.within(0, 1 << b.high.bit_length() + _SLACK)
+        self.nonnegative((b - 1 - remainder).within(-remainder.high, b.high - 1))
+        return quotient, remainder.within(0, b.high - 1)
+
+    def ordered(self, differences: Sequence[Term], *, strict: bool = False) -> Term:
+        """Requires the first difference that is not 0 to be positive; returns the bit that all are 0.
+
+        Args:
+            strict: they must not all be 0.
+        """
+        steps = [each.flat() for each in differences if each != ZERO] or [ZERO]
+        _check_size(*steps)
+
+        def tied(count: int) -> Mask:
+            found: Mask = np.logical_and.reduce([self.mask, *(self.values(it) == 0 for it in steps[:count])])
+            return found
+
+        def gaps() -> Integers:
+            found = integers.full(self.count, 1)
+            for step in map(self.values, reversed(steps)):
+                found = np.where(step != 0, step, found)
+            return found - 1
+
+        gap = None
+        if len(steps) > 1:
+            gap = self.space.wire(0, max(1, *(each.high for each in steps)), gaps)
+            self.nonnegative(gap)
+        before = ONE
+        for count, step in enumerate(steps, 1):
+            still = ZERO if strict and count == len(steps) else self.space.bit(partial(tied, count))
+            self.zero(still * step)
+            if gap is None:
+                self.nonnegative((step - 1 + still).within(step.low - 1, step.high))
+            else:
+                self.zero(still * (1 - before))
+                self.zero((before - still) * (step - 1 - gap))
+            before = still
+        return before
+
+    def subset(self, cells: Callable[[], Mask]) -> Rows:
+        """Live rows that the prover picks."""
+        bit = self.space.bit(cells, proven=False)
+        self.circuit.add(Zero(self.count, ONE, (bit * (bit - self.live),)))
+        return Rows(self.space, bit)
+
+
+def _fits(term: Term) -> bool:
+    return term.size < LIMIT
+
+
+def _check_size(*terms: Term) -> None:
+    if not all(map(_fits, terms)):
+        raise too_large()
+
+
+def _false() -> StatementFalse:
+    return StatementFalse("The table is not the result of the plan.")

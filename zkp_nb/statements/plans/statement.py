@@ -1,0 +1,135 @@
+"""The statement that a table is the result of a plan."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from typing import ClassVar, Self
+
+from pydantic import model_validator
+
+from zkp_nb.errors import StatementError
+from zkp_nb.plan.operators import Plan, tables_of
+from zkp_nb.plan.text import describe
+from zkp_nb.statements.bound_table import BoundTable, records_of
+from zkp_nb.statements.plans.circuit import WIDTHS, Circuit, TooNarrow
+from zkp_nb.statements.plans.constraints import Compiler, Constraint
+from zkp_nb.statements.plans.lowering import Lowering, top_sort
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.witness_tables import WitnessTables
+
+
+@register
+class PlanStatement(Statement):
+    """The output is the result of a plan over the inputs, which are in the order of `tables_of(plan)`.
+
+    Attributes:
+        width: of the widest range check.
+        choices: the order and the strategies of its joins.
+        ordered_by: how many keys of the top sort the output is proven to be ordered by.
+        rounded: the output columns of a rounded type, which may differ by one unit of their last digit.
+    """
+
+    kind: ClassVar[str] = "plan"
+    strength: ClassVar[int] = 10
+    shape: ClassVar[tuple[int, int, int] | None] = None
+
+    plan: Plan
+    width: int
+    choices: tuple[int, ...]
+    ordered_by: int
+    rounded: tuple[str, ...]
+
+    @model_validator(mode="after")
+    def _fits(self) -> Self:
+        if len(self.inputs) != len(tables_of(self.plan)) or len(self.outputs) != 1 or self.width not in WIDTHS:
+            raise StatementError("A statement of kind 'plan' names the wrong number of datasets, or a wrong width.")
+        return self
+
+    @property
+    def rounds(self) -> frozenset[str]:
+        return frozenset(self.rounded)
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        tables = {table: names.get(each, each[:12]) for table, each in zip(tables_of(self.plan), self.inputs, strict=True)}
+        notes, sort = [], top_sort(self.plan)
+        if sort and self.ordered_by < len(sort.keys):
+            only = f"only for the first {count_of(self.ordered_by, 'sort key')}"
+            notes.append(f"its order is proven {only}" if self.ordered_by else "its order is not proven")
+        if self.rounded:
+            notes.append(f"{listed(map(quoted, self.rounded))} to within one unit of the last digit")
+        remark = f" ({'; '.join(notes)})" if notes else ""
+        return f"{name_of(names, self.outputs[0])} is exactly the result{remark} of {describe(self.plan, tables)}."
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        circuit = self.circuit(builder)
+        sources = [builder.table(each) for each in self.witnesses]
+        shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
+        if shapes != [(rows, [(each, False) for each in types]) for rows, types in circuit.witness_types.items()]:
+            raise StatementError("The witness tables of the statement do not fit its plan.")
+        witnesses = {each.extent.rows: each.dataset for each in sources}
+        named = (builder.table(each, may_be_empty=True) for each in (*self.inputs, *self.outputs))
+        tables = {each.extent.rows: each.dataset for each in named} | witnesses
+
+        def task(constraint: Constraint, builder: Builder) -> None:
+            Compiler(builder, witnesses, tables).add(constraint)
+
+        return [partial(task, each) for each in circuit.constraints]
+
+    def circuit(self, builder: Builder) -> Circuit:
+        """Its constraints.
+
+        Raises:
+            StatementError: the plan does not fit the records, or the other fields do not fit the plan.
+        """
+        circuit, output = Circuit(self.width, self.choices), builder.table(self.outputs[0], may_be_empty=True)
+        sources = dict(zip(tables_of(self.plan), map(builder.table, self.inputs), strict=True))
+        ordered_by = Lowering(circuit, self.plan, sources, output).run()
+        rounded = tuple(each.name for each in output.columns if each.type.rounded)
+        if (ordered_by, rounded, tuple(circuit.choices)) != (self.ordered_by, self.rounded, self.choices):
+            raise StatementError("The parameters of the statement do not fit its plan.")
+        return circuit
+
+
+def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> tuple[Circuit, int]:
+    """The circuit with its witness, and by how many keys the output is ordered.
+
+    Raises:
+        StatementFalse: the output is not the result of the plan.
+        Unsupported: the plan cannot be proven for these types.
+    """
+    builder = Builder(records_of(*tables.values(), output))
+    sources = {name: builder.table(each.dataset_id) for name, each in tables.items()}
+    data = {each.dataset_id: each.table for each in (*tables.values(), output)}
+
+    def at(width: int) -> tuple[Circuit, int]:
+        circuit = Circuit(width, tables=data)
+        return circuit, Lowering(circuit, plan, sources, output.source).run()
+
+    for width in WIDTHS[:-1]:
+        try:
+            return at(width)
+        except TooNarrow:
+            continue
+    return at(WIDTHS[-1])
+
+
+def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
+    """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`."""
+    circuit, ordered_by = evaluated(plan, tables, output)
+    witnesses = WitnessTables(output)
+    for number, table in enumerate(circuit.witness_tables(), 1):
+        witnesses.add(table, f"{output.name[:150]}: witness {number}")
+    statement = PlanStatement(
+        inputs=tuple(tables[each].dataset_id for each in tables_of(plan)),
+        outputs=(output.dataset_id,),
+        witnesses=witnesses.ids,
+        plan=plan,
+        width=circuit.width,
+        choices=tuple(circuit.choices),
+        ordered_by=ordered_by,
+        rounded=tuple(each.name for each in output.table.columns if each.type.rounded),
+    )
+    return witnesses.committed(statement, *tables.values())
