@@ -7,6 +7,8 @@ verifier never calls.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from functools import cached_property
+from hashlib import sha256
 from typing import Final
 
 import numpy as np
@@ -30,6 +32,18 @@ _FIELD: Final = ColumnType.decimal(0, 128)
 
 class TooNarrow(StatementError):
     """A compared number needs a wider range check."""
+
+
+class _WitnessTable(Table):
+    """Its cells are any field elements, so it is recognized by them and not by their values."""
+
+    @cached_property
+    def digest(self) -> bytes:
+        state = sha256(b"zkp_nb/witness/v1\x00%d\x00" % self.n_rows)
+        for column in self.columns:
+            state.update(column.type.kind.encode())
+            state.update(column.data[0].data)
+        return state.digest()
 
 
 class Circuit:
@@ -104,7 +118,7 @@ class Circuit:
             return Column.of(f"w{number}", type_, [np.ascontiguousarray(cells)], None)
 
         return [
-            Table(rows, tuple(column(rows, *each) for each in enumerate(types)))
+            _WitnessTable(rows, tuple(column(rows, *each) for each in enumerate(types)))
             for rows, types in self.witness_types.items()
         ]
 

@@ -1,0 +1,1 @@
+"""Decides whether a plan explains a table, and in which column types."""
