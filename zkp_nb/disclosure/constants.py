@@ -45,7 +45,7 @@ class Use:
 
 _ROLES: Final = {
     Role.NUMBER: """AsofJoin.tolerance Between.high Between.low Clipped.high Clipped.low Constant.value Cut.edges
-        Histogram.edges Moment.value Quotient.multiply Scaled.add Scaled.divide Scaled.multiply""",
+        Histogram.edges Literal.value Moment.value Quotient.multiply Scaled.add Scaled.divide Scaled.multiply""",
     Role.OUTPUT: "Cut.labels Filled.value Labelled.labels Melted.label Replacement.new",
     Role.LABEL: "Parsed.missing",
     Role.PARAMETER: """Parsed.formats Parsed.high Parsed.low PlaceLag.periods RunningSum.window Sample.seed
@@ -54,7 +54,7 @@ _ROLES: Final = {
 
 _ROLE_OF: Final = {field: role for role, fields in _ROLES.items() for field in fields.split()}
 
-_NEUTRAL: Final = {"Quotient.multiply": 1, "Scaled.add": 0, "Scaled.divide": 1, "Scaled.multiply": 1}
+_NEUTRAL: Final = {"Literal.value": "", "Quotient.multiply": 1, "Scaled.add": 0, "Scaled.divide": 1, "Scaled.multiply": 1}
 """Defaults that change nothing, and that sentences leave out."""
 
 

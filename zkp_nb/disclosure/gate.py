@@ -7,7 +7,7 @@ import secrets
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from zkp_nb.disclosure import counting
 from zkp_nb.disclosure.constants import constants_of
@@ -29,6 +29,10 @@ from zkp_nb.statements.naming import fenced
 from zkp_nb.statements.statement import Statement, count_of, parse
 from zkp_nb.table import Table
 from zkp_nb.vault import Vault
+
+if TYPE_CHECKING:
+    from zkp_nb.plan.expressions import Literal
+    from zkp_nb.planner.fitting import Planned
 
 
 class Gate:
@@ -134,6 +138,25 @@ class Gate:
         for statement, judged in found.judged:
             self._clear(statement, judged, found.withheld)
         return found
+
+    def allows_plan(self, planned: Planned, written: Written) -> bool:
+        """Whether the user wrote every literal of a plan, and no name in it is a private value."""
+        if "values" in self.policy.publish:
+            return True
+        screen = self.screen(written, [*planned.tables.values()])
+        return all(_is_neutral(each) or each.value in written for each in planned.literals) and not any(
+            not screen.is_chosen(name) and screen.holds_private(name) for name in planned.names
+        )
+
+    def state_plan(self, planned: Planned, subject: BoundTable) -> Statement | None:
+        """The statement of a plan that `allows_plan`; None if it does not fit a receipt."""
+        try:
+            statement = planned.statement(subject)
+        except StatementError:
+            return None
+        basis: Basis = "setting" if "values" in self.policy.publish else "literal"
+        self._clear(statement, [(use, basis) for use in constants_of(statement)])
+        return statement
 
     def _clear(self, statement: Statement, judged: Judged, withheld: Sequence[str] = ()) -> None:
         bases = {constant_key(statement.kind, use.columns, use.value): basis or "" for use, basis in judged}
@@ -273,3 +296,8 @@ def _keys(entry: object) -> list[str]:
     if not isinstance(entry, ProofEntry):
         return []
     return [sha256_hex(canonical_json(each)) for each in parts_of(entry.statement)]
+
+
+def _is_neutral(literal: Literal) -> bool:
+    """Whether it is one of the constants that translating a query adds."""
+    return literal.type in ("bool", "null") or (literal.type == "number" and literal.value in ("0", "1"))

@@ -35,7 +35,7 @@ from zkp_nb.notebook.code.lineage import (
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
 from zkp_nb.notebook.code.suggested import claims_of
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
-from zkp_nb.notebook.sql.calls import in_python
+from zkp_nb.notebook.sql.calls import in_python, query_of
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.versions import Tracking, is_followed
 from zkp_nb.notebook.views.graph import Graph, graph_of
@@ -43,6 +43,7 @@ from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.project import Project, is_project, project_folder
 from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.project.queries import Query
 from zkp_nb.project.parent_resolution import Tracked
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
@@ -220,15 +221,18 @@ def prove(
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
         return prove_split(parts, parents=parents, quiet=quiet)
     with _watched(quiet) as progress:
-        hints, written = [], None
+        hints, written, asked = [], None, None
         named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
         if not wanted and not named and (known := _proven_by_tracking(frame)):
             return known
         made_from: Mapping[VariableAt, str] = {}
         query = None if wanted or named else queried(frame)
-        for each, table in query.tables.items() if query is not None else ():
-            if project().dataset(table) is None:
-                project().commit(table, variable_of(table) or each, progress=progress)
+        if query is not None:
+            datasets = {
+                each: project().dataset(table) or project().commit(table, variable_of(table) or each, progress=progress)
+                for each, table in query.tables.items()
+            }
+            asked = Query(query.query, {each: dataset.id for each, dataset in datasets.items()})
         if not wanted and not named and query is None and variable is not None:
             _commit_beginnings(at_this_moment(variable), frame, progress)
         if not wanted and variable is not None:
@@ -237,6 +241,8 @@ def prove(
             hints = hints_for(
                 variable, made_from, lambda frame, column: project().values(committed.get(frame, ""), column)
             )
+            if asked is None and (in_code := query_for(variable)):
+                asked = in_code.resolved({each.name: dataset for each, dataset in made_from.items()})
             written = written_for(
                 variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
             )
@@ -254,6 +260,7 @@ def prove(
                 hints=hints,
                 code=code,
                 written=written,
+                query=asked,
                 progress=progress,
             )
 
@@ -368,6 +375,12 @@ def hints_for(
         written = [each.replace(name, plain_name(name)) for each in written]
     read = read_history(plain_name(variable), written, shell.user_ns, before)
     return claims_of(read, project().published)
+
+
+def query_for(variable: str) -> Query | None:
+    """The query that the executed code assigned to a variable, with the variable of each table in place of its id."""
+    found = query_of(variable, cells(), variables())
+    return found and Query(*found)
 
 
 def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:

@@ -33,6 +33,7 @@ from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
 from zkp_nb.notebook.shell import cells, is_cell, shell_of
 from zkp_nb.notebook.versions import State, Version, is_followed
 from zkp_nb.progress import Progress
+from zkp_nb.project.queries import Query
 from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.project.parent_resolution import Tracked
 from zkp_nb.receipt import Dataset, Receipt
@@ -81,6 +82,8 @@ class _Job:
     frame: object
     hints: tuple[Claim, ...]
     written: Written
+    query: Query | None
+    parents: Mapping[VariableAt, Version]
 
 
 class Tracker:
@@ -322,9 +325,8 @@ class Tracker:
 
         hints = tuple(session.hints_for(name, held, before)) if sources else ()
         version.frame = _copy(as_frame(frame))
-        self._put(
-            _Job(version, session.at_this_moment(name), version.frame, hints, session.written_for(name, held))
-        )
+        written, query = session.written_for(name, held), session.query_for(name) if sources else None
+        self._put(_Job(version, session.at_this_moment(name), version.frame, hints, written, query, held))
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""
@@ -391,6 +393,7 @@ class Tracker:
                 told = (each for each in project.history(known) if _tells(each, known.id, version.code))
                 receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
             if receipt is None and parents:
+                datasets = {at.name: each.dataset.id for at, each in job.parents.items() if each.dataset}
                 receipt = project.prove(
                     job.frame,
                     name=name,
@@ -399,6 +402,7 @@ class Tracker:
                     hints=(*job.hints, *([claims.split(*(each.dataset for each in parts))] if parts else [])),
                     code=version.code,
                     written=job.written,
+                    query=job.query and job.query.resolved(datasets),
                     progress=self._progress,
                 )
             elif receipt is None:

@@ -10,9 +10,10 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
-from zkp_nb.plan.operators import Plan
+from zkp_nb.plan.expressions import Literal, walk
+from zkp_nb.plan.operators import Plan, expressions_of, names_of, operators_of
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
-from zkp_nb.statements.plans.statement import evaluated
+from zkp_nb.statements.plans.statement import PlanStatement, evaluated, state_plan
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import FLOAT_MAX_SCALE, float_values
 from zkp_nb.table.rounding import as_floats
@@ -27,6 +28,18 @@ class Planned:
 
     plan: Plan
     tables: Mapping[str, BoundTable]
+
+    @property
+    def literals(self) -> list[Literal]:
+        """The constants in the plan."""
+        exprs = (expr for each in operators_of(self.plan) for expr in expressions_of(each))
+        return [each for expr in exprs for each in walk(expr) if isinstance(each, Literal)]
+
+    @property
+    def names(self) -> set[str]:
+        """The names of all its columns and tables."""
+        schemas = {name: each.table.names for name, each in self.tables.items()}
+        return {*schemas, *(name for each in operators_of(self.plan) for name in names_of(each, schemas))}
 
     def fitted(self, table: Table) -> Table:
         """The table in types in which it is the plan's result: as it is, or with its inexact numbers rounded.
@@ -43,6 +56,10 @@ class Planned:
             else:
                 return candidate
         raise errors[-1]
+
+    def statement(self, result: BoundTable) -> PlanStatement:
+        """States that a table is the plan's result, and commits the witness tables. Raises as `fitted`."""
+        return state_plan(self.plan, self.tables, result)
 
     def _candidates(self, table: Table) -> Iterator[Table]:
         yield table

@@ -27,7 +27,7 @@ from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.disclosure.source import RevealedSource
 from zkp_nb.disclosure.written import Written
-from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, VaultError, reporting_memory
+from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, TableError, VaultError, reporting_memory
 from zkp_nb.ledger import Ledger, LoggedEntry
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing
@@ -37,6 +37,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import CommittedTables, Content, VariableAt
 from zkp_nb.project.dry_run import DryProver, throwaway
 from zkp_nb.project.parent_resolution import Parentage
+from zkp_nb.project.queries import Query, planned
 from zkp_nb.proving import LocalProver, Prover, Task
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt, Timings
@@ -70,6 +71,7 @@ from zkp_nb.verification.verdict import (
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
+    from zkp_nb.planner.fitting import Planned
 
 PROVER: Final = f"zkp-nb/{version('zkp-nb')}"
 _VAULT: Final = "vault.sqlite"
@@ -95,6 +97,7 @@ class _ProveOptions(TypedDict, total=False):
     hints: Sequence[Claim]
     code: str
     written: Written | None
+    query: Query | None
     progress: Progress | None
 
 
@@ -507,6 +510,7 @@ class Project:
         hints: Sequence[Claim] = (),
         code: str = "",
         written: Written | None = None,
+        query: Query | None = None,
         dry_run: bool = False,
         progress: Progress | None = None,
     ) -> Receipt | Disclosure:
@@ -528,6 +532,7 @@ class Project:
                 literals masked.
             written: the literals in that code; by default the constants of the hints. Other constants are published
                 only if they are labels or aggregates.
+            query: the SQL query that it may be the result of.
             dry_run: prove and log nothing, and return what the receipt would disclose.
             progress: see `zkp_nb.progress`.
 
@@ -554,6 +559,7 @@ class Project:
                     hints=hints,
                     code=code,
                     written=written,
+                    query=query,
                 ).disclosed
         for claim in claims:
             if not isinstance(claim, Claim):
@@ -570,13 +576,18 @@ class Project:
         beside = [self._resolve(other) for claim in claims for other in claim.others]
         content = self._tables.read(frame, sources=[*said, *beside], variable=variable)
         said = [each for each in said if self._tables[each].table.n_rows]
+        if written is None:
+            written = Written.of_claims(each.text for each in hints) if hints else self._written(variable)
+        by_plan = planned(query, content.table, self._subject_alone) if query and not claims else None
         if said and content.table.n_rows and (claims or hints):
             calculated = self._as_calculated(
                 content.table, tuple(map(self._subject_alone, said)), claims, hints
             )
             content = replace(content, table=calculated)
-        if written is None:
-            written = Written.of_claims(each.text for each in hints) if hints else self._written(variable)
+        if by_plan and self._needs_plan(by_plan[0], content.table, said, hints, written):
+            content = replace(content, table=by_plan[1])
+        else:
+            by_plan = None
         content = self._screened(content, said, written, claims, hints)
         record, _ = self._tables.commit(content, name, variable, progress)
         sources = named or self.parentage.tracked(record.id).parents or said
@@ -597,6 +608,8 @@ class Project:
         unchanged = record.id in sources
         if unchanged and (known := self._origin_logged(record.id, ProofEntry)):
             return known
+        if by_plan and not unchanged and (statement := self._gate.state_plan(by_plan[0], subject)):
+            return self._prove(statement, progress)
         if not record.n_rows and not origins:
             return self._dataset(record).receipt
         if not subject.parents and not origins:
@@ -643,6 +656,18 @@ class Project:
             each.index for each in self._ledger.find(dataset_id, ("outputs",)) if type(each.entry) is kind
         ]
         return self._receipt(max(logged)) if logged else None
+
+    def _needs_plan(
+        self, plan: Planned, table: Table, said: Sequence[str], hints: Sequence[Claim], written: Written
+    ) -> bool:
+        """Whether a plan may be public, and the statements of the catalogue do not prove the table exactly."""
+        parents = [*map(self._subject_alone, said)]
+        if not self._gate.allows_plan(plan, written):
+            return False
+        with suppress(StatementError, TableError):
+            steps = self._tried(table, parents, (), hints) if parents and table.n_rows else ()
+            return not steps or any(each.kind in ("rows-of", "append") for each in steps)
+        return True
 
     def _as_calculated(
         self, table: Table, parents: tuple[BoundTable, ...], claims: Sequence[Claim], hints: Sequence[Claim]

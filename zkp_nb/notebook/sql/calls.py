@@ -51,6 +51,18 @@ def in_python(cells: Iterable[str], variables: Mapping[str, Any]) -> list[str]:
     return [code.read(cell, [*map(earlier.read, body)]) for cell, body in parsed]
 
 
+def query_of(variable: str, cells: Iterable[str], variables: Mapping[str, Any]) -> tuple[str, dict[str, str]] | None:
+    """The query that was last assigned to a variable, and the code of each table that it names."""
+    cells = [*cells]
+    if not any(map(_may_ask, cells)):
+        return None
+    code, parsed = _Code(variables), [*map(_parsed, cells)]
+    earlier = Earlier([each for _, body in parsed for each in body], variables)
+    for cell, body in parsed:
+        code.read(cell, [*map(earlier.read, body)])
+    return code.results.get(variable)
+
+
 def _may_ask(cell: str) -> bool:
     """Whether a cell may hold a query, or name a table for one."""
     return bool(_QUERY.search(cell)) or "register" in cell or "SQLContext" in cell
@@ -79,12 +91,15 @@ class _Code:
         texts: those that variables got.
         tables: the code of frames that have other names in queries, by these.
         made: tables that queries made in a database.
+        results: the last query that was assigned to each variable, with the code of its tables.
     """
 
     variables: Mapping[str, Any]
     texts: dict[str, ast.expr] = field(default_factory=dict)
     tables: dict[str, str] = field(default_factory=dict)
     made: dict[str, Relation] = field(default_factory=dict)
+    results: dict[str, tuple[str, dict[str, str]]] = field(default_factory=dict)
+    _target: str = ""
 
     def read(self, cell: str, body: Iterable[ast.stmt]) -> str:
         """A cell, with calls of methods in the places of queries."""
@@ -97,9 +112,10 @@ class _Code:
 
     def _statement(self, statement: ast.stmt) -> Iterator[_Place]:
         names: list[str] = []
+        self._target = ""
         match statement:
             case ast.Assign(targets=[ast.Name(id=name)], value=value):
-                names = self._columns(name)
+                names, self._target = self._columns(name), name
                 if _is_text(value) and _QUERY.search(ast.unparse(value)):
                     self.texts[name] = value
                     return
@@ -113,6 +129,7 @@ class _Code:
                     ],
                 )
             ) if result := re.match(r"\s*(\w+)\s*(<<)?\s*$", line):
+                self._target = result[1]
                 if found := self._written(text, {}, self._columns(result[1])):
                     yield _Place(statement, f"{result[1]} = {found}")
                 return
@@ -203,7 +220,9 @@ class _Code:
 
         query = _filled(text, values)
         said = queries.parsed(query)
-        found = queries.written(query, tuple((name, table(name)) for name in said.tables), tuple(names))
+        relations = tuple((name, table(name)) for name in said.tables)
+        self.results[self._target] = query, {name: each.code for name, each in relations}
+        found = queries.written(query, relations, tuple(names))
         if found is None or not said.defines:
             return "" if found is None else found.code
         self.made[said.defines] = found
