@@ -1,0 +1,1 @@
+"""Front ends, which translate a query language into a logical plan."""

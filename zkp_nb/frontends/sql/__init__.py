@@ -1,0 +1,63 @@
+"""Translates DuckDB SQL into a plan.
+
+`zkp verify --query` trusts this translation, so it refuses whatever it does not explicitly handle. Every column
+gets a name that is unique in the whole query. A reference to a column that is out of reach, as in a subquery
+that cannot be decorrelated, thus never captures another column, and `names_of` finds it.
+"""
+
+from __future__ import annotations
+
+from zkp_nb.errors import ColumnMissing
+from zkp_nb.frontends.sql.queries import Translator
+from zkp_nb.frontends.sql.scopes import Context
+from zkp_nb.frontends.sql.syntax import parse, unsupported
+from zkp_nb.plan.expressions import Column, columns_of
+from zkp_nb.plan.operators import (
+    Join,
+    Plan,
+    Project,
+    Schemas,
+    Union,
+    expressions_of,
+    inputs_of,
+    names_of,
+    operators_of,
+)
+
+__all__ = ["plan_of"]
+
+
+def plan_of(query: str, schemas: Schemas) -> Plan:
+    """The plan of a query. It does not depend on data, formatting or the case of keywords.
+
+    Raises:
+        Unsupported: the query is invalid, or uses a construct that has no plan.
+    """
+    translator = Translator(schemas)
+    try:
+        plan = translator.query(parse(query), Context(), "result").plan
+        names_of(plan, schemas)
+        used = columns_of(*(expr for each in operators_of(plan) for expr in expressions_of(each)))
+        return _simplified(plan, translator, used)
+    except ColumnMissing:
+        raise unsupported("this form of correlated subquery or lateral join") from None
+    except RecursionError:
+        raise unsupported("such deep nesting") from None
+
+
+def _simplified(plan: Plan, translator: Translator, used: set[str]) -> Plan:
+    """The plan without renamings of unused columns, and without projections that change nothing."""
+    if isinstance(plan, Project) and any(plan is each for each in translator.renamings):
+        columns = tuple(each for each in plan.columns if each.name in used)
+        return Project(input=plan.input, columns=columns or plan.columns[:1])
+    inputs = tuple(_simplified(each, translator, used) for each in inputs_of(plan))
+    match plan:
+        case Join():
+            return Join(how=plan.how, left=inputs[0], right=inputs[1], on=plan.on)
+        case Union():
+            return Union(inputs=inputs)
+        case Project():
+            unchanged = [(name, Column(name=name)) for name in names_of(inputs[0], translator.schemas)]
+            if [(each.name, each.expr) for each in plan.columns] == unchanged:
+                return inputs[0]
+    return plan.model_copy(update={"input": inputs[0]}) if inputs else plan

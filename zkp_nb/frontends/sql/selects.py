@@ -1,0 +1,231 @@
+"""One SELECT, from WHERE to its output, and the decorrelation of subqueries."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from sqlglot import exp
+
+from zkp_nb.frontends.sql.binding import Binder, Subquery, correlation_keys
+from zkp_nb.frontends.sql.ordering import finished, key_of, limit_of, sort_keys
+from zkp_nb.frontends.sql.scalars import ZERO
+from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Use, find
+from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, terms, unsupported
+from zkp_nb.frontends.sql.tables import joined
+from zkp_nb.plan.expressions import NULL, Call, Column, Expr, Unsupported, all_of, call, columns_of
+from zkp_nb.plan.operators import Aggregate, Filter, Join, Measure, Named, Window, names_of
+
+if TYPE_CHECKING:
+    from zkp_nb.frontends.sql.queries import Translator
+
+
+class Select:
+    """Builds the plan of a SELECT, clause by clause."""
+
+    def __init__(self, translator: Translator, node: Syntax, context: Context) -> None:
+        only(
+            node,
+            "with_",
+            "expressions",
+            "distinct",
+            "from_",
+            "joins",
+            "where",
+            "group",
+            "having",
+            "order",
+            "limit",
+        )
+        if not node.args.get("from_"):
+            raise unsupported("SELECT without FROM")
+        if node.args.get("distinct"):
+            expect(node.args["distinct"], exp.Distinct)
+        aliases = frozenset(folded(each.alias) for each in node.expressions if type(each) is exp.Alias)
+        first = expect(node.args["from_"], exp.From, "this").this
+        self._plan, scope = joined(translator, first, node.args.get("joins") or (), context)
+        self._translator, self._node, self._scope = translator, node, replace(scope, aliases=aliases)
+        self._binder = Binder(translator, context.inside(self._scope))
+        self._keys: dict[Expr, Expr] = {}
+        self._ungrouped: set[str] = set()
+
+    def relation(self, use: Use) -> Relation:
+        """The translated query."""
+        node, binder = self._node, self._binder
+        fields = [field for item in node.expressions for field in self._fields(item)]
+        if not fields:
+            raise unsupported("an empty SELECT list")
+        where = self._conditions("where", exp.Where)
+        keys = binder.group_keys = self._group_keys(fields)
+        having = self._conditions("having", exp.Having)
+        binder.group_keys = None
+        order, limit = sort_keys(node, fields, binder.bind), limit_of(node)
+        self._check_placement(where, keys, having)
+
+        grouped = bool(keys or having or binder.measures)
+        # Conditions on the enclosing query move into the join with it, where that gives the same rows.
+        movable = limit is None and not binder.windows
+        one_row = grouped and not keys
+        correlation = self._filter(where, lift=movable and use == ("scalar" if one_row else "exists"))
+        if grouped:
+            correlation = self._aggregate(keys, fields, correlation)
+        fields = [replace(each, expr=self._grouped(each.expr)) for each in fields]
+        if correlation and one_row:
+            return self._correlated_aggregate(fields, having, correlation)
+        self._filter(having, lift=False)
+        self._windows()
+        order = [each.model_copy(update={"expr": self._grouped(each.expr)}) for each in order]
+        self._join_scalars([*(each.expr for each in fields), *(each.expr for each in order)])
+        relation, distinct = Relation(self._plan, fields, correlation), bool(node.args.get("distinct"))
+        return finished(relation, order, limit, distinct=distinct, use=use, names=self._translator.names)
+
+    def _fields(self, item: Syntax) -> Sequence[Field]:
+        if type(item) is exp.Star:
+            return self._star(item, self._scope.visible)
+        if type(item) is exp.Column and type(item.this) is exp.Star:
+            only(item, "this", "table")
+            if not (columns := self._scope.of_table(table := identifier(item.args.get("table")))):
+                raise Unsupported(f"The query reads a table {table!r} that is not in its FROM clause.")
+            return self._star(item.this, columns)
+        if type(item) is exp.Alias:
+            name = identifier(expect(item, exp.Alias, "this", "alias").args["alias"])
+            self._binder.aliases.append(Field(name, self._binder.bind(item.this, name)))
+            return self._binder.aliases[-1:]
+        expr = self._binder.bind(item)
+        if type(column := bare(item)) is not exp.Column:
+            return [Field(None, expr)]
+        spellings = (f.name for f in self._scope.qualified if f.name and f.expr == expr)
+        return [
+            Field(
+                next((each for each in spellings if folded(each) == folded(column.name)), column.name), expr
+            )
+        ]
+
+    def _star(self, star: Syntax, fields: Sequence[Field]) -> Sequence[Field]:
+        only(star, "except_")
+        names = [identifier(expect(each, exp.Column, "this").this) for each in star.args.get("except_") or ()]
+        if not all(find(fields, name) for name in names):
+            raise unsupported("EXCLUDE of a column that does not exist")
+        return [each for each in fields if not any(find([each], name) for name in names)]
+
+    def _conditions(self, clause: str, kind: type) -> list[Expr | Subquery]:
+        if not (node := self._node.args.get(clause)):
+            return []
+        return [*map(self._binder.condition, terms(expect(node, kind, "this").this, exp.And))]
+
+    def _group_keys(self, fields: Sequence[Field]) -> list[Expr]:
+        if not (group := self._node.args.get("group")):
+            return []
+        binder = self._binder
+        if expect(group, exp.Group, "expressions", "all").args.get("all"):
+            measures = {each.name for each in binder.measures}
+            keys = [f.expr for f in fields if columns_of(f.expr) and not columns_of(f.expr) & measures]
+            if group.expressions or binder.scalars or not (keys or measures):
+                raise unsupported("this form of GROUP BY ALL")
+        elif not (keys := [key_of(each, fields, binder.bind) for each in group.expressions]):
+            raise unsupported("an empty GROUP BY")
+        return [*dict.fromkeys(keys)]
+
+    def _check_placement(
+        self, where: Sequence[Expr | Subquery], keys: Sequence[Expr], having: Sequence[Expr | Subquery]
+    ) -> None:
+        measures, windows = self._binder.measures, self._binder.windows
+        early = columns_of(*map(_predicate, where), *keys, *(each.arg for each in measures))
+        if early & {each.name for each in measures}:
+            raise unsupported("an aggregate in WHERE, GROUP BY or another aggregate")
+        early |= columns_of(*map(_predicate, having), *(e for by, each in windows for e in (*by, each.arg)))
+        if early & {each.name for _, each in windows}:
+            raise unsupported("a window function outside the SELECT list and ORDER BY")
+
+    def _columns(self) -> set[str]:
+        return set(names_of(self._plan, self._translator.schemas))
+
+    def _join_scalars(self, exprs: Iterable[Expr | None]) -> None:
+        """Joins the scalar subqueries that the expressions read."""
+        needed = columns_of(*exprs)
+        for each in [*self._binder.scalars]:
+            if needed.intersection(names_of(each.plan, self._translator.schemas)):
+                self._binder.scalars.remove(each)
+                self._plan = Join(how=each.how, left=self._plan, right=each.plan, on=self._grouped(each.on))
+
+    def _filter(self, conditions: Sequence[Expr | Subquery], *, lift: bool) -> list[Expr]:
+        """Applies conditions. With `lift`, returns those that read the enclosing query instead."""
+        rest = [self._grouped(each) for each in conditions if not isinstance(each, Subquery)]
+        rest = self._filter_known(rest)
+        self._join_scalars(rest)
+        rest = self._filter_known(rest)
+        for each in conditions:
+            if isinstance(each, Subquery):
+                self._join_scalars([on := self._grouped(each.on)])
+                self._plan = Join(how=each.how, left=self._plan, right=each.plan, on=on)
+        if rest and not lift:
+            raise unsupported("this form of correlated subquery or lateral join")
+        return rest
+
+    def _filter_known(self, conditions: Sequence[Expr]) -> list[Expr]:
+        columns = self._columns()
+        if known := [each for each in conditions if columns_of(each) <= columns]:
+            self._plan = Filter(input=self._plan, predicate=all_of(known))
+        return [each for each in conditions if each not in known]
+
+    def _aggregate(
+        self, keys: Sequence[Expr], fields: Sequence[Field], correlation: Sequence[Expr]
+    ) -> list[Expr]:
+        names, measures = self._translator.names, tuple(self._binder.measures)
+        self._join_scalars([*keys, *(each.arg for each in measures)])
+        aliases = {each.expr: each.name for each in fields}
+        named = [
+            Named(
+                name=key.name if isinstance(key, Column) else names.fresh(aliases.get(key) or "key"), expr=key
+            )
+            for key in keys
+        ]
+        self._ungrouped = self._columns()
+        further, on = correlation_keys(correlation, self._ungrouped, names)
+        self._keys = {each.expr: Column(name=each.name) for each in named if columns_of(each.expr)}
+        self._plan = Aggregate(input=self._plan, keys=(*named, *further), measures=measures)
+        if not (named or further or measures):
+            raise unsupported("HAVING without GROUP BY or an aggregate")
+        return on
+
+    def _grouped(self, expr: Expr) -> Expr:
+        """The expression in terms of the group keys, once rows are grouped."""
+        result = _replaced(expr, self._keys)
+        if loose := (columns_of(result) & self._ungrouped) - columns_of(*self._keys.values()):
+            raise Unsupported(
+                f"The query reads a column {min(loose)!r} that is neither grouped nor aggregated."
+            )
+        return result
+
+    def _correlated_aggregate(
+        self, fields: Sequence[Field], having: Sequence[Expr | Subquery], correlation: Sequence[Expr]
+    ) -> Relation:
+        """An outer row without a group gets nulls from the left join, but its counts must be 0."""
+        if self._binder.scalars or any(isinstance(each, Subquery) for each in having):
+            raise unsupported("a subquery in the SELECT list or HAVING of a correlated aggregate")
+        counts = [Column(name=each.name) for each in self._binder.measures if each.function == "count"]
+        zeros: dict[Expr, Expr] = {each: call("coalesce", each, ZERO) for each in counts}
+        if having:
+            test = self._grouped(all_of(map(_predicate, having)))
+            fields = [replace(each, expr=call("case", test, each.expr, NULL)) for each in fields]
+        return Relation(self._plan, [replace(f, expr=_replaced(f.expr, zeros)) for f in fields], correlation)
+
+    def _windows(self) -> None:
+        partitions: dict[tuple[Expr, ...], list[Measure]] = {}
+        for partition, measure in self._binder.windows:
+            grouped = measure.model_copy(update={"arg": measure.arg and self._grouped(measure.arg)})
+            partitions.setdefault(tuple(map(self._grouped, partition)), []).append(grouped)
+        for partition, measures in partitions.items():
+            self._join_scalars([*partition, *(each.arg for each in measures)])
+            self._plan = Window(input=self._plan, partition=partition, measures=tuple(measures))
+
+
+def _predicate(condition: Expr | Subquery) -> Expr:
+    return condition.on if isinstance(condition, Subquery) else condition
+
+
+def _replaced(expr: Expr, replacements: Mapping[Expr, Expr]) -> Expr:
+    if not replacements or expr in replacements or not isinstance(expr, Call):
+        return replacements.get(expr, expr)
+    return call(expr.function, *(_replaced(each, replacements) for each in expr.args))

@@ -1,0 +1,99 @@
+"""Parsing, and the checks that keep any part of a syntax tree from being ignored."""
+
+from __future__ import annotations
+
+import re
+import string
+from itertools import pairwise
+from typing import Any, Final, TypeAlias
+
+from sqlglot import Dialect, TokenType, exp
+from sqlglot.errors import ParseError, SqlglotError
+
+from zkp_nb.plan.expressions import Unsupported
+
+Syntax: TypeAlias = Any
+"""A node of sqlglot's tree, whose arguments are untyped."""
+
+_STARTS: Final = (TokenType.SELECT, TokenType.WITH, TokenType.FROM, TokenType.L_PAREN)
+_BEFORE_KEY: Final = (TokenType.ORDER_BY, TokenType.GROUP_BY, TokenType.COMMA, TokenType.L_PAREN)
+_LOWER: Final = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
+
+
+def unsupported(construct: str) -> Unsupported:
+    """The error for a construct that has no plan."""
+    return Unsupported(f"The query uses {construct}, which is not supported.")
+
+
+def unsupported_node(node: Syntax) -> Unsupported:
+    """The error for a node, which names its kind and none of its contents."""
+    if isinstance(node, exp.Anonymous):
+        return unsupported(f"the function {node.name.upper()!r}")
+    return unsupported(re.sub("(?<=[a-z])(?=[A-Z])", " ", type(node).__name__).upper())
+
+
+def parse(query: str) -> Syntax:
+    """The syntax tree of a single query."""
+    dialect = Dialect.get_or_raise("duckdb")
+    try:
+        tokens = dialect.tokenize(query)
+        ends = [each.token_type == TokenType.SEMICOLON for each in tokens]
+        if not tokens or tokens[0].token_type not in _STARTS or ends != sorted(ends):
+            raise Unsupported("The text is not a single SELECT query.")
+        # sqlglot drops a unary plus, but `ORDER BY +2` is not `ORDER BY 2`.
+        if any(a.token_type in _BEFORE_KEY and b.token_type == TokenType.PLUS for a, b in pairwise(tokens)):
+            raise unsupported("a unary plus")
+        return dialect.parser().parse(tokens, query)[0]
+    except SqlglotError as error:  # its message quotes the query
+        line = error.errors[0].get("line") if isinstance(error, ParseError) and error.errors else None
+        raise Unsupported(f"The query has a syntax error{f' in line {line}' if line else ''}.") from None
+
+
+def only(node: Syntax, *handled: str) -> None:
+    """Refuses a node that has any argument but these."""
+    for name, value in node.args.items():
+        if name not in handled and not (value is None or value is False or value == []):
+            raise unsupported(f"{name.strip('_').replace('_', ' ').upper()} in {node.key.upper()}")
+
+
+def expect(node: Syntax, kind: type, *handled: str) -> Syntax:
+    """The node, if it is of exactly this kind and has no other arguments."""
+    if type(node) is not kind:
+        raise unsupported_node(node)
+    only(node, *handled)
+    return node
+
+
+def identifier(node: Syntax) -> str:
+    """The name in an identifier."""
+    return str(expect(node, exp.Identifier, "this", "quoted").this)
+
+
+def folded(name: str) -> str:
+    """A name as DuckDB compares it: without the case of ASCII letters, quoted or not."""
+    return name.translate(_LOWER)
+
+
+def bare(node: Syntax) -> Syntax:
+    """The expression without parentheses around it."""
+    while type(node) is exp.Paren:
+        node = expect(node, exp.Paren, "this").this
+    return node
+
+
+def terms(node: Syntax, kind: type) -> list[Syntax]:
+    """The operands of a chain of AND or of OR."""
+    found, rest = [], [node]
+    while rest:
+        if type(each := bare(rest.pop())) is kind:
+            only(each, "this", "expression")
+            rest += [each.expression, each.this]
+        else:
+            found.append(each)
+    return found
+
+
+def natural(node: Syntax) -> int | None:
+    """The value of a literal of digits alone."""
+    digits = type(node) is exp.Literal and not node.is_string and re.fullmatch("[0-9]{1,15}", node.this)
+    return int(node.this) if digits else None

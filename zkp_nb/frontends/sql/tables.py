@@ -1,0 +1,146 @@
+"""The FROM clause: tables, derived tables, common table expressions and joins."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final, Literal
+
+from sqlglot import exp
+
+from zkp_nb.frontends.sql.binding import Binder
+from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, find
+from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
+from zkp_nb.plan.expressions import TRUE, Column, Expr, Unsupported, all_of, call
+from zkp_nb.plan.operators import Join, Named, Plan, Project, Scan
+
+if TYPE_CHECKING:
+    from zkp_nb.frontends.sql.queries import Translator
+
+_JOINS: Final[dict[str, Literal["inner", "left", "right", "full", "semi", "anti"]]] = {
+    "": "inner",
+    "INNER": "inner",
+    "CROSS": "inner",
+    "LEFT": "left",
+    "LEFT OUTER": "left",
+    "RIGHT": "right",
+    "RIGHT OUTER": "right",
+    "FULL": "full",
+    "FULL OUTER": "full",
+    "SEMI": "semi",
+    "ANTI": "anti",
+}
+
+
+def joined(
+    translator: Translator, first: Syntax, joins: Sequence[Syntax], context: Context
+) -> tuple[Plan, Scope]:
+    """A table and those joined to it. A comma binds less tightly than JOIN."""
+    plan, scope = _table(translator, first, context)
+    commas = [index for index, join in enumerate(joins) if _is_comma(join)]
+    for join in joins[: min(commas, default=len(joins))]:
+        plan, scope = _join(translator, plan, scope, join, context)
+    for start, end in zip(commas, [*commas[1:], len(joins)], strict=False):
+        right, columns = joined(translator, joins[start].this, joins[start + 1 : end], context.inside(scope))
+        plan, scope = Join(how="inner", left=plan, right=right), scope.beside(columns)
+    return plan, scope
+
+
+def _is_comma(join: Syntax) -> bool:
+    expect(join, exp.Join, "this", "side", "kind", "method", "on", "using")
+    return not any(value for name, value in join.args.items() if name != "this")
+
+
+def _join(
+    translator: Translator, plan: Plan, left: Scope, join: Syntax, context: Context
+) -> tuple[Plan, Scope]:
+    words = f"{join.side} {join.kind}".strip()
+    if words not in _JOINS or join.method not in ("", "NATURAL"):
+        raise unsupported(f"{join.method or words} JOIN")
+    how = _JOINS[words]
+    other, right = _table(translator, join.this, context.inside(left))
+    scope, on = left.beside(right), join.args.get("on")
+    shared = [identifier(each) for each in join.args.get("using") or ()]
+    if sum(map(bool, (on, shared, join.method, words == "CROSS"))) != 1:
+        raise unsupported("a join without exactly one of ON, USING, NATURAL and CROSS")
+    if join.method:
+        shared = [each.name for each in left.visible if each.name and find(right.visible, each.name)]
+        if not shared:
+            raise unsupported("a NATURAL JOIN of tables without a common column")
+    condition: Expr = TRUE
+    if on:
+        binder = Binder(translator, context.inside(scope))
+        condition = binder.bind(on)
+        if binder.scalars or binder.measures or binder.windows:
+            raise unsupported("a subquery or aggregate in ON")
+    elif shared:
+        tests, visible = [], scope.visible
+        for name in shared:
+            a, b = (Context([side]).column(name, None) for side in (left, right))
+            tests.append(call("=", a, b))
+            merged = b if how == "right" else call("coalesce", a, b) if how == "full" else a
+            visible = [replace(f, expr=merged) if f.expr == a else f for f in visible if f.expr != b]
+        if len({*tests}) < len(tests):
+            raise unsupported("a column twice in USING")
+        condition, scope = all_of(tests), replace(scope, visible=visible)
+    return Join(how=how, left=plan, right=other, on=condition), left if how in ("semi", "anti") else scope
+
+
+def _table(translator: Translator, node: Syntax, context: Context) -> tuple[Plan, Scope]:
+    if joins := node.args.get("joins"):
+        alone = node.copy()
+        alone.set("joins", None)
+        return joined(translator, alone, joins, context)
+    name = None
+    if type(node) is exp.Subquery:
+        only(node, "this", "alias")
+        if not node.args.get("alias") and (type(node.this) is exp.Table or node.this.args.get("alias")):
+            return _table(translator, node.this, context)
+        relation = translator.query(node.this, context, "table").projected(translator.names)
+    else:
+        name = identifier(expect(node, exp.Table, "this", "alias").this)
+        relation = (
+            _cte(translator, name, context) if folded(name) in context.ctes else _scan(translator, name)
+        )
+    fields = relation.fields
+    if alias := node.args.get("alias"):
+        name, fields = _aliased(alias, fields)
+    # DuckDB would rename the second one, and a reference to that name must not reach an enclosing query.
+    if len({folded(each.name) for each in fields if each.name}) < sum(1 for each in fields if each.name):
+        raise unsupported("a table or subquery with two columns of the same name")
+    fields = [replace(each, table=name and folded(name)) for each in fields]
+    return relation.plan, Scope(fields, fields)
+
+
+def _aliased(alias: Syntax, fields: Sequence[Field]) -> tuple[str, list[Field]]:
+    names = [*map(identifier, expect(alias, exp.TableAlias, "this", "columns").columns)]
+    if len(names) > len(fields):
+        raise unsupported("more column aliases than columns")
+    renamed = [replace(each, name=name) for each, name in zip(fields, names, strict=False)]
+    return identifier(alias.this), [*renamed, *fields[len(names) :]]
+
+
+def _cte(translator: Translator, name: str, context: Context) -> Relation:
+    if (definition := context.ctes[folded(name)]) is None:
+        raise unsupported("a common table expression before its definition")
+    node, around = definition
+    relation = translator.query(node.this, around, "table").projected(translator.names)
+    return Relation(relation.plan, _aliased(node.args["alias"], relation.fields)[1])
+
+
+def _scan(translator: Translator, name: str) -> Relation:
+    tables = [each for each in translator.schemas if folded(each) == folded(name)]
+    if len(tables) != 1:
+        raise Unsupported(
+            f"The query reads a table {name!r} that is {'ambiguous' if tables else 'not known'}."
+        )
+    scan, columns = Scan(table=tables[0]), translator.schemas[tables[0]]
+    names = {column: translator.names.fresh(column) for column in columns}
+    fields = [Field(old, Column(name=new)) for old, new in names.items()]
+    if all(old == new for old, new in names.items()):
+        return Relation(scan, fields)
+    renaming = Project(
+        input=scan, columns=tuple(Named(name=new, expr=Column(name=old)) for old, new in names.items())
+    )
+    translator.renamings.append(renaming)
+    return Relation(renaming, fields)
