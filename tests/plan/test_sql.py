@@ -1,0 +1,231 @@
+"""The SQL front end and the printer: DuckDB gives the same rows for a query and for the text of its plan."""
+
+import random
+from collections import Counter
+from datetime import date, timedelta
+
+import duckdb
+import pytest
+from pydantic import TypeAdapter
+
+from zkp_nb.frontends.sql import plan_of
+from zkp_nb.plan.expression_text import identifier
+from zkp_nb.plan.expressions import Column, Literal, Unsupported, call
+from zkp_nb.plan.operators import Filter, Named, Plan, Project, Scan, names_of
+from zkp_nb.plan.text import describe
+
+SCHEMAS = {
+    "t": ("k", "a", "b", "s", "d"),
+    "u": ("k", "x", "y"),
+    "v": ("z", "Order", "two words"),
+    "e": ("k", "w"),
+}
+NAMES = {name: name for name in SCHEMAS}
+
+QUERIES = """
+select * from t
+from t
+select * exclude (s, D), a as c from T where A > 0;
+select a, a, -a, - -1, 1 - -1, a - (b - k), a * (b + 1), a / 2 / 4, a % 2, -(a + b), 1e2, .5 from t
+select abs(a), round(a / 4), round(a / 8, 1), floor(a / 2), ceil(a / 2), mod(a, 2) from t
+select a between 0 and b, a not between 0 and 1, a in (1, -1), a not in (1, null), a in (b, 2), a in (k) from t
+select a is null, a is not null, (a > 0) is true, (a > 0) is not false, (a = b) is null from t
+select a is distinct from b, a is not distinct from b, nullif(a, b), if(a > 0, b, k), ifnull(a, 7) from t
+select case a when 1 then 'x' when b then 'it''s' end, case when a > 0 then b else k end from t
+select * from t where not (a > 0 or b > 0) or (k = 1 and not s = 'p') or (a > 0) = (b > 0)
+select year(d), extract(month from d), date_part('day', d), d + interval 3 day, d - interval '2 days' from t
+select k from t where d < date '2020-01-31' + interval '1' month and d > timestamp '2019-12-31 10:00'
+select a + 1 as c, c * 2 as f from t where c > 0
+select -a as a from t where a > 0
+select z, "order", "two words" as "a""b" from v
+select count(*), count(), count(a), count(distinct a), sum(distinct a), avg(a), min(s), max(d) from t
+select count(*), sum(w) from e
+select 1 from e having count(*) = 0
+select 1 from (select count(*) from t)
+select k, count(*) filter (where a > 0), sum(distinct b) filter (a > 0) from t group by k
+select a + 1 as c, sum(b) from t group by c having sum(b) > 0 and c > 0
+select (a + 1) * 2, t.k, count(*) from t group by a + 1, 2
+select k, a % 2, 5, max(b) from t group by all
+select 5 as c, count(*) from t group by c
+select 5 as c, count(*) from e group by 1
+select -sum(a) as a from t group by k having a < 0
+select -a as a from t group by a having a < 0
+select sum(a) as a from t group by k having sum(a) > 0
+select k from t group by k, a
+select max(n) from (select k, count(*) n from t group by k)
+select distinct k, a > 0 from t
+select count(*) from (select distinct k from t) q
+select k, a from t order by k desc, a nulls first limit 7
+select k, a from t order by all desc
+select k, a from t order by 2, 1 fetch first 5 rows only
+select -a as a from t order by a
+select -a as a from t order by t.a
+select -a as a from t order by a + 0
+select a as b, b as a from t order by a, b
+select 3 as c, a from t order by c, a
+select distinct a from t order by a desc limit 2
+select k from t group by k order by sum(a), k
+select * from (select a from t order by a limit 9) where a > -2
+select a from (select a from t order by a desc limit 9) order by a limit 2
+select * from t, u where t.k = u.k
+select * from t join u on t.k = u.k and a < x left join v on z = y
+select *, k, t.k, u.k from t left join u using (k)
+select *, k, t.k, u.k from t right join u using (k)
+select *, k, t.k, u.k from t full join u using (k)
+select t.*, u.* from t full join u using (k)
+select * from t full join u using (k) full join e using (k)
+select * from t natural join u
+select * from v, e right join u on w = x
+select * from v cross join e right join u on w = x
+select * from t left join (u join v on x = z) on a = y
+select * from t semi join u on a = x anti join v on b = z
+select * from (select * from t where a > 0) p full join (select 1 one, x from u where y > 0) q on a = x
+select p.a, q.a from t p join t q on p.k = q.b
+select m, x from u p(m)
+with c(m) as (select k, sum(a) n from t group by k), f as (select * from c) select * from c, f where c.m < f.n
+with t as (select a from t where a > 0) select * from t
+select a from t union all select x from u union all select 1 from v
+select a, b from t union select x, y from u order by a, 2 desc limit 6
+(select a from t order by a limit 2) union all (select x from u union select z from v)
+select a, sum(b) over (partition by k), count(*) over (), max(b) filter (a > 0) over (partition by k) from t
+select k, sum(a), sum(sum(a)) over () from t group by k
+select * from (select a, avg(a) over (partition by k) m from t where b > 0) where a > m
+select * from t where exists (select * from u where u.k = t.k and x <> a and y > 0)
+select * from t where not exists (select 1 from t q where q.k = t.k and a > t.a)
+select * from t where exists (select count(*) from e)
+select * from t where exists (select 1 from u where x = a group by y having count(*) > 1)
+select * from t where exists (select 1 from u where x = a and y in (select z from v))
+select * from t where a in (select distinct x + b from u where u.k = t.k)
+select * from t where a not in (select x from u)
+select * from t where a not in (select x from u where x > 0)
+select * from t where a not in (select w from e)
+select * from t where not (a in (select x from u where u.k = t.k))
+select * from t where a in (select max(x) from u where y = b group by k)
+select * from t where a in (select x from u order by x limit 3)
+select * from t where a in (select x from u union select z from v)
+select a, exists (select 1 from u where x = a), not exists (from e) from t where b > 0 or exists (from u where y = b)
+select * from t where a > (select avg(x) from u) and b < (select max(a) from t)
+select a, (select count(*) + 1 from u where x = a and y > 0), (select sum(y) from u where a + 1 = x) from t
+select a, (select coalesce(max(y), 9) from u where x = a and b > 0) from t
+select a, (select count(*) from u where x = a having count(*) < 2), (select count(*) from u where b > 0) from t
+select * from t where (select count(*) from u where u.k = t.k and x = a) = 0
+select a, (select 1 from e having count(*) > 0), (select x from u order by x limit 1) from t
+with m as (select max(x) top from u) select a from t where a = (select top from m)
+select k, (select count(*) from u where u.k = t.k), sum((select max(y) from u where x = a)) from t group by k
+select k from t group by k having sum(a) > (select min(x) from u) and k in (select z from v)
+select count(*), (select max(x) from u) from e
+""".strip().splitlines()
+
+REFUSALS = [
+    ("select a from t where s like 'secret'", "LIKE"),
+    ("select mystery('secret') from t", "MYSTERY"),
+    ("select 'secret from t", "syntax error"),
+    ("select a from t where 'secret' =", "syntax error"),
+    ("drop table t", "single SELECT"),
+    ("select a from t; select b from t", "single SELECT"),
+    ("select a from t limit 3", "LIMIT without ORDER BY"),
+    ("select a from t order by a limit 3 offset 1", "OFFSET"),
+    ("select a from t order by a limit 10%", "PERCENT"),
+    ("select a from t order by a fetch first 2 rows with ties", "WITH TIES"),
+    ("select a, b from t order by +2", "unary plus"),
+    ("select a from t order by 2", "ordinal"),
+    ("select distinct on (k) a from t", "ON in DISTINCT"),
+    ("select distinct a from t order by b", "not selected"),
+    ("select * replace (1 as a) from t", "REPLACE"),
+    ("select a from t using sample 3", "SAMPLE"),
+    ("select a from other.t", "DB"),
+    ("select a from missing", "not known"),
+    ("select c from t", "do not have"),
+    ("select k from t, u", "ambiguous"),
+    ("select a from t group by k", "neither grouped"),
+    ("select k from t group by rollup (k)", "ROLLUP"),
+    ("select a from t where sum(a) > 0", "aggregate in WHERE"),
+    ("select sum(a) over (order by k) from t", "ORDER in WINDOW"),
+    ("select max(a, 2) from t", "in MAX"),
+    ("select a::int from t", "CAST"),
+    ("select a // 2 from t", "INT DIV"),
+    ("select date '2020-02-30' from t", "ISO 8601"),
+    ("select d + interval 1 hour from t", "date part"),
+    ("select a < b = true from t", "parentheses"),
+    ("select a from t except select x from u", "EXCEPT"),
+    ("select a from t union by name select x from u", "BY NAME"),
+    ("select a from t asof join u on a >= x", "ASOF"),
+    ("with recursive c as (select a from t) from c", "RECURSIVE"),
+    ("with c as (from u), u as (from t) from c", "before its definition"),
+    ("select (select x from u) from t", "scalar subquery"),
+    ("select (select max(x) from u where y < a) from t", "equality"),
+    ("select (select sum(a) from u) from t", "correlated"),
+    ("select a in (select x from u) from t", "IN with a subquery"),
+    ("from t where exists (select count(*) from u where x = a)", "correlated"),
+    ("from t where a in (select x from u where y = b order by x limit 1)", "correlated"),
+    ("from t where exists (select x as a from u where a = 1)", "both a column and an alias"),
+    ("from t, (select x from u where y = a)", "lateral"),
+]
+
+
+@pytest.fixture(scope="module")
+def database():
+    rng = random.Random(1)
+    values = {"s": ["p", "q", None], "d": [None, *(date(2019, 12, 1) + timedelta(25 * i) for i in range(6))]}
+    types = {"s": "varchar", "d": "date"}
+    with duckdb.connect(config={"threads": 1}) as connection:
+        for table, rows in {"t": 40, "u": 14, "v": 4, "e": 0}.items():
+            columns = SCHEMAS[table]
+            declared = ", ".join(f'"{name}" {types.get(name, "int")}' for name in columns)
+            connection.execute(f"create table {table} ({declared})")
+            for _ in range(rows):
+                row = [rng.choice(values.get(name, [None, -2, -1, 0, 1, 2, 3])) for name in columns]
+                connection.execute(f"insert into {table} values ({', '.join('?' * len(row))})", row)
+        yield connection
+
+
+@pytest.mark.parametrize("query", QUERIES)
+def test_the_text_of_a_plan_gives_the_rows_of_its_query(database, query):
+    plan = plan_of(query, SCHEMAS)
+    text = describe(plan, NAMES)
+    expected = database.execute(query).fetchall()
+    result = database.execute(text)
+    assert tuple(column[0] for column in result.description) == names_of(plan, SCHEMAS), text
+    arranged = list if "order by" in query.rpartition("from")[2].rpartition(")")[2] else Counter
+    assert arranged(result.fetchall()) == arranged(expected), text
+    assert TypeAdapter(Plan).validate_json(plan.model_dump_json()) == plan
+
+
+@pytest.mark.parametrize(("query", "reason"), REFUSALS)
+def test_a_refusal_names_the_construct_and_no_literal(query, reason):
+    with pytest.raises(Unsupported, match=reason) as caught:
+        plan_of(query, SCHEMAS)
+    assert "secret" not in str(caught.value)
+
+
+def test_formatting_and_case_do_not_change_the_plan():
+    plain = plan_of("select k, sum(a) from t where a > 1 and b <> 2 group by k", SCHEMAS)
+    assert plain == plan_of(
+        'SELECT K,\n SUM( "a" ) -- total\nFROM T WHERE (t.a>1) AND b != 2 GROUP BY 1;', SCHEMAS
+    )
+
+
+def test_a_simple_query_reads_as_it_was_written():
+    query = (
+        "SELECT s, sum(a * (1 - z)) AS total FROM t LEFT JOIN v ON z = b WHERE a > 0"
+        " GROUP BY s HAVING count(*) > 1 ORDER BY total DESC LIMIT 3"
+    )
+    assert describe(plan_of(query, SCHEMAS), NAMES) == query
+
+
+def test_names_and_strings_cannot_pass_for_sql():
+    predicate = call("=", Column(name='a" OR\n'), Literal(type="string", value="' OR\u202e"))
+    text = describe(Filter(input=Scan(table="t"), predicate=predicate), {"t": "t WHERE"})
+    assert text == """SELECT * FROM "t WHERE" WHERE U&"a"" OR\\+00000A" = (''' OR' || chr(8238))"""
+
+
+def test_reserved_words_are_quoted():
+    words = ["select", "Group", "left", "null", "current_date"]
+    assert [*map(identifier, words)] == [f'"{word}"' for word in words]
+
+
+def test_the_text_does_not_grow_exponentially():
+    plan, a = Scan(table="t"), Column(name="a")
+    for _ in range(40):
+        plan = Project(input=plan, columns=(Named(name="a", expr=call("+", a, a)),))
+    assert len(describe(plan, NAMES)) < 5000

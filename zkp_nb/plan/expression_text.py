@@ -1,0 +1,136 @@
+"""Scalar expressions as SQL. A plan may come from a stranger, so none of its text is printed unquoted."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import IntEnum
+from itertools import groupby
+from typing import Final
+
+from zkp_nb.plan.expressions import NULL, Call, Column, Expr, Literal
+
+_KEYWORDS: Final = re.compile(
+    """
+    all|analyse|analyze|and|anti|any|array|as|asc|asof|asymmetric|at|authorization|between|binary|both|by|case|cast
+    |check|collate|collation|column|columns|concurrently|constraint|create|cross|current_[a-z]+|default|deferrable
+    |desc|describe|distinct|do|else|end|except|exists|false|fetch|for|foreign|freeze|from|full|generated|glob|grant
+    |group|having|ilike|in|initially|inner|intersect|interval|into|is|isnull|join|lambda|lateral|leading|left|like
+    |limit|localtime|localtimestamp|map|natural|not|notnull|null|offset|on|only|or|order|outer|overlaps|pivot
+    |pivot_longer|pivot_wider|placing|positional|primary|qualify|references|returning|right|select|semi|show|similar
+    |some|struct|summarize|symmetric|table|tablesample|then|to|trailing|true|try_cast|union|unique|unpack|unpivot
+    |using|variadic|verbose|when|where|window|with
+    """,
+    re.VERBOSE | re.IGNORECASE,
+)
+
+
+class Level(IntEnum):
+    """How tightly an expression binds."""
+
+    OR = 0
+    AND = 1
+    NOT = 2
+    COMPARISON = 3
+    SUM = 4
+    PRODUCT = 5
+    SIGN = 6
+    ATOM = 7
+
+
+_BINARY: Final = {
+    **dict.fromkeys(("=", "!=", "<", "<=", ">", ">="), Level.COMPARISON),
+    **dict.fromkeys("+-", Level.SUM),
+    **dict.fromkeys("*/%", Level.PRODUCT),
+}
+_FUNCTIONS: Final = ("abs", "round", "floor", "ceil", "coalesce", "year", "month", "day")
+
+
+@dataclass(frozen=True)
+class Sql:
+    """A printed expression.
+
+    Attributes:
+        constant: it reads no column.
+        aggregated: it contains an aggregate of a group.
+    """
+
+    text: str
+    level: Level = Level.ATOM
+    constant: bool = False
+    aggregated: bool = False
+
+    def at(self, level: int) -> str:
+        """The text, in parentheses if it binds less tightly than this."""
+        return self.text if self.level >= level else f"({self.text})"
+
+
+def identifier(name: str) -> str:
+    """A name, quoted unless it is a plain word."""
+    plain = re.fullmatch("[A-Za-z_][A-Za-z0-9_]*", name) and not _KEYWORDS.fullmatch(name)
+    return name if plain else _quoted(name)
+
+
+def _quoted(name: str) -> str:
+    name = name.replace('"', '""')
+    if name.isprintable():
+        return f'"{name}"'
+    return 'U&"' + "".join(c if c.isprintable() and c != "\\" else f"\\+{ord(c):06X}" for c in name) + '"'
+
+
+def _string(text: str) -> str:
+    parts = []
+    for printable, run in groupby(text, str.isprintable):
+        parts += (
+            ["'" + "".join(run).replace("'", "''") + "'"] if printable else [f"chr({ord(c)})" for c in run]
+        )
+    return f"({' || '.join(parts)})" if len(parts) > 1 else parts[0] if parts else "''"
+
+
+def _literal(literal: Literal) -> Sql:
+    value = literal.value
+    if literal.type == "string":
+        return Sql(_string(value))
+    if literal.type == "number" and re.fullmatch(r"-?[0-9]+(\.[0-9]+)?", value):
+        return Sql(value, Level.SIGN if value.startswith("-") else Level.ATOM)
+    if literal.type == "bool" and value in ("true", "false"):
+        return Sql(value.upper())
+    return Sql("NULL" if literal == NULL else f"{literal.type.upper()} {_string(value)}")
+
+
+def printed(expr: Expr, columns: Mapping[str, Sql]) -> Sql:
+    """The expression, with `columns` in place of the columns of those names."""
+    if isinstance(expr, Column):
+        return columns.get(expr.name) or Sql(identifier(expr.name))
+    if isinstance(expr, Literal):
+        return replace(_literal(expr), constant=True)
+    args = [printed(each, columns) for each in expr.args]
+    constant, aggregated = all(each.constant for each in args), any(each.aggregated for each in args)
+    return replace(_call(expr, args), constant=constant, aggregated=aggregated)
+
+
+def _call(expr: Call, args: Sequence[Sql]) -> Sql:
+    name, texts = expr.function, [each.text for each in args]
+    match name, args:
+        case "and" | "or", [_, *_]:
+            return Sql(f" {name.upper()} ".join(each.at(Level.NOT) for each in args), Level[name.upper()])
+        case "not", [value]:
+            return Sql(f"NOT {value.at(Level.ATOM)}", Level.NOT)
+        case "neg", [value]:
+            return Sql(f"-{value.at(Level.ATOM)}", Level.SIGN)
+        case "is_null", [value]:
+            return Sql(f"{value.at(Level.SUM)} IS NULL", Level.COMPARISON)
+        case "in", [value, _, *_]:
+            return Sql(f"{value.at(Level.SUM)} IN ({', '.join(texts[1:])})", Level.COMPARISON)
+        case "case", [_, _, _, *_] if len(args) % 2:
+            branches = " ".join(f"WHEN {a} THEN {b}" for a, b in zip(texts[:-1:2], texts[1::2], strict=True))
+            return Sql(f"CASE {branches}{'' if texts[-1] == 'NULL' else f' ELSE {texts[-1]}'} END")
+        case "add_days" | "add_months" | "add_years", [start, count] if re.fullmatch("-?[0-9]+", count.text):
+            sign = "-" if count.text.startswith("-") else "+"
+            interval = f"INTERVAL '{count.text.lstrip('-')}' {name[4:-1].upper()}"
+            return Sql(f"{start.at(Level.SUM)} {sign} {interval}", Level.SUM)
+        case _, [left, right] if name in _BINARY:
+            level = _BINARY[name]
+            return Sql(f"{left.at(max(level, Level.SUM))} {name} {right.at(level + 1)}", level)
+    return Sql(f"{name if name in _FUNCTIONS else _quoted(name)}({', '.join(texts)})")
