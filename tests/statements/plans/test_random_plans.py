@@ -1,0 +1,172 @@
+"""Random plans over random tables with nulls: DuckDB's result is accepted, and refused once a cell is changed."""
+
+from __future__ import annotations
+
+import os
+import random
+from itertools import count
+
+import pandas as pd
+import pytest
+
+from tests.statements.plans.checking import check, run
+from zkp_nb.errors import StatementError
+from zkp_nb.plan import operators as op
+from zkp_nb.plan.expressions import Column, Literal, call
+from zkp_nb.plan.text import describe
+
+SEEDS = range(1000 if os.environ.get("ZKP_NB_DEEP") else 90)
+WORDS = ["a", "b", "c"]
+COLUMNS = {"i": "int", "j": "int", "d": "decimal", "s": "string", "t": "time", "b": "bool"}
+
+
+class Draw:
+    def __init__(self, seed):
+        self.random, self.names = random.Random(seed), (f"c{at}" for at in count())
+        self.frames = {name: self.frame(self.random.randint(2, 9)) for name in ("x", "y")}
+
+    def frame(self, rows):
+        def column(values, dtype):
+            nulls = self.random.choice([0, 0.3])
+            cells = [None if at and self.random.random() < nulls else self.random.choice(values) for at in range(rows)]
+            return pd.Series(cells, dtype=dtype)
+
+        days = pd.to_datetime(["1969-12-31", "2000-02-29", "2023-03-01 12:00", "2100-01-01"], format="mixed")
+        return pd.DataFrame(
+            {
+                "i": column(range(-2, 3), "Int64"),
+                "j": column(range(-50, 50), "Int64"),
+                "d": column([-1.5, 0.25, 0.0, 2.75], "Float64"),
+                "s": column(WORDS, "string"),
+                "t": column([*days], "datetime64[us]"),
+                "b": column([True, False], "boolean"),
+            }
+        )
+
+    def expr(self, kind, types, depth=2):
+        choice = self.random.choice
+        own = [Column(name=name) for name, each in types.items() if each == kind]
+        if not depth or self.random.random() < 0.35:
+            return choice(own) if own and self.random.random() < 0.85 else self.literal(kind)
+
+        def sub(kind):
+            return self.expr(kind, types, depth - 1)
+
+        options = [
+            lambda: call("case", sub("bool"), sub(kind), sub(kind)),
+            lambda: call("coalesce", sub(kind), sub(kind)),
+        ]
+        if kind == "bool":
+            ordered, any_kind = choice(["int", "decimal", "time"]), choice([*COLUMNS.values()])
+            options += 2 * [
+                lambda: call(choice(["and", "or"]), sub("bool"), sub("bool")),
+                lambda: call("not", sub("bool")),
+                lambda: call("is_null", sub(any_kind)),
+                lambda: call(choice(["<", "<=", ">", ">="]), sub(ordered), sub(ordered)),
+                lambda: call(choice(["=", "!="]), sub(any_kind), sub(any_kind)),
+                lambda: call("in", sub("int"), self.literal("int"), self.literal("int")),
+            ]
+        if kind in ("int", "decimal"):
+            options += [
+                lambda: call(choice("+-*"), sub(kind), sub("int")),
+                lambda: call(choice(["neg", "abs"]), sub(kind)),
+            ]
+        if kind == "int":
+            options += [
+                lambda: call("%", sub("int"), Literal(type="number", value="3")),
+                lambda: call(choice(["year", "month", "day"]), sub("time")),
+            ]
+        if kind == "decimal":
+            options += [
+                lambda: call(choice(["floor", "ceil"]), sub("decimal")),
+                lambda: call("round", sub("decimal"), Literal(type="number", value="1")),
+            ]
+        return choice(options)()
+
+    def literal(self, kind):
+        type_, values = {
+            "int": ("number", ["0", "1", "-2"]),
+            "decimal": ("number", ["0.25", "-1.5"]),
+            "string": ("string", WORDS),
+            "time": ("timestamp", ["2000-02-29 00:00:00", "2030-01-01 00:00:00"]),
+            "bool": ("bool", ["true", "false"]),
+        }[kind]
+        return Literal(type=type_, value=self.random.choice(values))
+
+    def named(self, kinds, types, depth):
+        columns = tuple(op.Named(name=next(self.names), expr=self.expr(kind, types, depth)) for kind in kinds)
+        return columns, {each.name: kind for each, kind in zip(columns, kinds, strict=True)}
+
+    def measures(self, types, least):
+        found, kinds = [], {}
+        for _ in range(self.random.randint(least, 2)):
+            function, kind = self.random.choice(["count", "sum", "min", "max"]), self.random.choice(["int", "decimal"])
+            arg, distinct = self.expr(kind, types, 1), self.random.random() < 0.3
+            found.append(op.Measure(name=next(self.names), function=function, arg=arg, distinct=distinct))
+            kinds[found[-1].name] = "int" if function == "count" else kind
+        return tuple(found), kinds
+
+    def plan(self, depth):
+        choice = self.random.choice
+        if not depth:
+            columns = tuple(op.Named(name=next(self.names), expr=Column(name=name)) for name in COLUMNS)
+            plan = op.Project(input=op.Scan(table=choice("xy")), columns=columns)
+            return plan, {each.name: COLUMNS[each.expr.name] for each in columns}
+        plan, types = self.plan(depth - 1)
+        kinds = self.random.sample([*COLUMNS.values()], self.random.randint(0, 3))
+        match choice(["filter", "project", "aggregate", "window", "join", "join", "union", "limit"]):
+            case "filter":
+                return op.Filter(input=plan, predicate=self.expr("bool", types)), types
+            case "project":
+                columns, kinds = self.named(["int", *kinds], types, 2)
+                return op.Project(input=plan, columns=columns), kinds
+            case "aggregate":
+                (keys, kinds), (measures, more) = self.named(kinds, types, 1), self.measures(types, int(not kinds))
+                return op.Aggregate(input=plan, keys=keys, measures=measures), kinds | more
+            case "window":
+                partition, (measures, more) = self.random.sample([*types], 1), self.measures(types, 1)
+                keys = tuple(Column(name=name) for name in partition[: len(kinds)])
+                return op.Window(input=plan, partition=keys, measures=measures), types | more
+            case "join":
+                right, theirs = self.plan(self.random.randint(0, min(depth - 1, 1)))
+                terms = [call("=", self.expr(each, types, 0), self.expr(each, theirs, 0)) for each in kinds[:2]]
+                if not terms or self.random.random() < 0.4:
+                    terms.append(call("<=", self.expr("int", types, 0), self.expr("int", theirs, 0)))
+                how = choice(["inner", "left", "right", "full", "semi", "anti"])
+                on = call("and", *terms) if len(terms) > 1 else terms[0]
+                joined = op.Join(how=how, left=plan, right=right, on=on)
+                return joined, types if how in ("semi", "anti") else types | theirs
+            case "union":
+                other, theirs = self.plan(0)
+                second = op.Project(input=other, columns=self.named([*types.values()], theirs, 1)[0])
+                return op.Union(inputs=(plan, second)), types
+        # All remaining columns are keys, so DuckDB has no choice among ties that would change the result.
+        kept = {name: kind for name, kind in types.items() if kind != "string"}
+        if not kept:
+            return plan, types
+        columns = tuple(op.Named(name=name, expr=Column(name=name)) for name in kept)
+        keys = tuple(
+            op.SortKey(expr=each.expr, descending=choice([True, False]), nulls_first=choice([True, False]))
+            for each in columns
+        )
+        return op.Sort(input=op.Project(input=plan, columns=columns), keys=keys, limit=choice([1, 3, 50])), kept
+
+
+def changed(result: pd.DataFrame, draw: random.Random) -> pd.DataFrame:
+    """One cell is null that was not, or has a value that no result has; an empty result gets a row."""
+    result = result.astype(object).where(result.notna(), None) if len(result) else result.reindex([0]).astype(object)
+    row, column = draw.randrange(len(result)), draw.randrange(result.shape[1])
+    cell = result.iloc[row, column]
+    is_number = isinstance(cell, (int, float)) and not isinstance(cell, bool)
+    result.iloc[row, column] = cell + 1 if is_number else 12345 if pd.isna(cell) else None
+    return result
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_random_plan(seed):
+    draw = Draw(seed)
+    plan, _ = draw.plan(1 + seed % 5)
+    result = run(describe(plan, {"x": "x", "y": "y"}), draw.frames)
+    check(plan, draw.frames, result)
+    with pytest.raises(StatementError):
+        check(plan, draw.frames, changed(result, draw.random))
