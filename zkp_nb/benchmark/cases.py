@@ -256,6 +256,12 @@ CASES: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {
     "unstack": lambda frame: Case(
         _widened(frame), [zkp.unstack("person", "question", "amount")], parent=_answers(frame)
     ),
+    "query": lambda frame: Case(
+        pd.DataFrame({"total": [frame.amount[frame.age >= 18].sum()]}),
+        [zkp.query("SELECT SUM(amount) AS total FROM t WHERE age >= 18", t=frame)],
+        [frame],
+        _groups(),
+    ),
     "left_join": lambda frame: Case(
         frame.merge(_groups(), on="age", how="left"), [zkp.left_join(_groups(), "age")], [_groups()]
     ),

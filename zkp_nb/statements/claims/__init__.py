@@ -92,6 +92,7 @@ from zkp_nb.statements.claims.evaluating import (
     t_test,
 )
 from zkp_nb.statements.claims.predicting import predicted
+from zkp_nb.statements.claims.queries import query
 from zkp_nb.statements.claims.rewrites import (
     absolute,
     bfill,
@@ -188,6 +189,7 @@ __all__ = [
     "prediction_errors",
     "profile",
     "quantile",
+    "query",
     "quotient",
     "rank",
     "regression",

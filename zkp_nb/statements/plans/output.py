@@ -37,12 +37,14 @@ def require_output(rows: Rows, columns: Sequence[Value], order: dict[int, Value]
     shown: dict[int, tuple[Value, int]] = {}
     for value, column in zip(columns, output.columns, strict=True):
         committed = of_column(column, target.space)
-        if value.kind == "null" or value.null == ONE:
-            value = Value("null", ZERO, ONE)
         try:
             value, scaled = unified(value, committed)
         except Unsupported as error:
-            raise Unsupported(f"Column {column.name!r} does not have the plan's type.", why=error.what) from None
+            # A column of nulls is committed as integers, whatever kind of values it lacks.
+            if not column.nullable or (rows.circuit.proving and rows.values(value.present).any()):
+                raise Unsupported(f"Column {column.name!r} does not have the plan's type.", why=error.what) from None
+            rows.zero(value.present)
+            value, scaled = unified(Value("null", ZERO, ONE), committed)
         value = value.cleaned()
         ours.append(value.null)
         theirs.append(scaled.null)
