@@ -153,6 +153,7 @@ class Receipt:
         verifier: Verifier = "auto",
         ledger_keys: Collection[str] = (),
         pinned: Mapping[str, str] | None = None,
+        query: str | None = None,
     ) -> Verdict:
         """Verifies the receipt as a third party would, and returns the verdict; see `zkp_nb.verify`.
 
@@ -161,7 +162,7 @@ class Receipt:
             >>> loans.zkp.prove(zkp.sum("age")).verify().ok
             True
         """
-        return verify(self.file, verifier=verifier, ledger_keys=ledger_keys, pinned=pinned)
+        return verify(self.file, verifier=verifier, ledger_keys=ledger_keys, pinned=pinned, query=query)
 
 
 @dataclass(frozen=True)

@@ -52,6 +52,15 @@ def _read_pins(_: click.Context, option: click.Parameter, given: Sequence[str]) 
     return pins
 
 
+def _read_query(_: click.Context, option: click.Parameter, file: Path | None) -> str | None:
+    try:
+        return None if file is None else file.read_bytes().decode("utf-8-sig")
+    except OSError as error:
+        raise click.BadParameter(f"{file} cannot be read: {error.strerror}.", param=option) from None
+    except UnicodeDecodeError:
+        raise click.BadParameter(f"{file} is not UTF-8 text.", param=option) from None
+
+
 _verifier = click.option(
     "--verifier",
     type=click.Choice(["auto", "native", "reference", "both"]),
@@ -101,6 +110,13 @@ _allow_asserted = click.option(
     callback=_read_pins,
     help="Require the table called NAME to have this id. May be repeated.",
 )
+@click.option(
+    "--query",
+    type=data_file,
+    metavar="FILE",
+    callback=_read_query,
+    help="Also check that the receipt proves the SQL query in this file.",
+)
 @_allow_asserted
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON array.")
 def verify(
@@ -111,6 +127,7 @@ def verify(
     opening: Path | None,
     reading: FileOptions,
     pins: Mapping[str, str],
+    query: str | None,
     allow_asserted: bool,
     as_json: bool,
 ) -> int:
@@ -133,7 +150,9 @@ def verify(
         raise click.UsageError("Options for reading a file go with --table.")
     held = None if table is None else reading.file(table)
     files = [file for path in paths for file in receipt_files(path)]
-    found = verify_together(files, verifier=verifier, ledger_keys=keys, table=held, opening=opening)
+    found = verify_together(
+        files, verifier=verifier, ledger_keys=keys, table=held, opening=opening, query=query
+    )
     verdicts = list(zip(files, with_pins(found, pins), strict=True))
     if as_json:
         click.echo(json.dumps([_verdict_document(file, verdict) for file, verdict in verdicts], indent=2))
@@ -253,7 +272,7 @@ def _print_verdict(file: Path, verdict: Verdict) -> None:
     for line in limits(verdict.weaknesses, verdict.assumptions):
         say(f"    {line}")
     for check in verdict.checks:
-        if check.name in ("table", "pin"):
+        if check.name in ("table", "query", "pin"):
             say(f"    {check.detail}")
     for name, dataset in verdict.tables.items():
         say(f"    table  {dataset} is {fenced(name)}")

@@ -82,9 +82,8 @@ def _quoted(name: str) -> str:
 def _string(text: str) -> str:
     parts = []
     for printable, run in groupby(text, str.isprintable):
-        parts += (
-            ["'" + "".join(run).replace("'", "''") + "'"] if printable else [f"chr({ord(c)})" for c in run]
-        )
+        escaped = "".join(run).replace("'", "''")
+        parts += [f"'{escaped}'"] if printable else [f"chr({ord(c)})" for c in escaped]
     return f"({' || '.join(parts)})" if len(parts) > 1 else parts[0] if parts else "''"
 
 

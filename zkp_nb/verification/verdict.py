@@ -155,6 +155,7 @@ def verify(
     table: object = None,
     opening: AnyOpening | None = None,
     pinned: Mapping[str, str] | None = None,
+    query: str | None = None,
 ) -> Verdict:
     """Returns the verdict on a receipt, checked offline and without the data.
 
@@ -169,6 +170,7 @@ def verify(
         opening: the `.opening` file that came with `table`, which ties it to its commitment.
         pinned: expected dataset ids by table name. A receipt that lacks such a table, or has another under that name,
             is rejected.
+        query: the text of a SQL query that the receipt must prove. `table` must then be its result.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -224,6 +226,10 @@ def verify(
             step = "table"
             checks.append(Check("table", True, _check_held(table, opening, document, records, verifier)))
             origin = trust_in(_verification_key(document), verifier).origin
+
+        if query is not None:
+            step = "query"
+            checks.append(Check("query", True, _check_query(query, opening, document, records)))
     except (NewerReceipt, UnknownStatement) as error:
         checks.append(Check(_VERSION, False, str(error)))
         return Verdict(False, "", "", tuple(checks), origin, known, head)
@@ -277,10 +283,11 @@ def verify_together(
     ledger_keys: Collection[str] = (),
     table: object = None,
     opening: AnyOpening | None = None,
+    query: str | None = None,
 ) -> list[Verdict]:
     """As `verify`, for each; those of a log that signed two histories for them are all refused."""
     verdicts = [
-        verify(each, verifier=verifier, ledger_keys=ledger_keys, table=table, opening=opening)
+        verify(each, verifier=verifier, ledger_keys=ledger_keys, table=table, opening=opening, query=query)
         for each in receipts
     ]
     forks = forked(each.head for each in verdicts if each.head)
@@ -390,6 +397,19 @@ def _check_held(
     note = held.check(table, record, _verification_key(document), verifier)
     name = name_of(names_of(records), record.id)
     return f"Your table is {name}: {shape_of(record)}.{_rounding_words(record)} {note}".rstrip()
+
+
+def _check_query(
+    query: str, opening: AnyOpening | None, document: ReceiptFile, records: Mapping[str, DatasetRecord]
+) -> str:
+    # Imported on first use: the SQL parser is slow to load, and the verifier in the browser lacks it.
+    from zkp_nb.verification.queries import confirm_query
+
+    if opening is None:
+        return confirm_query(query, document, records)
+    from zkp_nb.verification.openings import Opening
+
+    return confirm_query(query, document, records, Opening.read(opening).dataset)
 
 
 def _rounding_words(record: DatasetRecord) -> str:

@@ -1,0 +1,68 @@
+"""Confirms that a verified receipt proves a given SQL query.
+
+The query's plan must equal the statement's. Equivalent queries may have different plans, so a refusal means
+"cannot confirm", not "false".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from zkp_nb.errors import ReceiptError
+from zkp_nb.frontends.sql import plan_of
+from zkp_nb.ledger.receipt import ReceiptFile
+from zkp_nb.ledger.records import DatasetRecord, ProofEntry
+from zkp_nb.plan import operators
+from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans.lowering import top_sort
+from zkp_nb.statements.plans.statement import PlanStatement
+from zkp_nb.statements.statement import count_of, listed, name_of, names_of, parse, quoted
+
+
+def confirm_query(
+    query: str, document: ReceiptFile, records: Mapping[str, DatasetRecord], held: str | None = None
+) -> str:
+    """What is confirmed, in words. The receipt must have been verified.
+
+    Args:
+        held: the dataset id of a table that the reader has, which must be the query's result.
+
+    Raises:
+        ReceiptError: it cannot be confirmed.
+    """
+    if not isinstance(document.entry, ProofEntry):
+        raise _unconfirmed("The receipt holds no proof.")
+    statement = parse(document.entry.statement)
+    if not isinstance(statement, PlanStatement):
+        raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
+    schemas = {}
+    for table, dataset in zip(operators.tables_of(statement.plan), statement.inputs, strict=True):
+        if table != records[dataset].name:
+            raise _unconfirmed(f"Its table {table!r} was committed as {records[dataset].name!r}.")
+        schemas[table] = [each.name for each in records[dataset].columns]
+    try:
+        plan = plan_of(query, schemas)
+    except Unsupported as error:
+        raise _unconfirmed(str(error)) from None
+    if plan != statement.plan:
+        raise _unconfirmed(
+            "The query differs from the one that it proves, which it shows when verified alone."
+        )
+    output = records[statement.outputs[0]]
+    if held not in (None, output.id):
+        raise _unconfirmed("Your table is not the result of the query.")
+
+    notes = [f"{name_of(names_of(records), output.id)} is the result of your query."]
+    pairs = zip(output.columns, operators.names_of(plan, schemas), strict=True)
+    if renamed := [
+        f"{quoted(it.name)} is the query's {quoted(name)}" for it, name in pairs if it.name != name
+    ]:
+        notes.append(f"Columns correspond by position: {listed(renamed)}.")
+    if (sort := top_sort(plan)) and statement.ordered_by < len(sort.keys):
+        keys = count_of(len(sort.keys), "sort key")
+        notes.append(f"Its order is proven for {statement.ordered_by} of {keys}.")
+    return " ".join(notes)
+
+
+def _unconfirmed(reason: str) -> ReceiptError:
+    return ReceiptError(f"The verifier cannot confirm that the receipt proves this query. {reason}")
