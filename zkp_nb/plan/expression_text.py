@@ -19,7 +19,7 @@ _KEYWORDS: Final = re.compile(
     |group|having|ilike|in|initially|inner|intersect|interval|into|is|isnull|join|lambda|lateral|leading|left|like
     |limit|localtime|localtimestamp|map|natural|not|notnull|null|offset|on|only|or|order|outer|overlaps|pivot
     |pivot_longer|pivot_wider|placing|positional|primary|qualify|references|returning|right|select|semi|show|similar
-    |some|struct|summarize|symmetric|table|tablesample|then|to|trailing|true|try_cast|union|unique|unpack|unpivot
+    |some|struct|summarize|symmetric|table|tablesample|then|to|trailing|true|try_cast|tuple|union|unique|unpack|unpivot
     |using|variadic|verbose|when|where|window|with
     """,
     re.VERBOSE | re.IGNORECASE,

@@ -81,11 +81,12 @@ def bare(node: Syntax) -> Syntax:
     return node
 
 
-def terms(node: Syntax, kind: type) -> list[Syntax]:
+def terms(node: Syntax, kind: type[exp.And | exp.Or]) -> list[Syntax]:
     """The operands of a chain of AND or of OR."""
     found, rest = [], [node]
     while rest:
-        if type(each := bare(rest.pop())) is kind:
+        each = bare(rest.pop())
+        if each.key == kind.key:
             only(each, "this", "expression")
             rest += [each.expression, each.this]
         else:
