@@ -100,6 +100,7 @@ nav:
       - specification/aggregates.md
       - specification/windows.md
       - specification/joins.md
+      - specification/plans.md
       - specification/type-safety.md
       - specification/openings.md
       - specification/ceremonies.md

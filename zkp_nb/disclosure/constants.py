@@ -54,7 +54,13 @@ _ROLES: Final = {
 
 _ROLE_OF: Final = {field: role for role, fields in _ROLES.items() for field in fields.split()}
 
-_NEUTRAL: Final = {"Literal.value": "", "Quotient.multiply": 1, "Scaled.add": 0, "Scaled.divide": 1, "Scaled.multiply": 1}
+_NEUTRAL: Final = {
+    "Literal.value": "",
+    "Quotient.multiply": 1,
+    "Scaled.add": 0,
+    "Scaled.divide": 1,
+    "Scaled.multiply": 1,
+}
 """Defaults that change nothing, and that sentences leave out."""
 
 

@@ -43,8 +43,8 @@ from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.project import Project, is_project, project_folder
 from zkp_nb.project.committed_tables import VariableAt
-from zkp_nb.project.queries import Query
 from zkp_nb.project.parent_resolution import Tracked
+from zkp_nb.project.queries import Query
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.rows.subsets import MAX_SPLIT
@@ -229,7 +229,8 @@ def prove(
         query = None if wanted or named else queried(frame)
         if query is not None:
             datasets = {
-                each: project().dataset(table) or project().commit(table, variable_of(table) or each, progress=progress)
+                each: project().dataset(table)
+                or project().commit(table, variable_of(table) or each, progress=progress)
                 for each, table in query.tables.items()
             }
             asked = Query(query.query, {each: dataset.id for each, dataset in datasets.items()})

@@ -33,9 +33,9 @@ from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
 from zkp_nb.notebook.shell import cells, is_cell, shell_of
 from zkp_nb.notebook.versions import State, Version, is_followed
 from zkp_nb.progress import Progress
-from zkp_nb.project.queries import Query
 from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.project.parent_resolution import Tracked
+from zkp_nb.project.queries import Query
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.naming import printable

@@ -50,7 +50,9 @@ class Planned:
         errors = []
         for candidate in self._candidates(table):
             try:
-                evaluated(self.plan, self.tables, uncommitted(candidate, "result", [*self.tables.values()][0]))
+                evaluated(
+                    self.plan, self.tables, uncommitted(candidate, "result", [*self.tables.values()][0])
+                )
             except StatementError as error:
                 errors.append(error)
             else:

@@ -27,7 +27,15 @@ from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.disclosure.source import RevealedSource
 from zkp_nb.disclosure.written import Written
-from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError, TableError, VaultError, reporting_memory
+from zkp_nb.errors import (
+    LedgerError,
+    ReceiptError,
+    SetupError,
+    StatementError,
+    TableError,
+    VaultError,
+    reporting_memory,
+)
 from zkp_nb.ledger import Ledger, LoggedEntry
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing

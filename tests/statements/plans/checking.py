@@ -38,7 +38,9 @@ def holds(circuit, constraint) -> bool:
         case Zero(rows, weight, terms):
             return not any(live and any(cells) for live, *cells in values(rows, weight, *terms))
         case Nonnegative(rows, weight, term, width):
-            return all(live == 0 or (live == 1 and 0 <= x < 2**width) for live, x in values(rows, weight, term))
+            return all(
+                live == 0 or (live == 1 and 0 <= x < 2**width) for live, x in values(rows, weight, term)
+            )
         case IsZero(rows, weight, term, result):
             return all(not live or bit == (x == 0) for live, x, bit in values(rows, weight, term, result))
         case Balance(left, right):

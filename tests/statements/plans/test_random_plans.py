@@ -28,7 +28,10 @@ class Draw:
     def frame(self, rows):
         def column(values, dtype):
             nulls = self.random.choice([0, 0.3])
-            cells = [None if at and self.random.random() < nulls else self.random.choice(values) for at in range(rows)]
+            cells = [
+                None if at and self.random.random() < nulls else self.random.choice(values)
+                for at in range(rows)
+            ]
             return pd.Series(cells, dtype=dtype)
 
         days = pd.to_datetime(["1969-12-31", "2000-02-29", "2023-03-01 12:00", "2100-01-01"], format="mixed")
@@ -100,7 +103,10 @@ class Draw:
     def measures(self, types, least):
         found, kinds = [], {}
         for _ in range(self.random.randint(least, 2)):
-            function, kind = self.random.choice(["count", "sum", "min", "max"]), self.random.choice(["int", "decimal"])
+            function, kind = (
+                self.random.choice(["count", "sum", "min", "max"]),
+                self.random.choice(["int", "decimal"]),
+            )
             arg, distinct = self.expr(kind, types, 1), self.random.random() < 0.3
             found.append(op.Measure(name=next(self.names), function=function, arg=arg, distinct=distinct))
             kinds[found[-1].name] = "int" if function == "count" else kind
@@ -121,7 +127,10 @@ class Draw:
                 columns, kinds = self.named(["int", *kinds], types, 2)
                 return op.Project(input=plan, columns=columns), kinds
             case "aggregate":
-                (keys, kinds), (measures, more) = self.named(kinds, types, 1), self.measures(types, int(not kinds))
+                (keys, kinds), (measures, more) = (
+                    self.named(kinds, types, 1),
+                    self.measures(types, int(not kinds)),
+                )
                 return op.Aggregate(input=plan, keys=keys, measures=measures), kinds | more
             case "window":
                 partition, (measures, more) = self.random.sample([*types], 1), self.measures(types, 1)
@@ -129,7 +138,9 @@ class Draw:
                 return op.Window(input=plan, partition=keys, measures=measures), types | more
             case "join":
                 right, theirs = self.plan(self.random.randint(0, min(depth - 1, 1)))
-                terms = [call("=", self.expr(each, types, 0), self.expr(each, theirs, 0)) for each in kinds[:2]]
+                terms = [
+                    call("=", self.expr(each, types, 0), self.expr(each, theirs, 0)) for each in kinds[:2]
+                ]
                 if not terms or self.random.random() < 0.4:
                     terms.append(call("<=", self.expr("int", types, 0), self.expr("int", theirs, 0)))
                 how = choice(["inner", "left", "right", "full", "semi", "anti"])
@@ -149,12 +160,18 @@ class Draw:
             op.SortKey(expr=each.expr, descending=choice([True, False]), nulls_first=choice([True, False]))
             for each in columns
         )
-        return op.Sort(input=op.Project(input=plan, columns=columns), keys=keys, limit=choice([1, 3, 50])), kept
+        return op.Sort(
+            input=op.Project(input=plan, columns=columns), keys=keys, limit=choice([1, 3, 50])
+        ), kept
 
 
 def changed(result: pd.DataFrame, draw: random.Random) -> pd.DataFrame:
     """One cell is null that was not, or has a value that no result has; an empty result gets a row."""
-    result = result.astype(object).where(result.notna(), None) if len(result) else result.reindex([0]).astype(object)
+    result = (
+        result.astype(object).where(result.notna(), None)
+        if len(result)
+        else result.reindex([0]).astype(object)
+    )
     row, column = draw.randrange(len(result)), draw.randrange(result.shape[1])
     cell = result.iloc[row, column]
     is_number = isinstance(cell, (int, float)) and not isinstance(cell, bool)

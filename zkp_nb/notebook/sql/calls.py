@@ -51,7 +51,9 @@ def in_python(cells: Iterable[str], variables: Mapping[str, Any]) -> list[str]:
     return [code.read(cell, [*map(earlier.read, body)]) for cell, body in parsed]
 
 
-def query_of(variable: str, cells: Iterable[str], variables: Mapping[str, Any]) -> tuple[str, dict[str, str]] | None:
+def query_of(
+    variable: str, cells: Iterable[str], variables: Mapping[str, Any]
+) -> tuple[str, dict[str, str]] | None:
     """The query that was last assigned to a variable, and the code of each table that it names."""
     cells = [*cells]
     if not any(map(_may_ask, cells)):

@@ -44,7 +44,9 @@ def _measure(relation: Relation, groups: Groups, keys: Sequence[Value], measure:
     if function == "count":
         return Value("number", count)
     if value.divisor != ONE:
-        raise Unsupported(f"The aggregate {function} is not supported for quotients.", todo="Round them first.")
+        raise Unsupported(
+            f"The aggregate {function} is not supported for quotients.", todo="Round them first."
+        )
     null = ZERO if count.low > 0 else groups.heads.is_zero(count)
     if function in ("min", "max"):
         check_orderable(value)
@@ -52,7 +54,7 @@ def _measure(relation: Relation, groups: Groups, keys: Sequence[Value], measure:
         return replace(value, number=extreme, null=null, clean=True, literal=None)
     value = value if value.kind == "duration" else as_number(value, f"The aggregate {function}")
     total = groups.total(value.number * counted if measure.distinct else value.cleaned().number)
-    divisor = (count + null).within(1, count.high) if function == "avg" else ONE
+    divisor = (count + null).within(1, max(count.high, 1)) if function == "avg" else ONE
     return Value(value.kind, total, null, value.unit, divisor, clean=True)
 
 

@@ -72,7 +72,9 @@ def cells_of(wire: Wire, table: Table | None) -> Integers:
         index = np.arange(wire.rows)
         return index if wire.part == "index" else (index < wire.column).astype(np.int64)
     assert table is not None
-    return integers.of_cells(next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part))
+    return integers.of_cells(
+        next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part)
+    )
 
 
 class Compiler:

@@ -73,10 +73,13 @@ def _chosen(bit: Term, then: Value, otherwise: Value) -> Value:
     return replace(then.of_terms(terms), clean=False, literal=None)
 
 
-def _case(rows: Rows, first: Value, *others: Value) -> Value:
+def _case(_: Rows, first: Value, *others: Value) -> Value:
     if len(others) % 2:
         raise Unsupported("The function 'case' takes conditions and values in pairs, and then a default.")
-    return _chosen(is_true(first), others[0], _case(rows, *others[1:])) if others else first
+    *pairs, found = first, *others
+    for at in reversed(range(0, len(pairs), 2)):
+        found = _chosen(is_true(pairs[at]), pairs[at + 1], found)
+    return found
 
 
 def _coalesce(_: Rows, first: Value, *others: Value) -> Value:
@@ -239,7 +242,12 @@ def _add_months(factor: int, _: Rows, value: Value, count: Value) -> Value:
         raise Unsupported("Months and years can be added only to constant dates.")
     try:
         moment = EPOCH + timedelta(microseconds=int(value.number.linear[1] * value.unit * 10**6))
-        months = moment.year * 12 + moment.month - 1 + factor * _constant_integer(count, "The length of an interval")
+        months = (
+            moment.year * 12
+            + moment.month
+            - 1
+            + factor * _constant_integer(count, "The length of an interval")
+        )
         year, month = months // 12, months % 12 + 1
         return of_time(moment.replace(year, month, min(moment.day, calendar.monthrange(year, month)[1])))
     except (OverflowError, ValueError):

@@ -22,7 +22,9 @@ def of_cells(cells: Cells) -> Integers:
     """Committed cells as signed integers."""
     if cells.ndim == 2:
         narrow = words(cells).view(np.int64)
-        return narrow if np.array_equal(vectors.scaled(narrow, 1), cells) else np.array(to_ints(cells), object)
+        return (
+            narrow if np.array_equal(vectors.scaled(narrow, 1), cells) else np.array(to_ints(cells), object)
+        )
     return cells.astype(object if cells.dtype == np.uint64 else np.int64, copy=False)
 
 
@@ -55,12 +57,16 @@ def full(rows: int, value: int) -> Integers:
 
 def add(a: Integers, b: Integers) -> Integers:
     """The sums, row by row."""
-    return a + b if _narrow(a, b) and largest(a) + largest(b) < _LIMIT else a.astype(object) + b.astype(object)
+    return (
+        a + b if _narrow(a, b) and largest(a) + largest(b) < _LIMIT else a.astype(object) + b.astype(object)
+    )
 
 
 def multiply(a: Integers, b: Integers) -> Integers:
     """The products, row by row."""
-    return a * b if _narrow(a, b) and largest(a) * largest(b) < _LIMIT else a.astype(object) * b.astype(object)
+    return (
+        a * b if _narrow(a, b) and largest(a) * largest(b) < _LIMIT else a.astype(object) * b.astype(object)
+    )
 
 
 def _narrow(a: Integers, b: Integers) -> bool:

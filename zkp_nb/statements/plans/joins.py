@@ -98,7 +98,9 @@ class Equijoin:
         circuit.balance([rows.side(copies)], [matched.side(sent, [count])])
         key = copies[1 : 1 + len(self.probe_key.parts)]
         wanted_terms = [self.build.space.index, *terms_of(right)]
-        partner, *terms = look_up(rows, key, self.build, self.build_key.parts, wanted_terms, lambda: places()[1])
+        partner, *terms = look_up(
+            rows, key, self.build, self.build_key.parts, wanted_terms, lambda: places()[1]
+        )
         # Each left row is listed as often as it has partners, and no pair twice: so every pair is there.
         chain(rows, Key.of([copies[0] * self.build.count + partner]))
         return Relation(rows, rebuilt(left, copies[1 + len(key) :]) | rebuilt(right, terms)), copies[0]
@@ -108,7 +110,9 @@ def _room(pairs: int) -> int:
     """The base-2 logarithm of a space for that many pairs, which tells their number only roughly."""
     bits = max(pairs - 1, 63).bit_length()
     if 1 << bits > MAX_ROWS:
-        raise Unsupported(f"A join has more than {1 << MAX_ROWS.bit_length() - 1:,} pairs of rows with equal keys.")
+        raise Unsupported(
+            f"A join has more than {1 << MAX_ROWS.bit_length() - 1:,} pairs of rows with equal keys."
+        )
     return bits
 
 
@@ -116,7 +120,12 @@ def _sides(condition: Expr, left: Collection[str], right: Collection[str]) -> tu
     """The left and the right expression of an equality between two relations."""
     if isinstance(condition, Call) and condition.function == "=" and len(condition.args) == 2:
         for a, b in (condition.args, condition.args[::-1]):
-            if (ours := columns_of(a)) and (theirs := columns_of(b)) and ours <= {*left} and theirs <= {*right}:
+            if (
+                (ours := columns_of(a))
+                and (theirs := columns_of(b))
+                and ours <= {*left}
+                and theirs <= {*right}
+            ):
                 return a, b
     return None
 
@@ -137,7 +146,10 @@ def inner_join(inputs: Sequence[Relation], conditions: Sequence[Expr], needed: C
         join, unique = _next_join(relations, conditions)
         wanted = {*needed, *columns_of(*join.rest)}
         joined, conditions = _filtered(join.look_up(wanted) if unique else join.pairs(wanted)[0], join.rest)
-        relations = [joined, *(each for each in relations if each is not join.left and each is not join.right)]
+        relations = [
+            joined,
+            *(each for each in relations if each is not join.left and each is not join.right),
+        ]
     return relations[0]
 
 

@@ -43,7 +43,9 @@ def key_ranks(*sides: tuple[Rows, Key]) -> list[Places]:
     """The rank of each row's key among those of all sides, and -1 for rows that are not live; for the prover."""
     masks = [rows.mask for rows, _ in sides]
     parts = [
-        np.concatenate([rows.space.values(key.order[at])[mask] for (rows, key), mask in zip(sides, masks, strict=True)])
+        np.concatenate(
+            [rows.space.values(key.order[at])[mask] for (rows, key), mask in zip(sides, masks, strict=True)]
+        )
         for at in range(len(sides[0][1].order))
     ]
     ranks, found = integers.ranks(parts, len(parts[0])), []

@@ -78,7 +78,9 @@ class Lowering:
                 return inner_join([self._lower(each, wanted) for each in inputs], conditions, needed)
             case op.Join():
                 kept = {*needed}.intersection(names_of(plan, self._schemas))
-                left, right = (self._lower(each, kept | columns_of(plan.on)) for each in (plan.left, plan.right))
+                left, right = (
+                    self._lower(each, kept | columns_of(plan.on)) for each in (plan.left, plan.right)
+                )
                 return outer_join(plan.how, left, right, conjuncts(plan.on), kept)
             case op.Aggregate() | op.Window():
                 return self._aggregated(plan, needed)
@@ -105,7 +107,11 @@ class Lowering:
         return Relation(groups.heads, {it.name: key for it, key in zip(plan.keys, keys, strict=True)} | found)
 
     def _renamed(self, plan: Plan, names: tuple[str, ...], needed: Collection[str]) -> Relation:
-        own = {name: its for name, its in zip(names, names_of(plan, self._schemas), strict=True) if name in needed}
+        own = {
+            name: its
+            for name, its in zip(names, names_of(plan, self._schemas), strict=True)
+            if name in needed
+        }
         relation = self._lower(plan, {*own.values()})
         return Relation(relation.rows, {name: relation.columns[its] for name, its in own.items()})
 
@@ -120,7 +126,9 @@ class Lowering:
                 value, shown = unified(value, shown)
                 null = rows.values(value.null)
                 parts.append(np.append(null, space.values(shown.null)))
-                parts.append(np.append(np.where(null, 0, rows.values(value.number)), space.values(shown.number)))
+                parts.append(
+                    np.append(np.where(null, 0, rows.values(value.number)), space.values(shown.number))
+                )
         ranks = integers.ranks(parts, rows.count + count)
         own, wanted = ranks[: rows.count], np.bincount(ranks[rows.count :], minlength=len(ranks))
         order = np.argsort(own, kind="stable")

@@ -53,7 +53,9 @@ def _differences(rows: Rows, later: dict[int, Value], earlier: dict[int, Value])
     return [difference(rows, later[at], value) for at, value in earlier.items()]
 
 
-def limited(relation: Relation, keys: Sequence[SortKey], limit: int, preferred: Callable[[], Mask]) -> Relation:
+def limited(
+    relation: Relation, keys: Sequence[SortKey], limit: int, preferred: Callable[[], Mask]
+) -> Relation:
     """The first rows: none of them comes after a pivot row, and no other row comes before it.
 
     Args:
@@ -95,5 +97,7 @@ def require_ascending(rows: Rows, values: dict[int, Value]) -> None:
         return
     before_last, after_first = rows.where(space.first(space.rows - 1)), rows.where(1 - space.first(1))
     following = copied(terms, space, space, lambda: np.append(np.arange(1, space.rows), -1))
-    rows.circuit.balance([before_last.side([space.index + 1, *following])], [after_first.side([space.index, *terms])])
+    rows.circuit.balance(
+        [before_last.side([space.index + 1, *following])], [after_first.side([space.index, *terms])]
+    )
     before_last.ordered(_differences(before_last, rebuilt(values, following), values))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import cache
 
 import numpy as np
@@ -38,11 +39,13 @@ def require_output(rows: Rows, columns: Sequence[Value], order: dict[int, Value]
     for value, column in zip(columns, output.columns, strict=True):
         committed = of_column(column, target.space)
         try:
-            value, scaled = unified(value, committed)
+            value, scaled = unified(replace(value, literal=None), committed)
         except Unsupported as error:
             # A column of nulls is committed as integers, whatever kind of values it lacks.
             if not column.nullable or (rows.circuit.proving and rows.values(value.present).any()):
-                raise Unsupported(f"Column {column.name!r} does not have the plan's type.", why=error.what) from None
+                raise Unsupported(
+                    f"Column {column.name!r} does not have the plan's type.", why=error.what
+                ) from None
             rows.zero(value.present)
             value, scaled = unified(Value("null", ZERO, ONE), committed)
         value = value.cleaned()
@@ -63,7 +66,10 @@ def require_output(rows: Rows, columns: Sequence[Value], order: dict[int, Value]
         live = np.flatnonzero(rows.mask)
         if len(live) != target.count:
             raise StatementFalse(f"The plan gives {len(live):,} rows, and the table has {target.count:,}.")
-        both = [np.concatenate([rows.values(a)[live], target.values(b)]) for a, b in zip(ours, theirs, strict=True)]
+        both = [
+            np.concatenate([rows.values(a)[live], target.values(b)])
+            for a, b in zip(ours, theirs, strict=True)
+        ]
         own, given = np.split(integers.ranks(both, 2 * len(live)), 2)
         if not np.array_equal(np.sort(own), np.sort(given)):
             raise StatementFalse("The table does not have the rows that the plan gives.")

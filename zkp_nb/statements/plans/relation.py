@@ -7,8 +7,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from zkp_nb.plan.expressions import Column, Expr, Literal
-from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.plan.expressions import Column, Expr, Literal, Unsupported
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.statements.plans.functions import apply, is_true
 from zkp_nb.statements.plans.rows import Rows
@@ -59,14 +58,18 @@ def union(first: Relation, second: Relation) -> Relation:
     values = [{name: pair[at] for name, pair in pairs.items()} for at in (0, 1)]
     terms, sides = [*map(terms_of, values)], (first.rows, second.rows)
     if first.rows.count + second.rows.count > MAX_ROWS:
-        raise Unsupported(f"The inputs of a union or an outer join have more than {MAX_ROWS:,} rows together.")
+        raise Unsupported(
+            f"The inputs of a union or an outer join have more than {MAX_ROWS:,} rows together."
+        )
     space = first.rows.circuit.space(first.rows.count + second.rows.count)
 
     def stacked(a: Term, b: Term) -> Term:
         if a == b and a.constant is not None:
             return a
         return space.wire(
-            min(a.low, b.low), max(a.high, b.high), lambda: np.concatenate([sides[0].values(a), sides[1].values(b)])
+            min(a.low, b.low),
+            max(a.high, b.high),
+            lambda: np.concatenate([sides[0].values(a), sides[1].values(b)]),
         )
 
     rows = Rows(space, space.bit(lambda: np.concatenate([each.mask for each in sides])))

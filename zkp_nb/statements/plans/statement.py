@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import partial
-from typing import ClassVar, Self
+from typing import Annotated, ClassVar, Self
 
-from pydantic import model_validator
+from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
-from zkp_nb.plan.operators import Plan, tables_of
+from zkp_nb.plan.operators import Plan, Sort, names_of, operators_of, tables_of
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.plans.circuit import WIDTHS, Circuit, TooNarrow
@@ -17,8 +17,10 @@ from zkp_nb.statements.plans.constraints import Compiler, Constraint
 from zkp_nb.statements.plans.lowering import Lowering, top_sort
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.programs.sources import Source
+from zkp_nb.statements.statement import Statement, count_of, decimal_text, listed, name_of, quoted, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.table.types import MAX_SCALE
 
 
 @register
@@ -29,7 +31,8 @@ class PlanStatement(Statement):
         width: of the widest range check.
         choices: the order and the strategies of its joins.
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
-        rounded: the output columns of a rounded type, which may differ by one unit of their last digit.
+        rounded: the output columns of a rounded type with their scales; they may be off by one unit.
+        renamed: the names of all output columns if they are not those of the plan; otherwise empty.
     """
 
     kind: ClassVar[str] = "plan"
@@ -40,26 +43,39 @@ class PlanStatement(Statement):
     width: int
     choices: tuple[int, ...]
     ordered_by: int
-    rounded: tuple[str, ...]
+    rounded: tuple[tuple[str, Annotated[int, Field(ge=0, le=MAX_SCALE)]], ...]
+    renamed: tuple[str, ...]
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
-        if len(self.inputs) != len(tables_of(self.plan)) or len(self.outputs) != 1 or self.width not in WIDTHS:
-            raise StatementError("A statement of kind 'plan' names the wrong number of datasets, or a wrong width.")
+        if (
+            len(self.inputs) != len(tables_of(self.plan))
+            or len(self.outputs) != 1
+            or self.width not in WIDTHS
+        ):
+            raise StatementError(
+                "A statement of kind 'plan' names the wrong number of datasets, or a wrong width."
+            )
         return self
 
     @property
     def rounds(self) -> frozenset[str]:
-        return frozenset(self.rounded)
+        return frozenset(name for name, _ in self.rounded)
 
     def sentence(self, names: Mapping[str, str]) -> str:
-        tables = {table: names.get(each, each[:12]) for table, each in zip(tables_of(self.plan), self.inputs, strict=True)}
+        tables = {
+            table: names.get(each, each[:12])
+            for table, each in zip(tables_of(self.plan), self.inputs, strict=True)
+        }
         notes, sort = [], top_sort(self.plan)
         if sort and self.ordered_by < len(sort.keys):
             only = f"only for the first {count_of(self.ordered_by, 'sort key')}"
             notes.append(f"its order is proven {only}" if self.ordered_by else "its order is not proven")
-        if self.rounded:
-            notes.append(f"{listed(map(quoted, self.rounded))} to within one unit of the last digit")
+        if not sort and any(isinstance(each, Sort) for each in operators_of(self.plan)):
+            notes.append("its order is not proven")
+        if self.renamed:
+            notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
+        notes += [f"{quoted(name)} to within {decimal_text(1, scale)}" for name, scale in self.rounded]
         remark = f" ({'; '.join(notes)})" if notes else ""
         return f"{name_of(names, self.outputs[0])} is exactly the result{remark} of {describe(self.plan, tables)}."
 
@@ -67,7 +83,9 @@ class PlanStatement(Statement):
         circuit = self.circuit(builder)
         sources = [builder.table(each) for each in self.witnesses]
         shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
-        if shapes != [(rows, [(each, False) for each in types]) for rows, types in circuit.witness_types.items()]:
+        if shapes != [
+            (rows, [(each, False) for each in types]) for rows, types in circuit.witness_types.items()
+        ]:
             raise StatementError("The witness tables of the statement do not fit its plan.")
         witnesses = {each.extent.rows: each.dataset for each in sources}
         named = (builder.table(each, may_be_empty=True) for each in (*self.inputs, *self.outputs))
@@ -87,10 +105,19 @@ class PlanStatement(Statement):
         circuit, output = Circuit(self.width, self.choices), builder.table(self.outputs[0], may_be_empty=True)
         sources = dict(zip(tables_of(self.plan), map(builder.table, self.inputs), strict=True))
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
-        rounded = tuple(each.name for each in output.columns if each.type.rounded)
-        if (ordered_by, rounded, tuple(circuit.choices)) != (self.ordered_by, self.rounded, self.choices):
+        found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
+        if found != (self.ordered_by, self.rounded, self.renamed, self.choices):
             raise StatementError("The parameters of the statement do not fit its plan.")
         return circuit
+
+
+def _rounded(output: Source) -> tuple[tuple[str, int], ...]:
+    return tuple((each.name, each.type.scale or 0) for each in output.columns if each.type.rounded)
+
+
+def _renamed(plan: Plan, sources: Mapping[str, Source], output: Source) -> tuple[str, ...]:
+    names = names_of(plan, {name: each.names for name, each in sources.items()})
+    return () if names == output.names else output.names
 
 
 def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> tuple[Circuit, int]:
@@ -130,6 +157,7 @@ def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable)
         width=circuit.width,
         choices=tuple(circuit.choices),
         ordered_by=ordered_by,
-        rounded=tuple(each.name for each in output.table.columns if each.type.rounded),
+        rounded=_rounded(output.source),
+        renamed=_renamed(plan, {name: each.source for name, each in tables.items()}, output.source),
     )
     return witnesses.committed(statement, *tables.values())

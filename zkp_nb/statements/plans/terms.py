@@ -93,7 +93,9 @@ class Term:
         a, b = (each if each._is_product else each.flat() for each in (a, b))
         while a.forms + b.forms > MAX_FACTORS:
             a, b = (a.flat(), b) if a.forms >= b.forms else (a, b.flat())
-        (x, left), (y, right) = (each.products[0] if each.products else (1, (each.linear,)) for each in (a, b))
+        (x, left), (y, right) = (
+            each.products[0] if each.products else (1, (each.linear,)) for each in (a, b)
+        )
         ends = [one * another for one in (a.low, a.high) for another in (b.low, b.high)]
         return Term(((), 0), min(ends), max(ends), a.home, ((x * y, left + right),))
 

@@ -106,11 +106,15 @@ def of_literal(literal: Literal) -> Value:
             return Value("bool", lift(int(text == "true")))
         case "number" if _NUMBER.fullmatch(text):
             number = Fraction(text)
-            return Value("number", lift(number.numerator), unit=Fraction(1, number.denominator), literal=literal)
+            return Value(
+                "number", lift(number.numerator), unit=Fraction(1, number.denominator), literal=literal
+            )
         case "string":
             head, tail = hash_scalar("text", text.encode())
             return Value("text", lift(head), tail=lift(tail), literal=literal)
-        case "date" | "timestamp" if _TIME.fullmatch(text) and (literal.type == "timestamp" or len(text) == 10):
+        case "date" | "timestamp" if _TIME.fullmatch(text) and (
+            literal.type == "timestamp" or len(text) == 10
+        ):
             try:
                 return of_time(datetime.fromisoformat(text))
             except ValueError:
@@ -135,7 +139,9 @@ def as_number(value: Value, use: str) -> Value:
 
 def described(value: Value) -> str:
     """What kind of values it has, for messages."""
-    return {"text": "strings", "float64": "floats that are not exact decimals"}.get(value.kind, f"{value.kind} values")
+    return {"text": "strings", "float64": "floats that are not exact decimals"}.get(
+        value.kind, f"{value.kind} values"
+    )
 
 
 def unified(*values: Value) -> list[Value]:
