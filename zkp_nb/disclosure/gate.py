@@ -144,7 +144,7 @@ class Gate:
         if "values" in self.policy.publish:
             return True
         screen = self.screen(written, [*planned.tables.values()])
-        return all(_is_neutral(each) or each.value in written for each in planned.literals) and not any(
+        return all(_is_written(each, written) for each in planned.literals) and not any(
             not screen.is_chosen(name) and screen.holds_private(name) for name in planned.names
         )
 
@@ -298,6 +298,8 @@ def _keys(entry: object) -> list[str]:
     return [sha256_hex(canonical_json(each)) for each in parts_of(entry.statement)]
 
 
-def _is_neutral(literal: Literal) -> bool:
-    """Whether it is one of the constants that translating a query adds."""
-    return literal.type in ("bool", "null") or (literal.type == "number" and literal.value in ("0", "1"))
+def _is_written(literal: Literal, written: Written) -> bool:
+    """Whether the user wrote it, with either sign, or it is one of the constants that translating a query adds."""
+    if literal.type == "number" and (literal.value in ("0", "1") or literal.value.lstrip("-") in written):
+        return True
+    return literal.type in ("bool", "null") or literal.value in written

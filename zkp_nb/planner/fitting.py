@@ -47,12 +47,10 @@ class Planned:
         Raises:
             StatementError: it is not the result, or the plan cannot be proven.
         """
-        errors = []
+        errors, like = [], next(iter(self.tables.values()))
         for candidate in self._candidates(table):
             try:
-                evaluated(
-                    self.plan, self.tables, uncommitted(candidate, "result", [*self.tables.values()][0])
-                )
+                evaluated(self.plan, self.tables, uncommitted(candidate, "result", like))
             except StatementError as error:
                 errors.append(error)
             else:

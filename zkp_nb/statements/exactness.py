@@ -39,7 +39,8 @@ _KINDS: Final = {
         labelled-concat magnitude melt one-hot parsed place-lag quotient rank replace root scaled time-floor
         time-part with-totals""",
     Order.OPEN: """drop-duplicates drop-nulls filter folds group-table inner-join left-join many-to-many-join
-        outer-join pivot plan right-join rows-of rows-without same-rows sample semi-join split stratified-split unstack""",
+        outer-join pivot plan right-join rows-of rows-without same-rows sample semi-join split stratified-split
+        unstack""",
     Order.READ: "extreme-in-groups fill-along in-groups running-extreme running-sum shift side-by-side slice",
 }
 
