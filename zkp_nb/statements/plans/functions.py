@@ -163,8 +163,8 @@ def _divide(rows: Rows, a: Value, b: Value) -> Value:
     zero = ZERO if b.number.low > 0 else rows.is_zero(b.number)
     sign, size = _magnitude(rows, b.number)
     divisor, unit = (size + zero).within(1, max(size.high, 1)), 1 / b.unit
-    if divisor.constant:
-        divisor, unit = ONE, unit / divisor.constant
+    if constant := divisor.constant:
+        divisor, unit = ONE, unit / constant
     inverse = Value("number", sign * b.divisor, any_bit([b.null, zero]), unit, divisor)
     return _multiply(rows, as_number(a, "Division"), inverse)
 

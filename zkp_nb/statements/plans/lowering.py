@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from functools import reduce
+from typing import Final
 
 import numpy as np
 
@@ -23,7 +24,7 @@ from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of, 
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.sources import Source
 
-MAX_JOINED = 16
+MAX_JOINED: Final = 16
 """Tables in one inner join. Choosing their order takes cubic time."""
 
 
@@ -50,7 +51,7 @@ class Lowering:
         names = names_of(plan, self._schemas)
         exprs: list[Expr] = [Column(name=name) for name in names]
         if isinstance(plan, op.Project):
-            plan, exprs = plan.input, [each.expr for each in plan.columns]
+            exprs, plan = [each.expr for each in plan.columns], plan.input
         keys = sort.keys if sort else ()
         self._shown = dict(zip(exprs, self._output.columns, strict=False))
         relation = self._lower(plan, columns_of(*exprs, *(each.expr for each in keys)))

@@ -89,12 +89,12 @@ def require_output(rows: Rows, columns: Sequence[Value], order: dict[int, Value]
     rows.circuit.balance([rows.side([*ours, *sent])], [target.side([*theirs, *copies])])
     for at, value in rebuilt(inexact, copies).items():
         scaled, step = shown[at]
-        error = difference(target, scaled, value).flat()
+        excess = difference(target, scaled, value).flat()
         if step:
-            for side in (error, -error):
+            for side in (excess, -excess):
                 target.nonnegative(value.divisor * step + side)
         else:
-            target.zero(error)
+            target.zero(excess)
     require_ascending(target, rebuilt(order, copies[len(inexact_terms) :]))
 
 

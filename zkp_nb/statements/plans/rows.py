@@ -81,7 +81,7 @@ class Rows:
         return 1 << width + _SLACK
 
     def _chunk(self, term: Term, start: int) -> Integers:
-        return (self.values(term).astype(object) >> start) % 2**MAX_WIDTH
+        return np.asarray((self.values(term).astype(object) >> start) % 2**MAX_WIDTH)
 
     def is_zero(self, term: Term) -> Term:
         """The bit `term == 0`."""
