@@ -18,6 +18,7 @@ from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
 from tests.soundness.search.mutations import Mutations
+from tests.soundness.search.plans import PLANS
 from tests.soundness.search.system import RANGE_TABLE
 from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
@@ -79,6 +80,11 @@ def test_no_statement_is_forged(
     assert_no_forgery(target_of(name, variant), f"{name}/{variant}")
 
 
+@pytest.mark.parametrize("name", PLANS)
+def test_no_plan_is_forged(name: str) -> None:
+    assert_no_forgery(Target(PLANS[name]), f"plan/{name}")
+
+
 @pytest.mark.parametrize(
     ("name", "nullable"),
     [(name, each) for name in TYPED for each in (False, True) if each or name != "string"],
@@ -96,6 +102,7 @@ def test_every_kind_is_searched() -> None:
     targets = [
         TypeTarget(typed_table("bool", nullable=False)),
         *(target_of(name, "narrow") for name in EXAMPLES),
+        Target(PLANS["filter"]),
     ]
     assert {each.statement.kind for each in targets} == set(MODULE_OF)
 

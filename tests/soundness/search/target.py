@@ -291,6 +291,9 @@ def vector(cells: list[int], like: np.ndarray) -> np.ndarray:
 def _meaning(statement: Statement) -> list[dict[str, Any]]:
     """What a statement says of the visible tables."""
     documents = [part.document() for part in statement.parts]
+    for each in documents:
+        if each["kind"] == "plan":  # These say how it is proven, and depend on the cells.
+            del each["parameters"]["width"], each["parameters"]["choices"]
     return [
         {"kind": each["kind"], "parameters": each["parameters"], "results": _unordered(each["results"])}
         for each in documents

@@ -1,0 +1,40 @@
+"""Targets for the kind `plan`: a query for each operator, over narrow tables of a few rows."""
+
+from __future__ import annotations
+
+import pandas as pd
+
+from tests.compatibility.examples import Frames
+from zkp_nb.statements import claims
+
+_ = None
+
+
+def _frame(columns: dict[str, list[object]]) -> pd.DataFrame:
+    return pd.DataFrame({name: pd.array(cells) for name, cells in columns.items()})
+
+
+_TABLES = {
+    "t": _frame({"k": [1, 2, 1, _], "x": [5, _, -3, 9], "s": ["a", "b", "a", "c"]}),
+    "u": _frame({"j": [1, 3], "y": [7, 8]}),
+    "v": _frame({"j": [1, 1, 3], "y": [4, 6, 8]}),
+}
+
+
+def _query(sql: str, **result: list[object]) -> Frames:
+    return Frames(_frame(result), [claims.query(sql, **_TABLES)], None, [*_TABLES.values()], narrow=True)
+
+
+PLANS = {
+    "filter": _query("SELECT k FROM t WHERE x > 5 OR s = 'b'", k=[2, _]),
+    "remainder": _query("SELECT y % j AS r FROM v", r=[0, 0, 2]),
+    "sum": _query("SELECT k, sum(x) AS total FROM t GROUP BY k", k=[1, 2, _], total=[2, _, 9]),
+    "extreme": _query("SELECT max(y) AS top, avg(y) AS mean FROM v", top=[8], mean=[6]),
+    "distinct": _query("SELECT count(DISTINCT j) AS n FROM v", n=[2]),
+    "window": _query("SELECT sum(y) OVER (PARTITION BY j) AS total FROM v", total=[10, 10, 8]),
+    "lookup": _query("SELECT y FROM t LEFT JOIN u ON k = j", y=[7, _, 7, _]),
+    "pairs": _query("SELECT x, y FROM t JOIN v ON k = j", x=[5, 5, -3, -3], y=[4, 6, 4, 6]),
+    "anti": _query("SELECT x FROM t WHERE NOT EXISTS (SELECT 1 FROM v WHERE j = k)", x=[_, 9]),
+    "union": _query("SELECT j FROM u UNION ALL SELECT y FROM v", j=[1, 3, 4, 6, 8]),
+    "limit": _query("SELECT y FROM v ORDER BY y DESC LIMIT 2", y=[8, 6]),
+}

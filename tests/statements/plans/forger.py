@@ -1,0 +1,96 @@
+"""A prover that lies in chosen witness columns and computes the others from them, and a checker over the field."""
+
+from __future__ import annotations
+
+import traceback
+from collections import Counter
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+
+from tests.statements.frames import committed
+from zkp_nb.statements.bound_table import records_of
+from zkp_nb.statements.plans import integers, lowering
+from zkp_nb.statements.plans.circuit import Circuit
+from zkp_nb.statements.plans.constraints import Balance, IsZero, Nonnegative, Zero
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.witness import MAX_LIMB_BITS
+from zkp_nb.table import Table, from_frame
+from zkp_nb.table.cells import FIELD_MODULUS, signed
+
+
+def table(**columns) -> Table:
+    return from_frame(pd.DataFrame({name: pd.array(cells) for name, cells in columns.items()}))
+
+
+class Forger(Circuit):
+    """The circuit of a claim, with a witness that nothing has checked.
+
+    Args:
+        lies: cells to use in place of the honest ones, as a list or by row. A column is named by the function that
+            allocates it, and by how many that function has allocated before: "subset 1".
+    """
+
+    def __init__(self, plan, inputs, output, lies=(), choices=()):
+        self.inputs = {name: committed(each, name) for name, each in inputs.items()}
+        self.output = committed(output, "result")
+        named = [*self.inputs.values(), self.output]
+        super().__init__(64, choices, {each.dataset_id: each.table for each in named})
+        self.proving = False  # The prover's own checks would stop at the first lie.
+        self._lies, self._allocated = dict(lies), Counter()
+        builder = Builder(records_of(*named))
+        sources = {name: builder.table(each.dataset_id) for name, each in self.inputs.items()}
+        self.ordered_by = lowering.Lowering(self, plan, sources, builder.table(self.output.dataset_id)).run()
+        assert not self._lies, f"The circuit has only these columns: {self._allocated}"
+
+    def allocate(self, rows, type_, cells):
+        wire, gadget, numbers = super().allocate(rows, type_, cells), _gadget(), cells().tolist()
+        lie = self._lies.pop(f"{gadget} {self._allocated[gadget]}", {})
+        self._allocated[gadget] += 1
+        for row, cell in lie.items() if isinstance(lie, dict) else enumerate(lie):
+            numbers[row] = cell
+        elements = [signed(int(each) % FIELD_MODULUS) for each in numbers]
+        self._cells[wire] = integers.narrowed(np.array(elements, object))
+        return wire
+
+    def violated(self) -> list[type]:
+        """The kind of each constraint that does not hold."""
+        return [type(each) for each in self.constraints if not self._holds(each)]
+
+    def _holds(self, constraint) -> bool:
+        match constraint:
+            case Zero(rows, weight, terms):
+                return not any(live and any(cells) for live, *cells in self._rows(rows, weight, *terms))
+            case Nonnegative(rows, weight, term, width):
+                bound = 1 << width + MAX_LIMB_BITS - 1  # The width is rounded up to whole limbs.
+                return all(not live or x < bound for live, x in self._rows(rows, weight, term))
+            case IsZero(rows, weight, term, result):
+                return all(
+                    not live or bit == (x == 0) for live, x, bit in self._rows(rows, weight, term, result)
+                )
+            case Balance(left, right):
+                return self._totals(left) == self._totals(right)
+        raise AssertionError(constraint)
+
+    def _rows(self, rows, *terms):
+        columns = (self.space(rows).values(each).tolist() for each in terms)
+        return [[cell % FIELD_MODULUS for cell in row] for row in zip(*columns, strict=True)]
+
+    def _totals(self, sides):
+        found = Counter()
+        for side in sides:
+            for weight, *cells in self._rows(side.rows, side.weight, *side.key, *side.amounts):
+                for at, amount in enumerate(cells[len(side.key) :]):
+                    place = (at, *cells[: len(side.key)])
+                    found[place] = (found[place] + weight * amount) % FIELD_MODULUS
+        return found
+
+
+def _gadget() -> str:
+    """The function of the lowering that is allocating a column."""
+    for frame, _ in traceback.walk_stack(None):
+        name, folder = frame.f_code.co_name, Path(frame.f_code.co_filename).parent
+        if folder == Path(lowering.__file__).parent and name not in ("wire", "bit") and name.isidentifier():
+            return name
+    raise AssertionError("no lowering is running")
