@@ -41,7 +41,7 @@ class Forger(Circuit):
         self._lies, self._allocated = dict(lies), Counter()
         builder = Builder(records_of(*named))
         sources = {name: builder.table(each.dataset_id) for name, each in self.inputs.items()}
-        self.ordered_by = lowering.Lowering(self, plan, sources, builder.table(self.output.dataset_id)).run()
+        self.ordered_by = lowering.Lowering(self, plan, sources, self.output.source).run()
         assert not self._lies, f"The circuit has only these columns: {self._allocated}"
 
     def allocate(self, rows, type_, cells):

@@ -74,6 +74,12 @@ def test_comparison(false, lies, kind):
     check(select(where(">=", X, number(20)), x=X), ROWS, table(x=[20, 30]), table(x=false), lies, kind)
 
 
+def test_an_empty_result():
+    empty = Table(0, (TableColumn.of("x", ColumnType.integer(), [np.zeros(0, np.int64)], None),))
+    for bound, violated in ((31, []), (30, [Zero])):
+        assert Forger(select(where(">=", X, number(bound)), x=X), ROWS, empty).violated() == violated
+
+
 @cases(
     unequal_row_let_in=([10, 20], {"is_zero 0": {0: 1}}, IsZero),
     equal_row_left_out=([10], {"is_zero 0": [1, 0, 0]}, IsZero),
