@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import base64
+
 import pandas as pd
+import pytest
 
 import zkp_nb as zkp
+from zkp_nb.errors import ProofRejected
+from zkp_nb.verification.verdict import verify_entry
 
 
 def test_a_join_on_strings(project):
@@ -15,3 +20,15 @@ def test_a_join_on_strings(project):
     receipt = project.prove(pd.DataFrame({"name": ["c", "a"]}), [claim], parents=parents)
     assert receipt.exact
     assert zkp.verify(receipt.to_bytes()).ok
+
+
+def test_a_plan_may_not_assume_types(tmp_path):
+    project = zkp.Project(tmp_path / "project")
+    people = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "people")
+    claim = zkp.query("SELECT COUNT(*) AS n FROM people WHERE age > 18")
+    file = project.prove(pd.DataFrame({"n": [2]}), [claim], parents=people).file
+    project.close()
+    stripped = file.entry.model_copy(update={"version": 1, "type_proofs": ()})
+    key = base64.b64decode(file.verification_key)
+    with pytest.raises(ProofRejected, match="lacks a type proof"):
+        verify_entry(stripped, file.records(), key, people.receipt.ledger_id)

@@ -88,7 +88,8 @@ def _verify_entry(
             _verify_proofs(proof, about_types, records, verification_key, context, verifier)
             verified.add(digest)
     assumed = coverage(entry, statement, records).assumed
-    if assumed and entry.version > 1:
+    # No release wrote a plan without its type proofs, and its intervals are worthless without them.
+    if assumed and (entry.version > 1 or any(each.kind == "plan" for each in statement.parts)):
         raise ProofRejected(
             "The entry lacks a type proof that its statement needs.",
             why=f"It would assume this: {assumption_text(next(iter(assumed)), records, names_of(records))}",
