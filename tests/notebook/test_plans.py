@@ -64,3 +64,10 @@ def test_a_cell_value_in_the_text_of_a_query_stays_private(shop):
     receipt = shop.run("%zkp_prove out")
     assert receipt.status == "asserted"
     assert b"Lindqvist" not in receipt.to_bytes()
+
+
+def test_an_empty_result(shop):
+    shop.run(f"out = duckdb.sql('{NEARER} - 100').df()")
+    receipt = shop.run("%zkp_prove out")
+    assert (receipt.file.entry.statement["kind"], receipt.exact) == ("plan", True)
+    assert receipt.verify()

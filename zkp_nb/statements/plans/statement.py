@@ -9,6 +9,7 @@ from typing import Annotated, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
+from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.plan.operators import Plan, Sort, names_of, operators_of, tables_of
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
@@ -146,6 +147,10 @@ def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) 
 def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
     """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`."""
     circuit, ordered_by = evaluated(plan, tables, output)
+    if not circuit.constraints:
+        raise Unsupported(
+            "The query's conditions hold for no row of any table, so there is nothing to prove."
+        )
     witnesses = WitnessTables(output)
     for number, table in enumerate(circuit.witness_tables(), 1):
         witnesses.add(table, f"{output.name[:150]}: witness {number}")

@@ -24,6 +24,7 @@ EPOCH: Final = datetime(1970, 1, 1)
 
 _NUMBER: Final = re.compile(r"-?[0-9]{1,60}(\.[0-9]{1,60})?", re.ASCII)
 _TIME: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?")
+_SURROGATE: Final = re.compile("[\ud800-\udfff]")
 _KINDS: Final = {"int": "number", "decimal": "number", "date": "time", "timestamp": "time"}
 
 Name = TypeVar("Name")
@@ -109,7 +110,7 @@ def of_literal(literal: Literal) -> Value:
             return Value(
                 "number", lift(number.numerator), unit=Fraction(1, number.denominator), literal=literal
             )
-        case "string":
+        case "string" if not _SURROGATE.search(text):
             head, tail = hash_scalar("text", text.encode())
             return Value("text", lift(head), tail=lift(tail), literal=literal)
         case "date" | "timestamp" if _TIME.fullmatch(text) and (
