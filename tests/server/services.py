@@ -6,7 +6,6 @@ are skipped, and say so.
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import signal
@@ -186,35 +185,4 @@ def valkey() -> Iterator[tuple[str, subprocess.Popen[bytes]]]:
     finally:
         process.kill()
         process.wait(20)
-        shutil.rmtree(folder, ignore_errors=True)
-
-
-@contextmanager
-def s3(key: str, secret: str) -> Iterator[str]:
-    """An S3 server (SeaweedFS) with one user and no bucket; its address."""
-    server, folder = program("weed"), Path(tempfile.mkdtemp(prefix="zkp-s3-"))
-    user = {"name": "backup", "credentials": [{"accessKey": key, "secretKey": secret}], "actions": ["Admin"]}
-    (folder / "users.json").write_text(json.dumps({"identities": [user]}))
-    parts = ("master", "volume", "filer", "s3")
-    ports = {f"{part}.port{kind}": free_port() for part in parts for kind in ("", ".grpc")}
-    words = [f"-{name}={port}" for name, port in ports.items()]
-    log = folder / "log"
-    with log.open("wb") as file:
-        process = subprocess.Popen(
-            [
-                server, "server", f"-dir={folder}", "-ip=127.0.0.1", "-s3", f"-s3.config={folder}/users.json",
-                "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=512", *words,
-            ],
-            # Room is made ahead for seven files at once otherwise, which takes a quarter of a minute.
-            env=os.environ | {"WEED_MASTER_VOLUME_GROWTH_COPY_1": "1"}, stdout=file, stderr=file,
-        )  # fmt: skip
-    try:
-        wait_for(lambda: listens(ports["s3.port"]), process, log)
-        yield f"http://127.0.0.1:{ports['s3.port']}"
-    finally:
-        process.kill()
-        process.wait(20)
-        for port in ports.values():
-            for left in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
-                left.unlink()
         shutil.rmtree(folder, ignore_errors=True)
