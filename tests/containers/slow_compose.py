@@ -124,6 +124,11 @@ def upstreams(stack):
     )
 
 
+def servers(stack, state, role=""):
+    listed = stack.execute(POSTGRES[0], "patronictl", "-c", "/tmp/etc/patroni.yml", "list", "-f", "json")
+    return [each["Member"] for each in json.loads(listed) if each["State"] == state and role in each["Role"]]
+
+
 def metric(stack, query):
     url = f"http://{stack.addresses['prometheus']}:9091/api/v1/query"
     return httpx.get(url, params={"query": query}, trust_env=False, timeout=60).json()["data"]["result"]
@@ -191,8 +196,7 @@ def test_everything_is_monitored_and_backed_up(stack):
 
 
 def test_the_database_fails_over(stack, client):
-    listed = stack.execute(POSTGRES[0], "patronictl", "-c", "/tmp/etc/patroni.yml", "list", "-f", "json")
-    (leader,) = (each["Member"] for each in json.loads(listed) if each["Role"] == "Leader")
+    (leader,) = servers(stack, "running", "Leader")
     size = client.size()
     stack.kill(leader)
     client.prove("third")
@@ -203,6 +207,7 @@ def test_the_database_fails_over(stack, client):
 def test_a_restore_with_another_password_keeps_the_log(stack, client, checkout, environment):
     """The steps of `./deploy.sh restore`."""
     size = client.size()
+    until(lambda: len(servers(stack, "streaming")) == 2, "the former primary does not follow")
     assert stack.stop(*NODES) == [0, 0, 0]
     assert stack.stop(*POSTGRES) == [0, 0, 0]
     stack.resolve([checkout / "docker-compose.production.yml"], environment | {"DB_PASSWORD": "another"})

@@ -117,18 +117,26 @@ class Stack:
         return subprocess.run(self.command(name, *check), capture_output=True).returncode == 0
 
     def _inside(self, name):
-        return psutil.Process(self.processes[name].pid).children(recursive=True)
+        """The container's processes, including PostgreSQL, which detaches itself from Patroni."""
+        found = []
+        for pid in run("ip", "netns", "pids", self._space(name)).split():
+            with contextlib.suppress(psutil.NoSuchProcess):
+                found.append(psutil.Process(int(pid)))
+        return found
 
     def stop(self, *names):
         """Stops containers as `docker stop` does, and returns their exit codes."""
         for name in names:
-            next(each for each in self._inside(name) if each.name() == "tini").terminate()
+            for each in self._inside(name):
+                with contextlib.suppress(psutil.NoSuchProcess):
+                    if each.name() == "tini":
+                        each.terminate()
         return [self.processes.pop(name).wait(200) for name in names]
 
     def kill(self, *names):
         for name in names:
-            if self.processes[name].poll() is None:
-                for each in self._inside(name):
+            while inside := self._inside(name):
+                for each in inside:
                     with contextlib.suppress(psutil.NoSuchProcess):
                         each.kill()
             self.processes.pop(name).wait(60)
