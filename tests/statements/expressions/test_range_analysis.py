@@ -35,7 +35,7 @@ def held(subject: BoundTable, named: Collection[str] | None = None) -> TableBoun
     return TableBounds(source, found)
 
 
-OF_THEIR_TYPE = {
+OF_THEIR_TYPE = {"plan", 
     "choice", "cut", "fill-nulls", "flagged", "labelled-concat", "melt", "one-hot", "replace",
 }  # fmt: skip
 """Kinds that set values of their own: constants and flags. All others have to say how far their numbers go."""
