@@ -197,7 +197,7 @@ def test_no_data_in_the_log(node: RunningNode, tls: Tls, client: httpx.Client) -
     assert node.stop() == 0
     log = node.log.read_text()
     assert all(json.loads(line) for line in log.splitlines())
-    assert log.count('"job ended"') == 3
+    assert log.count('"event":"job ended"') == 3
     private = [
         *map(str, planted.values()),
         text,
