@@ -35,10 +35,10 @@ def held(subject: BoundTable, named: Collection[str] | None = None) -> TableBoun
     return TableBounds(source, found)
 
 
-OF_THEIR_TYPE = {"plan", 
-    "choice", "cut", "fill-nulls", "flagged", "labelled-concat", "melt", "one-hot", "replace",
+OF_THEIR_TYPE = {
+    "choice", "cut", "fill-nulls", "flagged", "labelled-concat", "melt", "one-hot", "plan", "replace",
 }  # fmt: skip
-"""Kinds that set values of their own: constants and flags. All others have to say how far their numbers go."""
+"""Kinds that set constants and flags, or prove their output types. All others must say how far their numbers go."""
 
 
 def nothing(subject: BoundTable) -> TableBounds:
