@@ -35,7 +35,8 @@ def s3_server(folder: Path) -> Iterator[Bucket]:
     keys = secrets.token_hex(8), secrets.token_hex(16)
     words = [
         find("rclone"), "serve", "s3", f"{folder}/objects", f"--addr=127.0.0.1:{port}", "--config=",
-        f"--cert={folder}/server.pem", f"--key={folder}/server.pem", "--dir-cache-time=0",
+        f"--cert={folder}/server.pem", f"--key={folder}/server.pem",
+        "--dir-cache-time=100ms",  # with 0, the timer that expires each folder spins
         f"--cache-dir={folder}/cache", "--etag-hash=",  # else each ranged read hashes the whole object
     ]  # fmt: skip
     variables = environment({"RCLONE_AUTH_KEY": f'"{",".join(keys)}"'})
