@@ -43,7 +43,9 @@ def signatures_by(ecdsa: Any) -> None:
     _module(base)
     _module(f"{base}.exceptions", InvalidSignature=ecdsa.BadSignatureError)
     _module(f"{base}.hazmat")
-    _module(f"{base}.hazmat.primitives", serialization=None)
+    _module(f"{base}.hazmat.primitives", hashes=None, serialization=None)
+    _module(f"{base}.hazmat.primitives.kdf")
+    _module(f"{base}.hazmat.primitives.kdf.hkdf", HKDF=None)
     _module(f"{base}.hazmat.primitives.asymmetric")
     _module(
         f"{base}.hazmat.primitives.asymmetric.ed25519",
