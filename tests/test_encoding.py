@@ -15,6 +15,7 @@ from zkp_nb.verification import trust
 @pytest.fixture(autouse=True)
 def _own_data(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path))
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
     monkeypatch.delenv("ZKP_NB_SETUP", raising=False)
 
 
