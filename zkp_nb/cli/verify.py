@@ -318,6 +318,7 @@ def _verdict_document(file: Path, verdict: Verdict) -> dict[str, Any]:
     return {
         "file": str(file),
         "ok": verdict.ok,
+        "trusted": verdict.trusted,
         "status": verdict.status,
         "unsupported": verdict.unsupported,
         "exact": verdict.exact,

@@ -29,6 +29,9 @@ FORGEABLE: Final[dict[str, str]] = {
 }
 """What is to be said wherever a proof is shown, by the origin of its setup; nothing for the others."""
 
+TRUSTED: Final = frozenset({"ceremony", "ptau"})
+"""The origins of setups under which a receipt's maker cannot forge proofs."""
+
 YOU: Final = "you"
 """The name under which the reader's own contributions are known."""
 

@@ -35,7 +35,7 @@ from zkp_nb.verification.edges import asserted_sentence
 from zkp_nb.verification.entries import check_ranges, verify_steps
 from zkp_nb.verification.entries import verify_entry as verify_entry
 from zkp_nb.verification.pins import pin_checks
-from zkp_nb.verification.trust import FORGEABLE, Origin, origin_of, trust_in
+from zkp_nb.verification.trust import FORGEABLE, TRUSTED, Origin, origin_of, trust_in
 
 if TYPE_CHECKING:
     from zkp_nb.verification.openings import AnyOpening
@@ -102,6 +102,8 @@ class Verdict:
         >>> verdict = zkp.verify(loans.zkp.prove(zkp.sum("age")))
         >>> verdict.ok, verdict.status, list(verdict.tables)
         (True, 'proven', ['loans'])
+        >>> verdict.trusted, verdict.origin
+        (False, 'dev')
     """
 
     ok: bool
@@ -122,6 +124,14 @@ class Verdict:
     def exact(self) -> bool:
         """Whether it is proven, and no step leaves the prover a choice of rows or values."""
         return self.ok and self.status == "proven" and not self.weaknesses
+
+    @property
+    def trusted(self) -> bool:
+        """Whether it is `ok` under a setup that this reader trusts, so that its maker could not have forged it.
+
+        False under a development setup, under a ceremony of strangers, and for an asserted receipt.
+        """
+        return self.ok and self.origin in TRUSTED
 
     @property
     def unsupported(self) -> bool:
