@@ -9,7 +9,7 @@ from enum import IntEnum
 from itertools import groupby
 from typing import Final
 
-from zkp_nb.plan.expressions import NULL, Call, Column, Expr, Literal
+from zkp_nb.plan.expressions import NULL, Call, Column, Expr, Literal, Opaque
 
 _KEYWORDS: Final = re.compile(
     """
@@ -104,6 +104,8 @@ def printed(expr: Expr, columns: Mapping[str, Sql]) -> Sql:
         return columns.get(expr.name) or Sql(identifier(expr.name))
     if isinstance(expr, Literal):
         return replace(_literal(expr), constant=True)
+    if isinstance(expr, Opaque):
+        return Sql("<not proven>")
     args = [printed(each, columns) for each in expr.args]
     constant, aggregated = all(each.constant for each in args), any(each.aggregated for each in args)
     return replace(_call(expr, args), constant=constant, aggregated=aggregated)

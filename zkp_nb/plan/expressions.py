@@ -48,7 +48,18 @@ class Call(Node):
     args: tuple[Expr, ...]
 
 
-Expr: TypeAlias = Annotated[Column | Literal | Call, Field(discriminator="op")]
+class Opaque(Node):
+    """Values that are computed in a way that cannot be proven. In a statement it can only be a whole output column.
+
+    Attributes:
+        reason: for the user who made the plan. It is in no document.
+    """
+
+    op: typing.Literal["opaque"] = "opaque"
+    reason: str = Field(default="", exclude=True)
+
+
+Expr: TypeAlias = Annotated[Column | Literal | Call | Opaque, Field(discriminator="op")]
 
 TRUE: Final = Literal(type="bool", value="true")
 NULL: Final = Literal(type="null")

@@ -12,10 +12,15 @@ from zkp_nb.plan.expressions import TRUE, Expr, Node, columns_of
 
 
 class Scan(Node):
-    """All rows and columns of a table."""
+    """All rows and columns of a table.
+
+    Attributes:
+        position: the name of one more column, the last, which numbers the rows from 0 in their committed order.
+    """
 
     op: Literal["scan"] = "scan"
     table: str
+    position: str | None = None
 
 
 class Filter(Node):
@@ -41,17 +46,42 @@ class Project(Node):
     columns: tuple[Named, ...]
 
 
+class SortKey(Node):
+    """One key of an order."""
+
+    expr: Expr
+    descending: bool = False
+    nulls_first: bool = False
+
+
 class Measure(Node):
     """An aggregate, which skips nulls. Without values, `count` is 0 and the others are null.
 
     Attributes:
-        arg: None only for `count`, which then counts rows.
+        function: those from `row_number` on are for windows only. `lag` does not skip nulls.
+        arg: None for the ranks, and for `count`, which then counts rows.
+        fraction: of a `quantile`, in decimal digits. It interpolates linearly.
+        order: in which `first`, `last`, the ranks, `lag` and `frame` take the rows of a group.
+        offset: by how many rows `lag` looks back; ahead if it is negative.
+        frame: in a window, the rows before and after the current one that count; None for all on that side.
     """
 
     name: str
-    function: Literal["count", "sum", "avg", "min", "max"]
+    function: Literal[
+        "count", "sum", "avg", "min", "max", "var_samp", "var_pop", "quantile", "first", "last",
+        "row_number", "rank", "dense_rank", "lag",
+    ]  # fmt: skip
     arg: Expr | None = None
     distinct: bool = False
+    fraction: str = ""
+    order: tuple[SortKey, ...] = ()
+    offset: int = 0
+    frame: tuple[int | None, int | None] = (None, None)
+
+    @property
+    def exprs(self) -> list[Expr]:
+        """All expressions that it reads."""
+        return [*([self.arg] if self.arg else []), *(each.expr for each in self.order)]
 
 
 class Aggregate(Node):
@@ -67,7 +97,7 @@ class Aggregate(Node):
 
 
 class Window(Node):
-    """Every row of the input, with the aggregates of its whole partition as further columns."""
+    """Every row of the input, with aggregates over its partition as further columns."""
 
     op: Literal["window"] = "window"
     input: Plan
@@ -92,21 +122,14 @@ class Union(Node):
     inputs: Annotated[tuple[Plan, ...], Field(min_length=2)]
 
 
-class SortKey(Node):
-    """One key of an order."""
-
-    expr: Expr
-    descending: bool = False
-    nulls_first: bool = False
-
-
 class Sort(Node):
-    """The rows in this order, or only the first `limit` of them. Ties are left open."""
+    """The rows in this order, or only `limit` of them after the first `offset`. Ties are left open."""
 
     op: Literal["sort"] = "sort"
     input: Plan
     keys: Annotated[tuple[SortKey, ...], Field(min_length=1)]
     limit: Annotated[int, Field(ge=1, le=2**53 - 1)] | None = None
+    offset: Annotated[int, Field(ge=0, le=2**53 - 1)] = 0
 
 
 Plan: TypeAlias = Annotated[
@@ -137,9 +160,9 @@ def expressions_of(plan: Plan) -> list[Expr]:
         case Project():
             return [each.expr for each in plan.columns]
         case Aggregate():
-            return [*(each.expr for each in plan.keys), *(each.arg for each in plan.measures if each.arg)]
+            return [*(each.expr for each in plan.keys), *(it for each in plan.measures for it in each.exprs)]
         case Window():
-            return [*plan.partition, *(each.arg for each in plan.measures if each.arg)]
+            return [*plan.partition, *(it for each in plan.measures for it in each.exprs)]
         case Join():
             return [plan.on]
         case Sort():
@@ -171,7 +194,7 @@ def names_of(plan: Plan, schemas: Schemas) -> tuple[str, ...]:
         raise ColumnMissing(f"The plan reads a column {min(missing)!r} that does not exist.")
     match plan:
         case Scan():
-            names = tuple(schemas[plan.table])
+            names = (*schemas[plan.table], *([] if plan.position is None else [plan.position]))
         case Project():
             names = tuple(each.name for each in plan.columns)
         case Aggregate():

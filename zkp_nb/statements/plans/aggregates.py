@@ -30,6 +30,8 @@ def aggregate(
 
 def _measure(relation: Relation, groups: Groups, keys: Sequence[Value], measure: Measure) -> Value:
     function = measure.function
+    if function not in ("count", "sum", "avg", "min", "max") or measure.frame != (None, None):
+        raise Unsupported(f"The aggregate {function} is not supported.")
     if measure.arg is None:
         if function != "count" or measure.distinct:
             raise Unsupported(f"The aggregate {function} needs an argument.")

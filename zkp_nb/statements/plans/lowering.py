@@ -9,7 +9,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Expr, Unsupported, columns_of, conjuncts
+from zkp_nb.plan.expressions import Column, Expr, Opaque, Unsupported, columns_of, conjuncts
 from zkp_nb.plan.operators import Plan, names_of
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.aggregates import aggregate
@@ -56,11 +56,14 @@ class Lowering:
         self._shown = dict(zip(exprs, self._output.columns, strict=False))
         relation = self._lower(plan, columns_of(*exprs, *(each.expr for each in keys)))
         order = sort_values(relation, keys)
-        require_output(relation.rows, [*map(relation.value, exprs)], order, self._output)
+        values = [None if isinstance(each, Opaque) else relation.value(each) for each in exprs]
+        require_output(relation.rows, values, order, self._output)
         return len(order) // 2
 
     def _lower(self, plan: Plan, needed: Collection[str]) -> Relation:
         """A relation with at least those of the needed columns that the plan has, and no column that it lacks."""
+        if getattr(plan, "position", None) in needed or getattr(plan, "offset", 0):
+            raise Unsupported("Row numbers are not supported.")
         match plan:
             case op.Scan():
                 source = self._sources[plan.table]

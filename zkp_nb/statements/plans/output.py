@@ -21,10 +21,13 @@ from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of, 
 from zkp_nb.statements.programs.sources import Source
 
 
-def require_output(rows: Rows, columns: Sequence[Value], order: dict[int, Value], output: Source) -> None:
+def require_output(
+    rows: Rows, columns: Sequence[Value | None], order: dict[int, Value], output: Source
+) -> None:
     """Requires the live rows to be those of the output, in an order in which the values of `order` ascend.
 
-    A column of a rounded type may differ from the exact result by one unit of its last digit.
+    A column of a rounded type may differ from the exact result by one unit of its last digit. Nothing is
+    required of a column whose value is None.
     """
     if len(columns) != len(output.columns):
         raise StatementFalse(f"The plan has {len(columns)} columns, and the table has {len(output.columns)}.")
@@ -37,6 +40,8 @@ def require_output(rows: Rows, columns: Sequence[Value], order: dict[int, Value]
     inexact: dict[int, Value] = {}
     shown: dict[int, tuple[Value, int]] = {}
     for value, column in zip(columns, output.columns, strict=True):
+        if value is None:
+            continue
         committed = of_column(column, target.space)
         try:
             value, scaled = unified(replace(value, literal=None), committed)

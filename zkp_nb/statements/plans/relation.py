@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from zkp_nb.plan.expressions import Column, Expr, Literal, Unsupported
+from zkp_nb.plan.expressions import Column, Expr, Literal, Opaque, Unsupported
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.statements.plans.functions import apply, is_true
 from zkp_nb.statements.plans.rows import Rows
@@ -28,6 +28,8 @@ class Relation:
             return self.columns[expr.name]
         if isinstance(expr, Literal):
             return of_literal(expr)
+        if isinstance(expr, Opaque):
+            raise Unsupported(expr.reason or "Only a whole output column can be left unproven.")
         if expr not in self._values:
             self._values[expr] = apply(self.rows, expr.function, [*map(self.value, expr.args)])
         return self._values[expr]

@@ -1,0 +1,58 @@
+"""Follows a function of one row along all of its branches, so that it becomes one `case` expression."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import Any, Final, TypeAlias
+
+from zkp_nb.plan.expressions import Unsupported
+
+MAX_PATHS: Final = 128
+
+Conditions: TypeAlias = list[tuple[Any, bool]]
+
+
+@dataclass
+class _Run:
+    answers: list[bool]
+    asked: Conditions = field(default_factory=list)
+
+
+_run: ContextVar[_Run | None] = ContextVar("branches", default=None)
+
+
+def decide(condition: object) -> bool:
+    """The truth value of a stand-in on the path that is being followed."""
+    run = _run.get()
+    if run is None:
+        raise Unsupported("The code branches on a value of the data.")
+    answer = run.answers[len(run.asked)] if len(run.asked) < len(run.answers) else True
+    run.asked.append((condition, answer))
+    if len(run.asked) > MAX_PATHS:
+        raise Unsupported(f"The function has more than {MAX_PATHS} branches.")
+    return answer
+
+
+def paths(function: Callable[..., Any], *args: Any, **options: Any) -> list[tuple[Conditions, Any]]:
+    """Each way through a function, with its result.
+
+    True branches come first, so in a `case` each path needs only its true conditions.
+    """
+    found: list[tuple[Conditions, Any]] = []
+    answers: list[bool] = []
+    while len(found) < MAX_PATHS:
+        run = _Run(answers)
+        token = _run.set(run)
+        try:
+            found.append((run.asked, function(*args, **options)))
+        finally:
+            _run.reset(token)
+        answers = [answer for _, answer in run.asked]
+        while answers and not answers[-1]:
+            answers.pop()
+        if not answers:
+            return found
+        answers[-1] = False
+    raise Unsupported(f"The function has more than {MAX_PATHS} branches.")

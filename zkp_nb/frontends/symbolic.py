@@ -1,0 +1,171 @@
+"""What the front ends for Python libraries share.
+
+The user's code is interpreted once more (`frontends.python`), with stand-ins in place of frames and libraries. A
+stand-in has the methods of the real object, and builds a plan instead of computing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from datetime import date, datetime
+from decimal import Decimal
+from itertools import count
+from math import isinf, isnan
+from typing import Any, NoReturn
+
+import numpy as np
+
+from zkp_nb.plan.expressions import NULL, Expr, Literal, Unsupported
+from zkp_nb.plan.operators import Named, Plan, SortKey
+
+
+@dataclass(frozen=True)
+class Source:
+    """A table that code reads.
+
+    Attributes:
+        table: its name in the plan.
+        names: its committed columns: those of the frame, then the levels of a committed index.
+        header: the real frame or series without rows, for its library, labels, dtypes and index names.
+        numbered: its index is 0, 1, 2, ...
+        nullable: the committed columns that have nulls.
+        distinct: the values of a committed column in the order of their first rows; None if there are many.
+    """
+
+    table: str
+    names: tuple[str, ...]
+    header: Any = field(repr=False)
+    rows: int
+    numbered: bool = True
+    nullable: frozenset[str] = frozenset()
+    distinct: Callable[[str], Sequence[object] | None] = field(default=lambda _: None, repr=False)
+
+
+@dataclass(frozen=True)
+class Result:
+    """A table, as it would be committed: `columns` of the rows of `plan`.
+
+    Attributes:
+        columns: those of the frame, then the levels of a committed index. Each has its committed name.
+        order: of the rows, as far as the library defines it. Trailing keys that do not hold are dropped.
+    """
+
+    plan: Plan
+    columns: tuple[Named, ...]
+    order: tuple[SortKey, ...] = ()
+
+
+class Symbolic:
+    """A stand-in. Whatever it does not define raises `Unsupported`, which the interpreter turns into `Unknown`.
+
+    A method that raises must leave its object unchanged or call `forget`. Messages name no literal.
+    """
+
+    __array_ufunc__ = None
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        raise Unsupported(f"`{name}` is not supported.")
+
+    def __bool__(self) -> bool:
+        raise Unsupported("The code branches on a value of the data.")
+
+    def __iter__(self) -> Iterator[Any]:
+        raise Unsupported("The code loops over values of the data.")
+
+    def as_result(self) -> Result:
+        """The table that it stands for."""
+        raise Unsupported("The value is not a table.")
+
+    def forget(self, reason: str) -> None:
+        """Code that cannot be followed has changed it in place."""
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        """The result of an operation that Python does not let a class answer with a stand-in.
+
+        Args:
+            builtin: the name of a built-in function (`len`, `int`, `float`, `str`, `sum`, `min`, `max`, `sorted`,
+                `list`, `set`, `isinstance`, `format`), with its other arguments; or `in`, with the container;
+                or `getitem` or `get`, with the dictionary or list of which it is the key, and a default.
+        """
+        raise Unsupported(f"`{builtin}` is not supported here.")
+
+
+class Unknown(Symbolic):
+    """A value that could not be followed. As a column it becomes `Opaque`."""
+
+    def __init__(self, reason: str) -> None:
+        self.reason = reason
+
+    def _refuse(self, *_: object) -> NoReturn:
+        raise Unsupported(self.reason)
+
+    __getattr__ = __bool__ = __iter__ = __len__ = __getitem__ = __index__ = as_result = _refuse
+
+
+class Context:
+    """One translation.
+
+    Args:
+        result_labels: the column labels of the frame that is being explained, for code that makes labels from values.
+        add_source: gives a real frame a place among the inputs. It will be committed under the given name.
+        real_of: the real object in the variable that holds a stand-in, or None.
+
+    Attributes:
+        computed: a constant was taken from the data or the running session, and so is not public by itself.
+    """
+
+    def __init__(
+        self,
+        result_labels: Sequence[Any] = (),
+        add_source: Callable[[Any, str], Source] | None = None,
+        real_of: Callable[[Symbolic], Any] = lambda _: None,
+    ) -> None:
+        self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source
+        self.computed = False
+        self._numbers = count(1)
+
+    def fresh(self, stem: str) -> str:
+        """A new name for a column that the user did not name."""
+        return f"{stem}#{next(self._numbers)}"
+
+    def add_source(self, frame: Any, name: str) -> Source:
+        """Makes values that no table determines, such as a model's coefficients, a committed input."""
+        if self._add_source is None:
+            raise Unsupported("The code uses values that are in no committed table.")
+        return self._add_source(frame, name)
+
+
+CONTEXT: ContextVar[Context] = ContextVar("translation")
+
+
+def literal(value: object) -> Expr:
+    """A Python or numpy scalar as a constant. NaN and other missing values are null."""
+    if isinstance(value, Unknown):
+        raise Unsupported(value.reason)
+    if isinstance(value, np.datetime64):
+        value = value.astype("datetime64[us]")
+    if isinstance(value, np.generic):
+        value = value.item()
+    if value is None or type(value).__name__ in ("NAType", "NaTType"):
+        return NULL
+    match value:
+        case bool():
+            return Literal(type="bool", value=str(value).lower())
+        case float() if isnan(value):
+            return NULL
+        case float() if isinf(value):
+            return Literal(type="number", value=str(value))
+        case int() | float() | Decimal():
+            digits = format(Decimal(str(value)), "f")
+            return Literal(type="number", value=digits.removesuffix(".0"))
+        case str():
+            return Literal(type="string", value=value)
+        case datetime():
+            return Literal(type="timestamp", value=value.isoformat())
+        case date():
+            return Literal(type="date", value=value.isoformat())
+    raise Unsupported(f"A value of type {type(value).__name__} cannot be a constant.")
