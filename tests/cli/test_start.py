@@ -78,3 +78,11 @@ def test_no_statement_uses_a_data_library_while_it_is_read() -> None:
     """An alias of a type stands in quotes, for instance, so that a verifier does without them."""
     done = subprocess.run([sys.executable, "-c", KINDS], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
+
+
+def test_python_m_lists_the_main_commands_first_and_uncut() -> None:
+    done = subprocess.run(
+        [sys.executable, "-m", "zkp_nb", "--help"], capture_output=True, text=True, check=True
+    )
+    assert done.stdout.index("  commit ") < done.stdout.index("  verify ") < done.stdout.index("  bench ")
+    assert "..." not in done.stdout.partition("Options:")[2]

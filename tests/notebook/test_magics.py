@@ -142,8 +142,11 @@ def test_the_log_is_newest_first_and_as_long_as_asked(ready: Notebook) -> None:
     [
         ("%zkp_commit nothing", "no variable called nothing"),
         ("%zkp_commit loans --scale age", "column=digits"),
-        ("%zkp_commit loans[loans.age>18]", "Give the frame a name first"),
-        ("%zkp_prove loans[9]", "no variable called loans"),
+        ("%zkp_commit laons.dropna()", "no variable called laons. Did you mean 'loans'"),
+        ("%zkp_commit loans loans --name both", "one at a time"),
+        ("%zkp comit", "Did you mean 'commit'"),
+        ('%zkp_prove loans mean("Incom")', "Did you mean 'income'"),
+        ("%zkp_prove loans[9]", "raises KeyError"),
         ("%zkp_prove", "required"),
         ("%zkp_prove nothing", "no variable called nothing"),
         ('%zkp_prove mean("age")', "No frame is named"),
@@ -156,7 +159,6 @@ def test_the_log_is_newest_first_and_as_long_as_asked(ready: Notebook) -> None:
         ('%zkp_prove loans loans mean("age")', "Several frames"),
         ("%zkp_prove loans --wrong", "wrong"),
         ("%zkp_verify nothing", "neither"),
-        ("%zkp_verify loans", "a frame. Its receipts are in loans.zkp.history"),
         ("%zkp_log 0", "at least 1"),
         ("%zkp_log many", "invalid int"),
     ],
@@ -177,3 +179,42 @@ def test_braces_and_dollars_in_a_line_are_left_alone(ready: Notebook) -> None:
     ready.run('dear = loans[loans.grade == "{grade} $age"]\ngrade = 1')
     receipt = ready.run("%zkp_prove dear --where \"grade == '{grade} $age'\"")
     assert "with grade == '{grade} $age'" in receipt.sentence
+
+
+def test_several_frames_are_committed_at_once(notebook: Notebook, loans: pd.DataFrame) -> None:
+    notebook.set(loans=loans, rates=pd.DataFrame({"rate": [1 / 3, 0.5]}))
+    first, second = notebook.run("%zkp_commit loans rates --scale rate=2")
+    assert (first.name, second.name, second.record.columns[0].type["scale"]) == ("loans", "rates", 2)
+    cards = notebook.shown("%zkp_commit loans, rates --scale rate=2\n1")
+    assert [card["text/plain"].split()[0] for card in cards] == ["`loans`", "`rates`"]
+    with pytest.raises(ZkpError, match="rte"):
+        notebook.run("%zkp_commit loans rates --scale rte=2")
+
+
+def test_an_expression_is_a_frame_and_its_literals_stay_private(ready: Notebook) -> None:
+    assert ready.run("%zkp_commit loans.head()").name == "loans.head()"
+    dataset = ready.run("%zkp_commit loans[loans.income > 1234]")
+    assert (dataset.name, dataset.n_rows) == ("data", 33)
+    assert ready.run("%zkp_commit loans + loans").n_rows == 40
+    assert "is 45" in ready.run('%zkp_prove loans.tail() mean("age")').sentence
+    assert "of `loans` with age >= 18" in ready.run('%zkp_prove loans[10:] --where "age >= 18"').sentence
+
+
+def test_verify_a_frame(ready: Notebook) -> None:
+    assert ready.run("loans.zkp.verify()").status == "committed"
+    ready.run('receipt = %zkp_prove loans sum("age")\nadults = loans[loans.age >= 18]\n%zkp_prove adults')
+    assert ready.run("%zkp_verify loans").sentence.startswith("The sum of age")
+    assert ready.run("adults.zkp.verify()").sentence.startswith("`adults` is exactly")
+    assert not ready.run("adults.zkp.verify(receipt)")
+    with pytest.raises(ZkpError, match="Commit it first"):
+        ready.run("loans.head(3).zkp.verify()")
+
+
+def test_zkp_alone_is_help(ready: Notebook, capsys: pytest.CaptureFixture[str]) -> None:
+    ready.run("%zkp")
+    listed = capsys.readouterr().out
+    assert "%zkp_commit   Commits frames" in listed
+    assert "%%zkp_sql" in listed
+    ready.run("%zkp prove")
+    assert "--dry-run" in capsys.readouterr().out
+    assert ready.run('%zkp prove loans max("age")').sentence.endswith("is 47.")

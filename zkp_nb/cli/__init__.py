@@ -13,6 +13,7 @@ from collections.abc import Sequence
 import click
 
 from zkp_nb.cli.commands import commands
+from zkp_nb.cli.help import SectionedGroup
 from zkp_nb.cli.output import allow_any_encoding, say
 from zkp_nb.deploy.local.command import cluster
 from zkp_nb.errors import ProvingInterrupted, ZkpError, reporting_memory
@@ -24,7 +25,9 @@ STOPPED = 130
 
 
 @click.group(
-    commands={command.name or "": command for command in (*commands, *server_commands, token, cluster)}
+    cls=SectionedGroup,
+    context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 110},
+    commands={command.name or "": command for command in (*commands, *server_commands, token, cluster)},
 )
 @click.version_option(package_name="zkp-nb", message="zkp %(version)s")
 def cli() -> None:

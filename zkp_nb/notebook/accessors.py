@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.views.graphview import GraphView
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.statements import Claim
+    from zkp_nb.verification.verdict import AnyReceipt, Verdict, Verifier
 
 
 class ZkpAccessor:
@@ -35,7 +36,7 @@ class ZkpAccessor:
         self._frame = frame
 
     def __repr__(self) -> str:
-        return "df.zkp: commit(name), prove(*claims), save_opening(path), history(), graph()"
+        return "df.zkp: commit(name), prove(*claims), verify(), save_opening(path), history(), graph()"
 
     def commit(
         self,
@@ -138,6 +139,45 @@ class ZkpAccessor:
         )
         return session.dry_run(proving) if dry_run else proving()
 
+    def verify(
+        self,
+        receipt: AnyReceipt | None = None,
+        *,
+        opening: str | PathLike[str] | None = None,
+        verifier: Verifier = "auto",
+        quiet: bool = False,
+    ) -> Verdict:
+        """Verifies a receipt, checks that it is about this very frame, and returns the verdict.
+
+        Args:
+            receipt: by default the newest one about this frame in the session's project.
+            opening: the `.opening` file that came with someone else's table; by default the project's own.
+            verifier: as in `zkp_nb.verify`.
+            quiet: hide the progress bar.
+
+        Raises:
+            StatementError: the receipt or the opening is left out, and the frame was never committed in this project.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = loans.zkp.prove(zkp.sum("age"))
+            >>> verdict = loans.zkp.verify()
+            >>> verdict.ok, verdict.sentence
+            (True, 'The sum of age in `loans` is 122.')
+        """
+        from zkp_nb.notebook import session
+        from zkp_nb.verification.verdict import verify
+
+        held = session.opening(self._frame, quiet=quiet) if opening is None else opening
+        if receipt is None:
+            history = self.history()
+            with session.lock:
+                dataset = session.project().dataset(self._frame)
+            receipt = next(
+                (each for each in reversed(history) if dataset and _is_about(each, dataset)), history[0]
+            )
+        return verify(receipt, verifier=verifier, table=self._frame, opening=held)
+
     def save_opening(self, path: str | PathLike[str], *, quiet: bool = False) -> Path:
         """Writes the opening of this frame's commitment and returns its path.
 
@@ -219,6 +259,14 @@ class ZkpAccessor:
         from zkp_nb.notebook import session
 
         return session.graph(self._frame)
+
+
+def _is_about(receipt: Receipt, dataset: Dataset) -> bool:
+    """Whether it commits or derives the dataset or states a fact about it, rather than deriving another from it."""
+    from zkp_nb.verification.verdict import made_by
+
+    made = made_by(receipt.file.entry)
+    return dataset.id in (made or receipt.file.spoken_of)
 
 
 def of(table: object) -> ZkpAccessor:

@@ -1,4 +1,4 @@
-"""The notebook's verbs: %zkp_commit, %zkp_prove, %zkp_verify, %zkp_log, %zkp_track, %zkp_graph, %%zkp_sql.
+"""The magics, such as %zkp_commit and %zkp_prove. `%zkp` lists them.
 
 Each returns what it made, so `receipt = %zkp_prove adults` works, and shows its card also where it is not
 the last line of a cell.
@@ -10,6 +10,7 @@ the last line of a cell.
 from __future__ import annotations
 
 import ast
+import inspect
 import linecache
 import sys
 from collections.abc import Callable, Sequence
@@ -24,16 +25,27 @@ from IPython.display import display
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.notebook import session
+from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.code.claimtext import read_claim, read_scales, read_widths, split_words, unquoted
+from zkp_nb.notebook.code.frametext import is_claim, public_name, read_frames, variables_in
 from zkp_nb.notebook.sql.running import sql
 from zkp_nb.notebook.tracking import TrackingStatus, tracker
+from zkp_nb.notebook.versions import is_followed
 from zkp_nb.notebook.views.cards import LogView
 from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import claims
+from zkp_nb.util.suggestions import did_you_mean
 from zkp_nb.verification.verdict import Verdict, verify
 
 Shown = TypeVar("Shown")
+
+
+class Datasets(tuple[Dataset, ...]):
+    """What `%zkp_commit a b` returns. A notebook shows the card of each."""
+
+    def _ipython_display_(self) -> None:
+        display(*self)
 
 
 @magics_class
@@ -41,8 +53,29 @@ class ZkpMagics(Magics):
     """Commit frames, prove how they came to be, check receipts, read the log."""
 
     @no_var_expand
+    @line_magic
+    def zkp(self, line: str) -> object:
+        """Lists the magics. `%zkp prove` explains one, and `%zkp prove adults` is `%zkp_prove adults`."""
+        kinds = {name: "%" for name in self.magics["line"]} | {name: "%%" for name in self.magics["cell"]}
+        magics = {name.removeprefix("zkp_"): getattr(self, name) for name in kinds if name != "zkp"}
+        word, _, rest = line.strip().removeprefix("help").strip().partition(" ")
+        if word in ("", "-h", "--help"):
+            for name, magic in magics.items():
+                print(f"{kinds[f'zkp_{name}']}zkp_{name}".ljust(13), _summary(magic))
+            print("\n%zkp prove shows the options of one. In Python, use df.zkp.commit() and df.zkp.prove().")
+            return None
+        if word not in magics:
+            raise ZkpError(
+                f"There is no magic %zkp_{word}.", todo=did_you_mean(word, magics) or "%zkp lists them."
+            )
+        if rest.strip() in ("", "-h", "--help") or kinds[f"zkp_{word}"] == "%%":
+            print(inspect.getdoc(magics[word]))
+            return None
+        return magics[word](rest)
+
+    @no_var_expand
     @magic_arguments()
-    @argument("frame", help="variable that holds the frame")
+    @argument("frames", nargs="+", metavar="FRAME", help="a variable, or an expression such as df.dropna()")
     @argument("--name", help="what the record calls it; by default the variable's name")
     @argument(
         "--scale",
@@ -60,8 +93,8 @@ class ZkpMagics(Magics):
     )
     @argument("-q", "--quiet", action="store_true", help="no progress bar")
     @line_magic
-    def zkp_commit(self, line: str) -> Dataset:
-        """Commits a frame, logs its record and returns the dataset.
+    def zkp_commit(self, line: str) -> Dataset | Datasets:
+        """Commits frames, logs their records and returns the dataset of each.
 
         Examples:
             >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -70,11 +103,27 @@ class ZkpMagics(Magics):
             ('loans', 3)
         """
         given = _read(self.zkp_commit, line)
-        frame = self._variable(given.frame)
-        name = unquoted(given.name) if given.name else given.frame
-        scales, widths = read_scales(given.scale), read_widths(given.width)
-        dataset = session.commit(frame, name, scales=scales, widths=widths, quiet=given.quiet)
-        return self._shown(dataset)
+        texts = read_frames(given.frames)
+        if given.name and len(texts) > 1:
+            raise ZkpError(
+                "--name names one frame, and several are given.", todo="Commit them one at a time."
+            )
+        frames = [self._variable(each) for each in texts]
+        scales, widths = (
+            _shared_out(read_scales(given.scale), frames),
+            _shared_out(read_widths(given.width), frames),
+        )
+        datasets = Datasets(
+            session.commit(
+                frame,
+                unquoted(given.name) if given.name else public_name(text),
+                scales=scale,
+                widths=width,
+                quiet=given.quiet,
+            )
+            for text, frame, scale, width in zip(texts, frames, scales, widths, strict=True)
+        )
+        return self._shown(datasets if len(datasets) > 1 else datasets[0])
 
     @no_var_expand
     @magic_arguments()
@@ -103,8 +152,9 @@ class ZkpMagics(Magics):
             True
         """
         given = _read(self.zkp_prove, line)
-        names = [word for word in given.words if "(" not in word]
-        wanted = [read_claim(word, self._evaluate) for word in given.words if "(" in word]
+        typed = [word for word in given.words if is_claim(word, self._shell.user_ns)]
+        names = read_frames([word for word in given.words if word not in typed])
+        wanted = [read_claim(word, self._evaluate) for word in typed]
         if given.where:
             wanted.append(claims.filter(unquoted(given.where)))
         if not names:
@@ -117,8 +167,14 @@ class ZkpMagics(Magics):
             )
         parents = [self._variable(name) for name in given.parents]
         called = unquoted(given.name) if given.name else None
+        held = [public_name(text) or f"part {place}" for place, text in enumerate(names, 1)]
+        variable = names[0] if names[0].isidentifier() or session.variable_of(frames[0]) else None
+        if not parents and (given.where or not wanted) and variable is None:
+            # No cell assigned it, so the frames that the expression reads are its parents.
+            read = (self._shell.user_ns.get(each) for each in variables_in(names[0]))
+            parents = [each for each in read if is_followed(each)]
         if len(frames) > 1:
-            parts = dict(zip(names, frames, strict=True))
+            parts = dict(zip(held, frames, strict=True))
             proving = partial(session.prove_split, parts, parents=parents, name=called, quiet=given.quiet)
         else:
             proving = partial(
@@ -126,15 +182,15 @@ class ZkpMagics(Magics):
                 frames[0],
                 wanted,
                 parents=parents,
-                name=called or names[0],
-                variable=names[0],
+                name=called or public_name(names[0]),
+                variable=variable,
                 quiet=given.quiet,
             )
         return self._shown(session.dry_run(proving) if given.dry_run else proving())
 
     @no_var_expand
     @magic_arguments()
-    @argument("receipt", help="a variable with a receipt, or the path of a .zkp file")
+    @argument("receipt", help="a variable with a receipt or a frame, or the path of a .zkp file")
     @argument(
         "--verifier", choices=("auto", "native", "reference", "both"), default="auto", help="who checks"
     )
@@ -151,15 +207,12 @@ class ZkpMagics(Magics):
         """
         given = _read(self.zkp_verify, line)
         found = self._shell.user_ns.get(given.receipt)
+        if is_followed(found):
+            return self._shown(ZkpAccessor(found).verify(verifier=given.verifier))
         receipt = found.receipt if isinstance(found, Dataset) else found
         if not isinstance(receipt, Receipt):
             path = Path(unquoted(given.receipt)).expanduser()
             if not path.exists() and given.receipt.isidentifier():
-                if hasattr(found, "zkp"):
-                    raise ZkpError(
-                        f"{given.receipt} is a frame.",
-                        todo=f"Its receipts are in {given.receipt}.zkp.history().",
-                    )
                 raise ZkpError(
                     f"{given.receipt} is neither a receipt in this notebook nor a file.",
                     todo="Name a variable that holds a receipt, or the path of a .zkp file.",
@@ -254,24 +307,20 @@ class ZkpMagics(Magics):
         return self.shell
 
     def _variable(self, name: str) -> object:
-        """What a variable holds, or has at a place: `folds[0]`, `parts['train']`."""
-        value: object = None
+        """The value of a variable, or of an expression such as `folds[0]` or `df.dropna()`."""
         try:
-            match ast.parse(name, mode="eval").body:
-                case ast.Name(id=held):
-                    value = self._shell.user_ns[held]
-                case ast.Subscript(value=ast.Name(id=held), slice=ast.Constant(value=int() | str() as place)):
-                    value = self._shell.user_ns[held][place]
-                case _:
-                    raise ZkpError(
-                        f"{name} is no variable.", todo="Give the frame a name first, and write that."
-                    )
-        except (SyntaxError, LookupError, TypeError):
+            return self._shell.ev(name)
+        except NameError as error:
+            known = [each for each, value in self._shell.user_ns.items() if is_followed(value)]
             raise ZkpError(
-                f"There is no variable called {name}.",
-                todo="Run the cell that makes it, or check the spelling.",
+                f"There is no variable called {error.name or name}.",
+                todo=did_you_mean(error.name, known) or "Run the cell that makes it, or check the spelling.",
             ) from None
-        return value
+        except Exception as error:  # noqa: BLE001 - any code of the user's, any error
+            raise ZkpError(
+                f"{name} cannot be computed: it raises {type(error).__name__}.",
+                todo="Run it in a cell of its own to see why.",
+            ) from None
 
     def _evaluate(self, node: ast.expr) -> Any:
         """An argument of a claim, as the user's own code: variables count."""
@@ -287,6 +336,22 @@ class ZkpMagics(Magics):
         if _value_is_dropped(self._shell):
             display(result)
         return result
+
+
+def _summary(magic: Callable[..., object]) -> str:
+    """The first line of its docstring, before which IPython has put the usage."""
+    return str(magic.parser.description).strip().partition("\n")[0]  # type: ignore[attr-defined]
+
+
+def _shared_out(declared: dict[str, int], frames: Sequence[object]) -> list[dict[str, int]]:
+    """For each frame, the declarations of its columns. One of a column that none has goes to all, and is refused."""
+    if not declared or len(frames) == 1:
+        return [declared] * len(frames)
+    names = [
+        {*map(str, getattr(it, "columns" if hasattr(it, "zkp") else "column_names", ()))} for it in frames
+    ]
+    known = set[str]().union(*names)
+    return [{name: it for name, it in declared.items() if name in own or name not in known} for own in names]
 
 
 def _read(magic: Callable[[str], object], line: str) -> Any:

@@ -157,7 +157,7 @@ def test_text_has_no_sum(claim: claims.Claim) -> None:
     [
         (claims.sum(), "No column is named"),
         (claims.sum("age", "age"), "a column is named twice"),
-        (claims.sum("aeg"), "has no column 'aeg'. Its columns are 'age', 'price'"),
+        (claims.sum("aeg"), "has no column 'aeg'. Did you mean 'age'.* Its columns are 'age', 'price'"),
         (claims.variance("age", ddof=2), "ddof must be 1"),
     ],
 )

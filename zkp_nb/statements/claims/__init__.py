@@ -91,6 +91,7 @@ from zkp_nb.statements.claims.evaluating import (
     regression,
     t_test,
 )
+from zkp_nb.statements.claims.familiar import accuracy, count, disjoint, max, min
 from zkp_nb.statements.claims.predicting import predicted
 from zkp_nb.statements.claims.queries import query
 from zkp_nb.statements.claims.rewrites import (
@@ -127,6 +128,7 @@ from zkp_nb.statements.columns.flags import one_hot
 
 __all__ = [
     "absolute",
+    "accuracy",
     "anti_join",
     "append",
     "asof_join",
@@ -144,11 +146,13 @@ __all__ = [
     "confusion",
     "contains",
     "correlation",
+    "count",
     "covariance",
     "cut",
     "derive",
     "determines",
     "difference",
+    "disjoint",
     "disjoint_keys",
     "drop_duplicates",
     "drop_nulls",
@@ -170,11 +174,13 @@ __all__ = [
     "lacks",
     "lag",
     "left_join",
+    "max",
     "maximum",
     "mean",
     "mean_between",
     "median",
     "melt",
+    "min",
     "min_max",
     "minimum",
     "not_null",

@@ -16,6 +16,7 @@ from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.cells import FIELD_MODULUS
 from zkp_nb.table.rounding import how_exact
 from zkp_nb.table.types import UNITS
+from zkp_nb.util.suggestions import column_advice
 
 
 class Placed(Protocol):
@@ -160,7 +161,7 @@ class Source:
         if found is None:
             raise ColumnMissing(
                 f"`{self.record.name}` has no column {name!r}.",
-                todo=f"Its columns are {', '.join(repr(each.name) for each in self.columns)}.",
+                todo=column_advice(name, self.names),
             )
         return found
 
