@@ -12,6 +12,7 @@ from pathlib import Path
 from zkp_nb.disclosure.report import Disclosure, Notes
 from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.results import Results
 from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.util.files import save
 from zkp_nb.verification.trust import Origin, origin_of
@@ -76,6 +77,11 @@ class Receipt:
     def exact(self) -> bool:
         """Whether it is proven, and no step leaves the prover a choice of rows or values."""
         return self.status == "proven" and not self.weaknesses
+
+    @cached_property
+    def results(self) -> Results:
+        """The values that it states, typed. They are not verified here; those of `verify().results` are."""
+        return Results.of(self.file.entries, self.file.records())
 
     @cached_property
     def disclosed(self) -> Disclosure:

@@ -325,6 +325,7 @@ def _verdict_document(file: Path, verdict: Verdict) -> dict[str, Any]:
         "weaknesses": verdict.weaknesses,
         "assumptions": verdict.assumptions,
         "sentence": verdict.sentence,
+        "results": verdict.results.to_json(),
         "failure": verdict.failure,
         "origin": verdict.origin,
         "log_known": verdict.log_known,

@@ -19,6 +19,7 @@ from zkp_nb.ledger.known import Head, KnownLogs, forked
 from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.results import Results
 from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.statements.sentences import sentence_with_notes
 from zkp_nb.statements.statement import (
@@ -116,6 +117,7 @@ class Verdict:
     tables: Mapping[str, str] = field(default_factory=dict, repr=False)
     assumptions: tuple[str, ...] = ()
     weaknesses: tuple[str, ...] = ()
+    _results: Results = field(default_factory=Results, repr=False, compare=False)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -132,6 +134,11 @@ class Verdict:
         False under a development setup, under a ceremony of strangers, and for an asserted receipt.
         """
         return self.ok and self.origin in TRUSTED
+
+    @property
+    def results(self) -> Results:
+        """The proven values, typed; empty unless `ok`."""
+        return self._results if self.ok else Results()
 
     @property
     def unsupported(self) -> bool:
@@ -258,6 +265,7 @@ def verify(
     tables = {name: each for each, name in names_of(records).items() if each in document.spoken_of}
     weak = weaknesses(document.entries, records)
     verdict = Verdict(True, status, sentence, tuple(checks), origin, known, head, tables, assumptions, weak)
+    verdict = replace(verdict, _results=Results.of(document.entries, records))
     return with_pins([verdict], pinned or {})[0]
 
 
