@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from zkp_nb.project import Project
     from zkp_nb.provenance import Trace, trace
     from zkp_nb.receipt import Dataset, Receipt
+    from zkp_nb.results import Results
     from zkp_nb.statements import col
     from zkp_nb.statements.claims import *  # noqa: F403
     from zkp_nb.statements.rows.sampling import sample_rows
@@ -39,6 +40,7 @@ _HOMES = {
     "Disclosure": "zkp_nb.disclosure.report",
     "Project": "zkp_nb.project",
     "Receipt": "zkp_nb.receipt",
+    "Results": "zkp_nb.results",
     "RevealedSource": "zkp_nb.disclosure.source",
     "Trace": "zkp_nb.provenance",
     "Verdict": "zkp_nb.verification.verdict",
@@ -59,6 +61,7 @@ __all__ = [
     "Disclosure",
     "Project",
     "Receipt",
+    "Results",
     "RevealedSource",
     "Trace",
     "Verdict",
