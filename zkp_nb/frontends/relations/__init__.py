@@ -1,0 +1,1 @@
+"""Relations under construction, for the front ends of all dataframe libraries."""
