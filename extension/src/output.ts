@@ -40,8 +40,8 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
       const view = await check(text);
       if (turn === this._latest) {
         const card = receiptCard(this.node, { kind: 'checked', view });
-        this.node.toggleAttribute(CHECKED, view.ok);
         if (view.ok) {
+          this.node.setAttribute(CHECKED, view.tone);
           button(card, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));
         }
       }

@@ -4,6 +4,9 @@ declare module '*/static/receipt.js' {
   /** A label and a value, or the cells of a longer row. */
   export type Row = readonly string[];
 
+  /** Text, or an element of zkp_nb/notebook/views/markup.py: tag, attributes and children. */
+  export type Markup = string | readonly [string, Readonly<Record<string, string>>, readonly Markup[]];
+
   /** What `receipt_view` of zkp_nb/notebook/views/receiptview.py says. */
   export interface IReceiptView {
     readonly ok: boolean;
@@ -12,7 +15,9 @@ declare module '*/static/receipt.js' {
     readonly grade: IReceiptView['status'] | 'weak' | 'unchecked';
     readonly shape: string;
     readonly label: string;
+    readonly tone: IReceiptView['grade'] | 'untrusted';
     readonly sentence: string;
+    readonly summary: { readonly headline: Markup; readonly body: Markup; readonly complete: boolean };
     readonly checked_by: string;
     readonly checks: readonly Row[];
     readonly warnings: readonly string[];

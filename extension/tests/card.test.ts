@@ -11,6 +11,8 @@ const view: IReceiptView = {
   shape: '✓',
   label: 'proven',
   sentence: '<img src=x onerror=alert(1)> is what it says.',
+  tone: 'proven',
+  summary: { headline: ['span', {}, ['<img src=x onerror=alert(1)>']], body: ['div', {}, []], complete: true },
   checked_by: 'a test',
   checks: [],
   warnings: [],
@@ -39,7 +41,7 @@ test('nothing is called proven before it is checked', () => {
 });
 
 test('a weak proof does not get the badge of an exact one', () => {
-  const weak = { exact: false, grade: 'weak', label: 'proven, weak', warnings: ['Weak: any rows.'] } as const;
+  const weak = { grade: 'weak', tone: 'weak', label: 'proven, weak', warnings: ['Weak: any rows.'] } as const;
   const card = drawn({ kind: 'checked', view: { ...view, ...weak } });
   expect(card.querySelector('.zkp-proven')).toBeNull();
   expect(card.querySelector('.zkp-weak')?.textContent).toContain('proven, weak');
@@ -47,8 +49,15 @@ test('a weak proof does not get the badge of an exact one', () => {
 });
 
 test('of a refused receipt no fact is told', () => {
-  const refused = { ok: false, status: 'refused', grade: 'refused', shape: '✗', label: 'refused' } as const;
+  const refused = { ok: false, status: 'refused', grade: 'refused', tone: 'refused', label: 'refused' } as const;
   const card = drawn({ kind: 'checked', view: { ...view, ...refused } });
   expect(card.querySelector('.zkp-refused')).not.toBeNull();
   expect(card.textContent).not.toContain('640');
+});
+
+test('an untrusted setup changes the badge, and fenced names are code', () => {
+  const untrusted = { tone: 'untrusted', warnings: ["Weak: `a` has 'x`y`'."] } as const;
+  const card = drawn({ kind: 'checked', view: { ...view, ...untrusted } });
+  expect(card.querySelector('.zkp-badge.zkp-untrusted')).not.toBeNull();
+  expect(card.querySelector('.zkp-warning')?.innerHTML).toBe("Weak: <code>a</code> has 'x`y`'.");
 });

@@ -63,15 +63,16 @@ def check(page: Page) -> None:
     cards.nth(2).locator(".zkp-committed").wait_for()
     cards.nth(2).get_by_text("Details").click()
     proven, refused, committed = (cards.nth(each).inner_text() for each in range(3))
-    assert "✓ proven" in proven
-    assert "The mean of income in `adults` is about 2,403.67546174" in proven
+    assert "✓ proven, untrusted setup" in proven
+    assert "Mean of income in adults" in proven
+    assert "2,403.68" in proven
     assert "in this Jupyter server" in proven
     assert "its maker could forge" in proven
     assert "Log entry" not in proven  # until somebody asks for details
     assert "✗ refused" in refused
     assert "not shown to be in the log" in refused
     assert "adults" not in refused
-    assert "`loans` is committed: 400 rows, 3 columns." in committed
+    assert "loans is committed: 400 rows, 3 columns." in committed
     assert "int, 64 bits" in committed
     assert CLAIM not in page.locator("body").inner_text()
     assert page.locator(".liar").count() == 0
@@ -79,7 +80,7 @@ def check(page: Page) -> None:
     # What an output holds may look like a card, but only cards that were checked have the word in the margin.
     page.get_by_text("Checked just now by nobody.").wait_for()
     margins = page.evaluate(MARGINS)
-    assert margins[:3] == ['"✓ checked"', "none", '"✓ checked"']
+    assert margins[:3] == ['"checked"', "none", '"checked"'], "a green mark needs a trusted setup"
     assert set(margins[3:]) == {"none"}, "JupyterLab 4.2 lets the imitation keep a prompt of its own"
 
 

@@ -23,8 +23,8 @@ def test_a_receipt_opens_with_a_double_click(page: Page, jupyter: Jupyter, folde
     viewer = page.locator(".zkp-page")
     viewer.locator(".zkp-proven").wait_for()
     text = viewer.inner_text()
-    assert "The mean of income in `adults` is about" in text
-    assert "Every value of age in `adults`" in text
+    assert "The mean of income in adults is about" in text
+    assert "Every value of age in adults" in text
     assert "in this Jupyter server, offline" in text
     assert "whoever made it could forge this" in text
     assert ", a log you know." in text
@@ -37,7 +37,7 @@ def test_a_receipt_opens_with_a_double_click(page: Page, jupyter: Jupyter, folde
     [
         ("loans.zkp", "committed", "Nothing is said about its content"),
         ("asserted.zkp", "asserted", "nothing about it is proven"),
-        ("adults.zkp", "proven", "exactly the rows of `loans` with age >= 18"),
+        ("adults.zkp", "proven", "exactly the rows of loans with age >= 18"),
     ],
 )
 def test_notebook_opens_receipts_too(

@@ -65,6 +65,7 @@ def test_the_html_is_safe_and_can_be_read_aloud(shown: dict[str, dict[str, Any]]
         assert page.tags.count("table") == page.tags.count("caption") > 0
         assert all(value in ("row", "col") for name, value in page.attributes if name == "scope")
         assert "th" in page.tags
+        assert "`" not in page.text
         assert not [name for name, _ in page.attributes if name.startswith("on")]
 
 
@@ -86,7 +87,9 @@ def test_each_step_has_a_line(
     first, second = receipt.sentence.split("\n")
     assert first.startswith("`out, step 1` is exactly the rows of `loans` with age >= 18")
     assert second.startswith("`out` has the rows of `out, step 1`")
-    assert f"{first}\n{second}" in _Page(_bundle(notebook, receipt)["text/html"]).text
+    page = _Page(_bundle(notebook, receipt)["text/html"])
+    assert f"out from loans in 2 steps{first}{second}".replace("`", "") in page.text
+    assert page.tags.count("li") == 2
     capsys.readouterr()
     assert run(["verify", "out.zkp"]) == 0
     lines = capsys.readouterr().out.splitlines()

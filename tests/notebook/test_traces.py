@@ -43,7 +43,7 @@ def test_the_graph_is_drawn_from_receipts_alone(
     bundle, _ = notebook.shell.display_formatter.format(trace)
     assert bundle["text/plain"] == str(trace)
     html = bundle["text/html"]
-    assert "is said to have come from `loans` and `grades` by 4 steps" in html
+    assert "is said to have come from <code>loans</code> and <code>grades</code> by 4 steps" in html
     (picture,) = re.findall(r'src="data:image/svg\+xml;base64,([^"]+)"', html)
     drawn = base64.b64decode(picture).decode()
     assert drawn.count("zkp-edge zkp-proven") == 2

@@ -62,20 +62,21 @@ def _drop(page: Page, *files: Path) -> None:
 def test_receipts_are_checked_and_linked(page: Page, receipts: Path) -> None:
     _drop(page, *(receipts / f"{name}.zkp" for name in ("loans", "adults", "mean", "forged")))
     said = {
-        "loans": ("committed", "`loans` is committed: 40 rows, 2 columns."),
-        "adults": ("proven", "`adults` is exactly the rows of `loans` with age >= 18, in any order."),
-        "mean": ("proven", "The mean of income in `adults` is 1,024.5"),
+        "loans": ("committed", "loans is committed: 40 rows, 2 columns."),
+        "adults": ("proven", "adults is exactly the rows of loans with age >= 18, in any order."),
+        "mean": ("proven", "Mean of income in adults"),
         "forged": ("refused", ""),
     }
     for name, (status, sentence) in said.items():
         section = page.locator("section", has=page.get_by_role("heading", name=f"{name}.zkp"))
         expect(section.locator(f".zkp-{status}")).to_be_visible(timeout=PATIENCE)
         expect(section.locator(".zkp-line")).to_contain_text(sentence)
+    expect(page.locator("section", has_text="mean.zkp").locator(".zkp-tile").first).to_contain_text("1,024.5")
     adults = page.locator("section", has_text="adults.zkp")
     expect(adults.get_by_text("its maker could forge")).to_be_visible()
 
     together = page.locator("#together")
-    expect(together.get_by_text("`adults` came from `loans`")).to_be_visible(timeout=PATIENCE)
+    expect(together.get_by_text("adults came from loans")).to_be_visible(timeout=PATIENCE)
     together.locator(".zkp-node", has_text="adults").click()
     expect(together.get_by_role("region")).to_contain_text("with age >= 18")
 
@@ -129,7 +130,7 @@ def test_receipts_in_the_page_are_checked_when_it_is_opened(
     for name, status in (("loans", "committed"), ("adults", "proven"), ("forged", "refused")):
         section = opened.locator("section", has=opened.get_by_role("heading", name=f"{name}.zkp"))
         expect(section.locator(f".zkp-{status}")).to_be_visible(timeout=PATIENCE)
-    expect(opened.get_by_text("`adults` came from `loans`")).to_be_visible(timeout=PATIENCE)
+    expect(opened.get_by_text("adults came from loans")).to_be_visible(timeout=PATIENCE)
     with opened.expect_download() as saved:
         opened.get_by_role("link", name="Save adults.zkp").click()
     assert saved.value.path().read_bytes() == (receipts / "adults.zkp").read_bytes()

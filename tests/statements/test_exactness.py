@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from html import escape
 from pathlib import Path
 
 import pandas as pd
@@ -14,6 +13,7 @@ import zkp_nb as zkp
 from zkp_nb.cli import run
 from zkp_nb.notebook.views.cards import LogView, dataset_bundle, log_bundle, receipt_bundle, verdict_bundle
 from zkp_nb.notebook.views.graph import graph_of
+from zkp_nb.notebook.views.markup import prose, to_html
 from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.notebook.views.traceview import trace_bundle
 from zkp_nb.statements.exactness import ORDER_OF
@@ -107,12 +107,16 @@ def test_every_view_says_weak(
         verdict_bundle(receipt.verify()),
         trace_bundle(zkp.trace(receipt)),
     ):
-        assert 'class="zkp-badge zkp-weak"' in bundle["text/html"]
-        assert 'class="zkp-badge zkp-proven"' not in bundle["text/html"]
+        assert 'class="zkp-badge zkp-weak' in bundle["text/html"]
+        assert 'class="zkp-badge zkp-proven' not in bundle["text/html"]
         assert why in bundle["text/html"]
     assert all("proven, weak" in each for each in log_bundle(LogView(project.log())).values())
     view = receipt_view(receipt.to_bytes(), "here")
-    assert (view["status"], view["exact"], view["label"]) == ("proven", False, "proven, weak")
+    assert (view["status"], view["exact"], view["label"]) == (
+        "proven",
+        False,
+        "proven, weak, untrusted setup",
+    )
     assert why in view["warnings"][0]
 
     def said(*words: str) -> str:
@@ -135,7 +139,7 @@ def test_views_show_what_is_disclosed_and_escape_names(project: zkp.Project) -> 
         json.dumps(receipt_view(receipt.to_bytes(), ""), ensure_ascii=False),
     ]
     for page in pages:
-        assert "Privacy: `few` has only 5 rows" in page
+        assert " has only 5 rows: its row count" in page
         assert "share on age: 18" in page
     pages += [dataset_bundle(project.commit(odd))["text/html"], repr(graph_of(project).nodes[-1].columns)]
     for page in pages:
@@ -206,7 +210,7 @@ def test_views_list_what_an_old_receipt_assumes(capsys: pytest.CaptureFixture[st
         verdict_bundle(verdict),
         trace_bundle(traced),
     ):
-        assert f"Assumed, not proven: {escape(assumed)}" in bundle["text/html"]
+        assert f"Assumed, not proven: {to_html(prose(assumed))}" in bundle["text/html"]
     assert assumed in receipt_view(OLD.read_bytes(), "here")["warnings"][0]
     for command in ("verify", "trace"):
         assert run([command, str(OLD)]) == 0

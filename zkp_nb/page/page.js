@@ -2,7 +2,7 @@
 
 const text = (name) => document.getElementById(name).textContent;
 const module = (source) => URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
-const { add, receiptCard } = await import(module(text("receipt.js")));
+const { add, prose, receiptCard } = await import(module(text("receipt.js")));
 const { showGraph } = await import(module(text("graph.js")));
 
 // A file name may hold control characters that reorder or hide its text.
@@ -84,7 +84,7 @@ async function tell() {
     add(card, "p", `Where the tables came from cannot be told: ${error}`);
     return;
   }
-  for (const sentence of [...answer.answers, ...answer.remarks]) add(card, "p", sentence);
+  for (const sentence of [...answer.answers, ...answer.remarks]) prose(card, "p", sentence);
   showGraph(card, answer.graph);
 }
 

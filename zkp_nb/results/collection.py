@@ -10,6 +10,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.results.result import Result, Value, json_value
 from zkp_nb.results.tables import ResultTable, tables_of
+from zkp_nb.statements.statement import Statement, names_of, parse
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -37,30 +38,31 @@ class Results:
     def __init__(self, results: Iterable[Result] = ()) -> None:
         self._given = tuple(results)
         self._entries: Sequence[object] = ()
-        self._records: Mapping[str, DatasetRecord] = {}
+        self.records: Mapping[str, DatasetRecord] = {}
 
     @classmethod
     def of(cls, entries: Sequence[object], records: Mapping[str, DatasetRecord]) -> Results:
         """Returns the results of the proof entries among these. They are read on first use, and not verified."""
         results = cls()
-        results._entries, results._records = entries, records
+        results._entries, results.records = entries, records
         return results
 
     @cached_property
-    def _all(self) -> tuple[Result, ...]:
-        if not self._entries:
-            return self._given
-        from zkp_nb.results.readers import results_of
-        from zkp_nb.statements.statement import names_of, parse
+    def statements(self) -> tuple[Statement, ...]:
+        """The statements that the results are read from; empty for a selection."""
+        return tuple(parse(each.statement) for each in self._entries if isinstance(each, ProofEntry))
 
-        names = names_of(self._records)
+    @cached_property
+    def _all(self) -> tuple[Result, ...]:
+        from zkp_nb.results.readers import results_of
+
+        names = names_of(self.records)
+        read = (each for statement in self.statements for each in results_of(statement, self.records, names))
         found: dict[object, Result] = {}
-        for entry in self._entries:
-            if isinstance(entry, ProofEntry):
-                for each in results_of(parse(entry.statement), self._records, names):
-                    # A mean and a variance both prove the sum, which is one result.
-                    key = (each.dataset, each.metric, each.columns, each.group, each.condition, each.value)
-                    found.setdefault(key, each)
+        for each in (*self._given, *read):
+            # A mean and a variance both prove the sum, which is one result.
+            key = (each.dataset, each.metric, each.columns, each.group, each.condition, each.value)
+            found.setdefault(key, each)
         return tuple(found.values())
 
     def __iter__(self) -> Iterator[Result]:

@@ -1,8 +1,8 @@
 """Receipts, datasets, verdicts and the log as cards: one MIME bundle each.
 
-A card has a status, a sentence, what this does not say, and, folded, rows of numbers. It ships as text (the sentence
-and the status, nothing salted, so that a notebook run again compares equal), as HTML and, for what has a receipt, as
-`application/vnd.zkp.receipt+json`, the receipt itself for whoever can check it.
+A card has a status, a headline with figures, what this does not say, and, folded, the details. It ships as text
+(the sentence and the status, nothing salted, so that a notebook run again compares equal), as HTML and, for what has a
+receipt, as `application/vnd.zkp.receipt+json`, the receipt itself for whoever can check it.
 
 The HTML has no script and no SVG, which untrusted notebooks drop; where they also drop the style sheet a
 plain table stays. Colours come from the notebook's theme, else from the reader's own light or dark
@@ -15,14 +15,16 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
-from html import escape
 from importlib.resources import files
 from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry
+from zkp_nb.notebook.views.markup import Content, Element, element, folded, minified, prose, table, to_html
+from zkp_nb.notebook.views.summary import Summary, summary_of
 from zkp_nb.notebook.views.words import (
     SHAPES,
+    badge_words,
     grade_of,
     grade_of_line,
     grade_of_verdict,
@@ -39,6 +41,7 @@ from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.verdict import Verdict, shape_of
 
 if TYPE_CHECKING:
+    from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.project import LogLine
 
 RECEIPT_TYPE: Final = "application/vnd.zkp.receipt+json"
@@ -51,8 +54,9 @@ Bundle = dict[str, Any]
 
 
 @cache
-def _style() -> str:
-    return " ".join((files(__package__) / "card.css").read_text("utf-8").split())
+def style() -> str:
+    """Returns the style sheet of cards, without comments."""
+    return minified((files(__package__) / "card.css").read_text("utf-8"))
 
 
 @dataclass(frozen=True)
@@ -73,11 +77,13 @@ class LogView:
 
 def receipt_bundle(receipt: Receipt) -> Bundle:
     """A receipt's card."""
+    summary = summary_of(receipt.results, receipt.sentence)
     html = card(
-        sentence_head(grade_of(receipt), receipt.sentence),
+        head(grade_of(receipt), receipt.origin, summary.headline),
+        summary.body,
         _notes(receipt),
         _disclosed(receipt),
-        _folded(_facts("Receipt", receipt_facts(receipt))),
+        folded("Details", _sentence(summary, receipt.sentence), table("Receipt", (), receipt_facts(receipt))),
     )
     return {"text/plain": str(receipt), "text/html": html, RECEIPT_TYPE: json.loads(receipt.to_bytes())}
 
@@ -123,13 +129,14 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
     if more:
         columns.append(("…", f"and {more:,} more"))
     html = card(
-        sentence_head(receipt.status, receipt.sentence),
+        head(receipt.status, receipt.origin, prose(receipt.sentence)),
         _notes(receipt),
-        warnings_html([dataset.omitted] if dataset.omitted else []),
+        warnings([dataset.omitted] if dataset.omitted else []),
         _disclosed(receipt),
-        _folded(
-            _facts("Commitment", rows)
-            + grid("Columns, as everybody may see them", ("Column", "Type"), columns)
+        folded(
+            "Details",
+            table("Commitment", (), rows),
+            table("Columns, as everybody may see them", ("Column", "Type"), columns),
         ),
     )
     return {"text/plain": str(dataset), "text/html": html, RECEIPT_TYPE: json.loads(receipt.to_bytes())}
@@ -138,12 +145,22 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
 def verdict_bundle(verdict: Verdict) -> Bundle:
     """What a verifier says, check by check."""
     sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
-    checks = [(check.name, "✓ holds" if check.ok else "✗ fails", check.detail) for check in verdict.checks]
+    summary = summary_of(verdict.results, sentence)
+    checks = [(each.name, "✓ holds" if each.ok else "✗ fails", prose(each.detail)) for each in verdict.checks]
+    details = [
+        _sentence(summary, sentence),
+        table("Checks", ("Check", "Result", "What was seen"), checks),
+        table("Tables", ("Name", "Id"), verdict.tables.items()) if verdict.tables else None,
+    ]
+    asked = [each.detail for each in verdict.checks if each.name in ("table", "query", "pin")]
+    setup = [f"Setup {origin_words(verdict.origin)}."] if verdict.origin else []
     html = card(
-        sentence_head(grade_of_verdict(verdict), sentence),
-        warnings_html(limits(verdict.weaknesses, verdict.assumptions) if verdict.ok else ()),
-        grid("Checks", ("Check", "Result", "What was seen"), checks),
-        *([grid("Tables", ("Name", "Id"), [*verdict.tables.items()])] if verdict.tables else []),
+        head(grade_of_verdict(verdict), verdict.origin, summary.headline),
+        summary.body,
+        [warnings(limits(verdict.weaknesses, verdict.assumptions)), quiet(asked + setup)]
+        if verdict.ok
+        else (),
+        folded("Details", details) if verdict.ok else details,
     )
     return {"text/plain": str(verdict), "text/html": html}
 
@@ -151,11 +168,10 @@ def verdict_bundle(verdict: Verdict) -> Bundle:
 def log_bundle(view: LogView) -> Bundle:
     """The log as a table."""
     rows = [
-        (f"{line.index:,}", line.when, f"{SHAPES[grade]} {grade_words(grade)}", line.sentence)
+        (f"{line.index:,}", line.when, f"{SHAPES[grade]} {grade_words(grade)}", prose(line.sentence))
         for line, grade in zip(view.lines, map(grade_of_line, view.lines), strict=True)
     ]
-    table = grid("Log, newest entries", ("Entry", "When", "Status", "What it says"), rows)
-    html = card(f'<div class="zkp-log">{table}</div>')
+    html = card(table("Log, newest entries", ("Entry", "When", "Status", "What it says"), rows, "zkp-log"))
     return {"text/plain": str(view), "text/html": html}
 
 
@@ -171,69 +187,52 @@ def _log_rows(receipt: Receipt) -> list[tuple[str, str]]:
     ]
 
 
-def card(*parts: str) -> str:
-    """The frame of a card with its style sheet; `parts` are HTML."""
-    return f'<div class="zkp-card"><style>{_style()}</style>{"".join(parts)}</div>'
+def card(*content: Content) -> str:
+    """Returns the HTML of a card, with its style sheet."""
+    return f'<div class="zkp-card"><style>{style()}</style>{to_html(content)}</div>'
 
 
-def sentence_head(status: str, sentence: str) -> str:
-    """A sentence after its status, as HTML."""
-    shape = f'<span aria-hidden="true">{SHAPES[status]}</span>'
-    badge = f'<span class="zkp-badge zkp-{status}">{shape} {grade_words(status)}</span>'
-    return f"<p>{badge}<span>{_lines(sentence)}</span></p>"
+def badge(grade: str, origin: str) -> Element:
+    """Returns a status as a shape, words and a colour. `origin` is that of the setup."""
+    label, tone = badge_words(grade, origin)
+    classes = " ".join(f"zkp-{each}" for each in dict.fromkeys(("badge", grade, tone)))
+    return element("span", element("span", SHAPES[grade], aria_hidden="true"), f" {label}", class_=classes)
 
 
-def _lines(text: str) -> str:
-    return "\n".join(map(as_html, text.split("\n")))
+def head(grade: str, origin: str, headline: Content) -> Element:
+    """Returns a headline after its badge."""
+    return element("p", badge(grade, origin), " ", headline, class_="zkp-line")
 
 
-def as_html(text: str) -> str:
-    """A line of text in which a stranger may have chosen names: control characters become escapes."""
-    return escape(printable(text))
+def warnings(lines: Sequence[str]) -> list[Element]:
+    """Returns sentences that a reader must not miss."""
+    return [element("p", prose(printable(each)), class_="zkp-warning") for each in lines]
 
 
-def warnings_html(lines: Sequence[str]) -> str:
-    """Sentences that a reader must not miss."""
-    return "".join(f'<p class="zkp-warning">{as_html(each)}</p>' for each in lines)
+def quiet(lines: Sequence[str]) -> list[Element]:
+    """Returns sentences in small print."""
+    return [element("p", prose(printable(each)), class_="zkp-quiet") for each in lines]
 
 
-def _notes(receipt: Receipt) -> str:
+def _sentence(summary: Summary, sentence: str) -> Element | None:
+    return None if summary.complete else element("p", prose(sentence), class_="zkp-sentence")
+
+
+def _notes(receipt: Receipt) -> list[Element]:
     origin = "" if receipt.status == "asserted" else receipt.origin
-    notes = caveats(receipt.file.entry, origin)
-    quiet = "".join(f'<p class="zkp-quiet">{as_html(each)}</p>' for each in notes)
     assumptions = receipt.verify().assumptions if assumes_types(receipt.file) else ()
-    return warnings_html(limits(receipt.weaknesses, assumptions) + privacy_notes(receipt.disclosed)) + quiet
+    lines = limits(receipt.weaknesses, assumptions) + privacy_notes(receipt.disclosed)
+    return warnings(lines) + quiet(caveats(receipt.file.entry, origin))
 
 
-def _disclosed(receipt: Receipt) -> str:
-    rows = "".join(
-        f'<tr><th scope="row">{label}</th><td class="zkp-lines">{_lines(text)}</td></tr>'
-        for label, text in receipt.disclosed.rows()
-        if label != "withheld"  # stands above, unfolded
-    )
-    return _folded(_table("Public", f"<tbody>{rows}</tbody>"), "What this receipt discloses")
+def disclosed_rows(disclosed: Disclosure) -> list[tuple[str, Content]]:
+    """Returns what is public, as rows of a table. What was withheld is not among them."""
+    return [
+        (label, element("span", text if label == "code" else prose(text), class_="zkp-lines"))
+        for label, text in disclosed.rows()
+        if label != "withheld"
+    ]
 
 
-def _folded(body: str, summary: str = "Details") -> str:
-    return f"<details><summary>{summary}</summary>{body}</details>"
-
-
-def _facts(caption: str, rows: Sequence[tuple[str, str]]) -> str:
-    body = "".join(
-        f'<tr><th scope="row">{as_html(label)}</th><td>{as_html(value)}</td></tr>' for label, value in rows
-    )
-    return _table(caption, f"<tbody>{body}</tbody>")
-
-
-def grid(caption: str, heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    """A table whose first column names its rows; everything is escaped."""
-    head = "".join(f'<th scope="col">{escape(each)}</th>' for each in heads)
-    body = ""
-    for first, *others in rows:
-        cells = "".join(f"<td>{as_html(each)}</td>" for each in others)
-        body += f'<tr><th scope="row">{as_html(first)}</th>{cells}</tr>'
-    return _table(caption, f"<thead><tr>{head}</tr></thead><tbody>{body}</tbody>")
-
-
-def _table(caption: str, body: str) -> str:
-    return f"<table><caption>{escape(caption)}</caption>{body}</table>"
+def _disclosed(receipt: Receipt) -> Element:
+    return folded("What this receipt discloses", table("Public", (), disclosed_rows(receipt.disclosed)))

@@ -9,11 +9,11 @@ from __future__ import annotations
 import base64
 from collections.abc import Callable
 from dataclasses import dataclass
-from html import escape
 from typing import Any, Final
 
-from zkp_nb.notebook.views.cards import Bundle, card, grid
+from zkp_nb.notebook.views.cards import Bundle, card
 from zkp_nb.notebook.views.graph import Graph, Node
+from zkp_nb.notebook.views.markup import Content, element, folded, prose, table
 from zkp_nb.notebook.views.picture import graph_svg
 from zkp_nb.notebook.views.words import SHAPES
 
@@ -79,32 +79,32 @@ def graph_text(graph: Graph) -> str:
 
 def graph_html(graph: Graph, picture: str = "") -> str:
     """The graph as a table, below its picture where there is one."""
-    return card(*graph_parts(graph, picture))
+    return card(graph_parts(graph, picture))
 
 
-def graph_parts(graph: Graph, picture: str = "") -> tuple[str, ...]:
+def graph_parts(graph: Graph, picture: str = "") -> Content:
     """The same as parts of a card."""
     if not graph.nodes:
-        return (f"<p>{escape(graph_text(graph))}</p>",)
+        return element("p", graph_text(graph))
     names = {node.id: node.name for node in graph.nodes}
     rows = [
         (
             node.name,
             node.standing,
             ", ".join(names[each] for each in node.parents if each in names) or "–",
-            " ".join((node.sentence, *node.facts)),
+            prose(" ".join((node.sentence, *node.facts))),
         )
         for node in graph.nodes
     ]
-    table = grid("Where the frames came from", ("Frame", "State", "Made from", "What is said"), rows)
-    note = f"<p>{graph.note}</p>" if graph.note else ""
+    listing = table("Where the frames came from", ("Frame", "State", "Made from", "What is said"), rows)
+    note = element("p", graph.note) if graph.note else None
     if not picture:
-        return (table + note,)
+        return listing, note
     # Inside an image nothing of the picture can act; data: is the one address that untrusted notebooks let pass.
     data = base64.b64encode(picture.encode()).decode()
     alt = "Where the frames came from; the table says the same"
-    image = f'<div class="zkp-wide"><img alt="{alt}" src="data:image/svg+xml;base64,{data}"></div>'
-    return image + note, f"<details><summary>The same as a table</summary>{table}</details>"
+    image = element("img", alt=alt, src=f"data:image/svg+xml;base64,{data}")
+    return element("div", image, class_="zkp-wide"), note, folded("The same as a table", listing)
 
 
 def graph_json(graph: Graph, down: bool = False) -> dict[str, Any]:

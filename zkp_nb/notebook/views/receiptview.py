@@ -7,23 +7,27 @@ as `zkp verify`. Of a receipt that is refused nothing is told but why.
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable
 from importlib.metadata import version
+from itertools import islice
 from typing import Any, Final
 
 from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import DatasetRecord, ProofEntry
+from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.notebook.views.cards import MAX_COLUMNS, caveats, receipt_facts
+from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.notebook.views.words import (
     SHAPES,
+    badge_words,
     grade_of_verdict,
-    grade_words,
     limits,
     privacy_notes,
     seconds,
     type_words,
 )
 from zkp_nb.receipt import Receipt
+from zkp_nb.results import Results
+from zkp_nb.results.result import json_value
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import quoted
 from zkp_nb.verification.verdict import verify
@@ -45,7 +49,8 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
     Returns:
         JSON: `ok`; `status`, one of "proven", "asserted", "committed", "refused"; `exact`; `grade`, which is
         "weak" where it is proven and not exact, "unchecked" where its format is too new, else the status; its `shape`
-        and `label`; `sentence`, or why it is refused;
+        and `label`; `tone`, which is "untrusted" for a proof under such a setup, else the grade; `sentence`, or why
+        it is refused; `summary`, a `summary.Summary`;
         `checked_by`; `checks` as rows of name, result, detail; `warnings` and `trust`, sentences; and, unless
         it is refused, `facts`, `results` and `disclosed` as rows, and `datasets` with name, rows, id, columns, and how
         many `more` columns there are.
@@ -55,14 +60,18 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
     spent = time.perf_counter() - began
     status = verdict.status if verdict.ok and verdict.status else "refused"
     grade = grade_of_verdict(verdict)
+    label, tone = badge_words(grade, verdict.origin)
+    sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
     view: View = {
         "ok": verdict.ok,
         "status": status,
         "exact": verdict.exact,
         "grade": grade,
         "shape": SHAPES[grade],
-        "label": grade_words(grade),
-        "sentence": verdict.sentence if verdict.ok else printable(verdict.failure),
+        "label": label,
+        "tone": tone,
+        "sentence": sentence,
+        "summary": summary_of(verdict.results, sentence)._asdict(),
         "checked_by": f"zkp-nb {version('zkp-nb')} {where}, offline, in {seconds(spent)}",
         "checks": _rows(
             (each.name, "✓ holds" if each.ok else "✗ fails", each.detail) for each in verdict.checks
@@ -82,7 +91,7 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
     if not verdict.log_known:
         view["trust"].append("The key of the log is not known to you: ask its owner whether it is theirs.")
     view["facts"] = _rows(receipt_facts(receipt))
-    view["results"] = _results(file)
+    view["results"] = _results(verdict.results)
     view["datasets"] = [_dataset(record) for record in receipt.datasets]
     return view
 
@@ -92,34 +101,10 @@ def _rows(rows: Iterable[Iterable[str]]) -> list[list[str]]:
     return [[*map(printable, row)] for row in rows]
 
 
-def _results(file: ReceiptFile) -> list[list[str]]:
-    proven = (entry for entry in file.entries if isinstance(entry, ProofEntry))
-    rows = _rows(row for entry in proven for row in _result_rows(entry.statement))
-    more = len(rows) - MAX_RESULTS
-    return rows if more <= 0 else [*rows[:MAX_RESULTS], ["…", f"and {more:,} more"]]
-
-
-def _result_rows(statement: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """A row for each value that a statement proves, and each of those that it joins."""
-    kind = str(statement.get("kind", ""))
-    for name, value in statement.get("results", {}).items():
-        for each in value if isinstance(value, list) else [value]:
-            yield kind, f"{name}: {_words(each)}" if not isinstance(each, Mapping) else _words(each)
-    for claim in statement.get("parameters", {}).get("claims", ()):
-        if isinstance(claim, Mapping):
-            yield from _result_rows(claim)
-
-
-def _words(value: object) -> str:
-    if isinstance(value, Mapping):
-        return ", ".join(f"{name} {_words(each)}" for name, each in value.items())
-    if isinstance(value, list):
-        return ", ".join(map(_words, value))
-    if value is None:
-        return "null"
-    if isinstance(value, bool):
-        return "yes" if value else "no"
-    return f"{value:,}" if isinstance(value, int) else str(value)
+def _results(results: Results) -> list[list[str]]:
+    rows = _rows((each.name, str(json_value(each.value))) for each in islice(results, MAX_RESULTS))
+    more = len(results) - MAX_RESULTS
+    return rows if more <= 0 else [*rows, ["…", f"and {more:,} more"]]
 
 
 def _dataset(record: DatasetRecord) -> dict[str, Any]:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from zkp_nb.notebook.views.cards import Bundle, as_html, card, sentence_head, warnings_html
+from zkp_nb.notebook.views.cards import Bundle, card, head, warnings
 from zkp_nb.notebook.views.graph import Graph, Node, columns_of
 from zkp_nb.notebook.views.graphview import graph_parts
+from zkp_nb.notebook.views.markup import element, prose
 from zkp_nb.notebook.views.picture import graph_svg
 from zkp_nb.notebook.views.words import limits
 from zkp_nb.provenance import Answer, Table, Trace
@@ -21,11 +22,14 @@ def trace_bundle(trace: Trace) -> Bundle:
     except ImportError:
         picture = ""
     heads = [
-        sentence_head(_grade(each), each.sentence) + warnings_html(limits((), each.assumptions))
+        [
+            head(_grade(each), weakest_origin(trace), prose(each.sentence)),
+            warnings(limits((), each.assumptions)),
+        ]
         for each in answers(trace)
     ]
-    rest = [f"<p>{as_html(each)}</p>" for each in remarks(trace)]
-    return {"text/plain": str(trace), "text/html": card(*heads, *graph_parts(graph, picture), *rest)}
+    rest = [element("p", prose(each)) for each in remarks(trace)]
+    return {"text/plain": str(trace), "text/html": card(heads, graph_parts(graph, picture), rest)}
 
 
 def trace_graph(trace: Trace) -> Graph:
@@ -33,6 +37,14 @@ def trace_graph(trace: Trace) -> Graph:
     held = (each.file for each in trace.receipts if each.file and each.verdict.origin in FORGEABLE)
     forgeable = {record.srs_id for file in held for record in file.records().values()}
     return Graph(tuple(_node(table, table.record.srs_id in forgeable) for table in trace.tables))
+
+
+def weakest_origin(trace: Trace) -> str:
+    """The origin of the least trusted setup that a proof of the trace relies on; "" if there is no proof."""
+    origins = {
+        each.verdict.origin for each in trace.receipts if each.file and each.verdict.status == "proven"
+    }
+    return min(origins, key=lambda origin: (origin not in FORGEABLE, origin), default="")
 
 
 def _grade(answer: Answer) -> str:

@@ -49,6 +49,15 @@ def grade_words(grade: str) -> str:
     return {"weak": "proven, weak", "unchecked": "not checked"}.get(grade, grade)
 
 
+def badge_words(grade: str, origin: str) -> tuple[str, str]:
+    """The label of a badge, and its style: the grade, or "untrusted" for a proof that its maker could have forged."""
+    from zkp_nb.verification.trust import TRUSTED
+
+    if grade in ("proven", "weak") and origin not in TRUSTED:
+        return f"{grade_words(grade)}, untrusted setup", "untrusted"
+    return grade_words(grade), grade
+
+
 def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[str]:
     """What a proof leaves open, and what it takes for granted, as sentences."""
     lines = [f"Weak: {each}" for each in weaknesses]

@@ -9,10 +9,33 @@ export function add(parent, tag, text, className) {
   return made;
 }
 
+/** Appends an element tree of markup.py. Its strings enter as text. */
+function build(parent, markup) {
+  if (typeof markup === "string") return parent.append(markup);
+  const [tag, attributes, children] = markup;
+  const made = add(parent, tag);
+  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
+  for (const child of children) build(made, child);
+}
+
+/** Appends an element with a sentence whose fenced names are code, as `prose` in markup.py does. */
+export function prose(parent, tag, text, className) {
+  const made = add(parent, tag, undefined, className);
+  let end = 0;
+  for (const found of text.matchAll(/`([^`]*)`|(?<!\w)(?:'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*")/g)) {
+    if (found[1] === undefined) continue;
+    made.append(text.slice(end, found.index));
+    add(made, "code", found[1]);
+    end = found.index + found[0].length;
+  }
+  made.append(text.slice(end));
+  return made;
+}
+
 /** Appends a table whose first column names its rows. */
 function table(parent, caption, rows, heads = []) {
   const made = add(parent, "table");
-  add(made, "caption", caption);
+  prose(made, "caption", caption);
   if (heads.length > 0) {
     const row = add(add(made, "thead"), "tr");
     for (const head of heads) add(row, "th", head).scope = "col";
@@ -21,12 +44,12 @@ function table(parent, caption, rows, heads = []) {
   for (const [first = "", ...others] of rows) {
     const row = add(body, "tr");
     add(row, "th", first).scope = "row";
-    for (const cell of others) add(row, "td", cell);
+    for (const cell of others) (first === "code" ? add : prose)(row, "td", cell);
   }
   return made;
 }
 
-/** Status, sentence, who checked. */
+/** Status, headline, figures, who checked. */
 function head(parent, shown) {
   parent.replaceChildren();
   const card = add(parent, "div", undefined, "zkp-card");
@@ -39,13 +62,14 @@ function head(parent, shown) {
   } else if (shown.kind === "unchecked") {
     badge(line, "unchecked", "?", "not checked");
     add(line, "span", shown.why);
-    if (shown.claim !== "") add(card, "p", `It claims, unchecked: ${shown.claim}`);
+    if (shown.claim !== "") prose(card, "p", `It claims, unchecked: ${shown.claim}`);
     add(card, "p", "Check it with “zkp verify FILE” on a machine with zkp-nb.", "zkp-quiet");
   } else {
-    const { grade, shape, label, sentence, warnings, checked_by: by } = shown.view;
-    badge(line, grade, shape, label);
-    add(line, "span", sentence);
-    for (const warning of warnings) add(card, "p", warning, "zkp-warning");
+    const { grade, tone, shape, label, summary, warnings, checked_by: by } = shown.view;
+    badge(line, grade, shape, label).classList.add(`zkp-${tone}`);
+    build(line, summary.headline);
+    build(card, summary.body);
+    for (const warning of warnings) prose(card, "p", warning, "zkp-warning");
     if (grade !== "unchecked") add(card, "p", `Checked just now by ${by}.`, "zkp-quiet");
   }
   return card;
@@ -55,13 +79,14 @@ function badge(line, status, shape, word) {
   const made = add(line, "span", undefined, `zkp-badge zkp-${status}`);
   add(made, "span", shape).setAttribute("aria-hidden", "true");
   made.append(` ${word}`);
+  return made;
 }
 
 /** Replaces what `parent` holds by a receipt's card: the head, how far to trust it, and all else, folded unless `whole`. */
 export function receiptCard(parent, shown, whole = false) {
   const card = head(parent, shown);
   if (shown.kind === "checked") {
-    for (const sentence of shown.view.trust) add(card, "p", sentence, "zkp-quiet");
+    for (const sentence of shown.view.trust) prose(card, "p", sentence, "zkp-quiet");
     const more = whole ? card : add(card, "details");
     if (!whole) add(more, "summary", "Details");
     details(more, shown.view);
@@ -73,7 +98,10 @@ export function receiptCard(parent, shown, whole = false) {
 function details(card, view) {
   if (view.ok) {
     const { results = [], datasets = [], disclosed = [], facts = [] } = view;
-    if (results.length > 0) table(card, "Results, proven", results, ["Statement", "Values"]);
+    if (!view.summary.complete) {
+      prose(card, "p", view.sentence, "zkp-sentence");
+      table(add(add(card, "details"), "summary", "Results by name").parentNode, "Results", results, ["Name", "Value"]);
+    }
     for (const dataset of datasets) {
       table(card, `Table ${dataset.name}, ${dataset.rows} rows`, columnRows(dataset), ["Column", "Type"]);
       add(card, "p", `Dataset id ${dataset.id}`, "zkp-quiet");

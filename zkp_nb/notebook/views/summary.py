@@ -1,0 +1,124 @@
+"""What a card leads with: a headline, and figures in place of the sentences that are lists of numbers."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+from zkp_nb.notebook.views.figures import figure
+from zkp_nb.notebook.views.markup import Content, Element, element, prose
+from zkp_nb.results import Results
+from zkp_nb.results.readers import READERS, results_of
+from zkp_nb.statements.sentences import sentence_with_notes
+from zkp_nb.statements.statement import Records, Statement, count_of, listed, name_of, names_of, quoted
+
+_SHORT: Final = 200
+"""Characters of a sentence about bounds or nulls that is easier to read than a table."""
+
+_READ_AS_SENTENCES: Final = ("between", "total-between", "not-null", "conforms")
+
+_TITLES: Final = {
+    "null-count": "nulls",
+    "min-max": "range",
+    "quantile": "quantiles",
+    "share": "share of rows",
+    "group-by": "totals",
+    "group-extremes": "range",
+    "group-rates": "rate of rows",
+    "confusion": "confusion matrix",
+    "chi-squared": "chi-squared test",
+    "t-test": "t-test",
+    "auc": "AUC",
+    "conforms": "schema",
+    "opening": "values",
+    "unique": "uniqueness",
+    "not-null": "nulls",
+}
+"""Where the kind of a statement is not its name in a headline."""
+
+
+class Summary(NamedTuple):
+    """The readable form of some statements.
+
+    Attributes:
+        headline: one line.
+        body: figures, and the sentences that they do not replace.
+        complete: whether it holds every sentence, so that they need not be repeated.
+    """
+
+    headline: Element
+    body: Element
+    complete: bool = True
+
+
+def summary_of(results: Results, sentence: str) -> Summary:
+    """Returns the summary of a receipt; that of one without proofs is its sentence."""
+    if not results.statements:
+        return Summary(element("span", prose(sentence)), element("div"))
+    return summarize(results.statements, results.records, names_of(results.records))
+
+
+def summarize(statements: Sequence[Statement], records: Records, names: Mapping[str, str]) -> Summary:
+    """Returns the summary of statements, in the order of their steps."""
+    parts = [part for each in statements for part in each.parts]
+    profile = {"null-count", "min-max"} <= {part.kind for part in parts}
+    drawn = [part for part in parts if _is_drawn(part, names) or (profile and part.kind == "unique")]
+    others = [part for part in parts if not any(part is each for each in drawn)]
+    sentences = [prose(sentence_with_notes(part, records, names)) for part in others]
+    if len(parts) == 1 and others:
+        return Summary(element("span", sentences), element("div"))
+    listing = element("ul", (element("li", each) for each in sentences)) if sentences else None
+    if not drawn:
+        return Summary(element("span", prose(_count_headline(parts, names))), element("div", listing))
+    results = Results(each for part in drawn for each in results_of(part, records, names))
+    notes = (sentence_with_notes(part, records, names).removeprefix(part.sentence(names)) for part in drawn)
+    body: Content = [
+        element("div", map(figure, results.tables), class_="zkp-figures" + " zkp-several" * (len(drawn) > 1)),
+        listing,
+        (element("p", prose(note.strip()), class_="zkp-quiet") for note in dict.fromkeys(notes) if note),
+    ]
+    headline = _figure_headline(drawn, results, profile)
+    return Summary(element("span", prose(headline[0].upper() + headline[1:])), element("div", body), False)
+
+
+def _is_drawn(part: Statement, names: Mapping[str, str]) -> bool:
+    if part.kind in _READ_AS_SENTENCES:
+        return len(part.sentence(names)) > _SHORT
+    return part.kind in READERS
+
+
+def _count_headline(parts: Sequence[Statement], names: Mapping[str, str]) -> str:
+    steps = [part for part in parts if part.made]
+    made = {each for step in steps for each in step.made}
+    used = dict.fromkeys(each for part in steps or parts for each in part.inputs)
+    sources = listed(name_of(names, each) for each in used if each not in made)
+    if not steps:
+        return f"{count_of(len(parts), 'fact')} about {sources}"
+    ends = listed(name_of(names, each) for step in steps for each in step.made if each not in used)
+    facts = f", with {count_of(len(parts) - len(steps), 'fact')}" if len(parts) > len(steps) else ""
+    return f"{ends} from {sources} in {count_of(len(steps), 'step')}{facts}"
+
+
+def _figure_headline(parts: Sequence[Statement], results: Results, profile: bool) -> str:
+    titles = [*dict.fromkeys(map(_title, parts))]
+    words = "profile" if profile else listed(titles) if len(titles) <= 3 else "statistics"
+    columns = [*dict.fromkeys(column for each in results for column in each.columns)]
+    by = [*getattr(parts[0], "by", ())] if len(parts) == 1 and parts[0].kind.startswith("group-") else []
+    if not columns and not by:
+        columns = [*dict.fromkeys(name for each in results for name, _ in each.group)]
+    if columns := [each for each in columns if each not in by]:
+        words += (
+            f" of {listed(map(quoted, columns)) if len(columns) <= 3 else count_of(len(columns), 'column')}"
+        )
+    if len(parts) == 1 and (condition := next(iter(results)).condition):
+        words += f" {'for' if columns else 'with'} {condition}"
+    if by:
+        words += f" by {listed(map(quoted, by))}"
+    tables = {each.dataset: each.table for each in results}
+    return f"{words} in {listed(name_of(tables, each) for each in tables)}"
+
+
+def _title(part: Statement) -> str:
+    if part.kind == "variance":
+        return str(vars(part)["measure"])
+    return _TITLES.get(part.kind, part.kind.replace("-", " "))
