@@ -14,7 +14,7 @@ from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.plan import operators
 from zkp_nb.plan.expressions import Unsupported
-from zkp_nb.statements.plans.lowering import top_sort
+from zkp_nb.plan.positions import top_sort
 from zkp_nb.statements.plans.statement import PlanStatement
 from zkp_nb.statements.statement import count_of, listed, name_of, names_of, parse, quoted
 

@@ -40,7 +40,9 @@ class Forger(Circuit):
         self.proving = False  # The prover's own checks would stop at the first lie.
         self._lies, self._allocated = dict(lies), Counter()
         builder = Builder(records_of(*named))
-        sources = {name: builder.table(each.dataset_id) for name, each in self.inputs.items()}
+        sources = {
+            name: builder.table(each.dataset_id, may_be_empty=True) for name, each in self.inputs.items()
+        }
         self.ordered_by = lowering.Lowering(self, plan, sources, self.output.source).run()
         assert not self._lies, f"The circuit has only these columns: {self._allocated}"
 

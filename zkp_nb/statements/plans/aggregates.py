@@ -22,9 +22,8 @@ def aggregate(
     relation: Relation, keys: Sequence[Value], measures: Sequence[Measure]
 ) -> tuple[Groups, dict[str, Value]]:
     """The groups, and the value of each measure on their representatives."""
-    groups = Groups(relation.rows, key_of(keys, nulls=True) if keys else None)
+    groups = Groups.of(relation.rows, key_of(keys, nulls=True) if keys else None)
     found = {each.name: _measure(relation, groups, keys, each) for each in measures}
-    groups.close()
     return groups, found
 
 
@@ -40,7 +39,6 @@ def _measure(relation: Relation, groups: Groups, keys: Sequence[Value], measure:
     counted = value.present
     if measure.distinct and function not in ("min", "max"):
         distinct = Groups(relation.rows.where(counted), key_of([*keys, value], nulls=True))
-        distinct.close()
         counted = distinct.heads.live
     count = groups.size if counted == ONE else groups.total(counted)
     if function == "count":

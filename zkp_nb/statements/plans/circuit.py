@@ -6,17 +6,17 @@ verifier never calls.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from functools import cached_property
+from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
+from functools import cached_property, partial
 from hashlib import sha256
-from typing import Final
+from typing import Any, Final, TypeVar, cast
 
 import numpy as np
 
 from zkp_nb.errors import StatementError
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.constraints import Balance, Constraint, Side, Zero, cells_of
+from zkp_nb.statements.plans.constraints import Balance, Constraint, Copy, Side, Zero, cells_of
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.terms import ONE, Term, Wire, evaluate, lift
 from zkp_nb.table import Column, ColumnType, Table
@@ -28,6 +28,8 @@ MAX_CONSTRAINTS: Final = 1000
 """More do not fit one entry. The limit also bounds the work that a forged statement causes."""
 
 _FIELD: Final = ColumnType.decimal(0, 128)
+
+T = TypeVar("T")
 
 
 class TooNarrow(StatementError):
@@ -65,6 +67,30 @@ class Circuit:
         self._given, self._tables = choices, tables or {}
         self._cells: dict[Wire, Integers] = {}
         self._spaces: dict[int, Space] = {}
+        self._made: dict[Hashable, Any] = {}
+        self._deferred: list[Callable[[], None]] = []
+
+    def once(self, key: Hashable, make: Callable[[], T]) -> T:
+        """A gadget that is built only the first time that its key is asked for."""
+        if key not in self._made:
+            self._made[key] = make()
+        return cast("T", self._made[key])
+
+    def defer(self, action: Callable[[], None]) -> None:
+        """Runs an action at the end, when all that one constraint can prove together is known."""
+        self._deferred.append(action)
+
+    def finish(self, committed: Collection[int]) -> None:
+        """Adds the deferred constraints. `committed` has the row counts of the inputs and the output."""
+        while self._deferred:
+            self._deferred.pop(0)()
+        # A constraint is stated on the rows of some table, and a statement needs a constraint that reads one.
+        parts = [
+            it for each in self.constraints for it in (each.tallied if isinstance(each, Balance) else [each])
+        ]
+        lacking = {each.rows for each in parts}.difference(committed, self.witness_types)
+        for rows in sorted(lacking) if parts else [1]:
+            self.space(rows).bit(partial(np.zeros, rows, np.bool_))
 
     def space(self, rows: int) -> Space:
         """The columns with that many rows."""
@@ -85,14 +111,14 @@ class Circuit:
         if len(self.constraints) > MAX_CONSTRAINTS:
             raise Unsupported("The plan is too large for one receipt.", todo="Prove it in several steps.")
 
-    def balance(self, left: Sequence[Side], right: Sequence[Side]) -> None:
+    def balance(self, left: Sequence[Side], right: Sequence[Side], copies: tuple[Copy, ...] = ()) -> None:
         """Adds a `Balance`, after making the terms of its sides linear."""
 
         def flat(side: Side) -> Side:
             key, amounts = (tuple(each.flat() for each in terms) for terms in (side.key, side.amounts))
             return Side(side.rows, side.weight.flat(), key, amounts)
 
-        self.add(Balance(tuple(map(flat, left)), tuple(map(flat, right))))
+        self.add(Balance(tuple(map(flat, left)), tuple(map(flat, right)), copies))
 
     def allocate(self, rows: int, type_: ColumnType, cells: Callable[[], Integers]) -> Wire:
         """A new column of the witness table with that many rows."""

@@ -12,18 +12,28 @@ from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.terms import ONE, Form, Term, Wire, evaluate
 from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.expr import Expr
+from zkp_nb.statements.programs.expr import Entry, Expr
 from zkp_nb.statements.programs.sources import Cell, Source
 from zkp_nb.table import Table
 
 
+class Copy(NamedTuple):
+    """Two committed columns between which a constraint only moves cells, so it does not rely on their type."""
+
+    dataset: str
+    column: int
+    target: str
+    target_column: int
+
+
 @dataclass(frozen=True)
 class Zero:
-    """`weight * term` is 0 on every row, for each of the terms."""
+    """`weight * term` is 0 on every row, for each of the terms. Several terms are linear, and folded into one."""
 
     rows: int
     weight: Term
     terms: tuple[Term, ...]
+    copies: tuple[Copy, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -54,6 +64,11 @@ class Side(NamedTuple):
     key: tuple[Term, ...]
     amounts: tuple[Term, ...] = (ONE,)
 
+    @property
+    def is_public(self) -> bool:
+        """Whether it reads no column."""
+        return all(each.constant is not None for each in (self.weight, *self.key, *self.amounts))
+
 
 @dataclass(frozen=True)
 class Balance:
@@ -61,6 +76,13 @@ class Balance:
 
     left: tuple[Side, ...]
     right: tuple[Side, ...]
+    copies: tuple[Copy, ...] = ()
+
+    @property
+    def tallied(self) -> list[Side]:
+        """The sides that a program sums. The verifier sums the others, which are public."""
+        sides = [*self.left, *self.right]
+        return [each for each in sides if not each.is_public] or sides
 
 
 Constraint: TypeAlias = Zero | Nonnegative | IsZero | Balance
@@ -90,15 +112,27 @@ class Compiler:
 
     def add(self, constraint: Constraint) -> None:
         """Adds one."""
+        copies, table = (
+            constraint.copies if isinstance(constraint, Zero | Balance) else (),
+            self._builder.table,
+        )
+        with self._builder.copying(
+            [table(each.dataset).columns[each.column] for each in copies],
+            [table(each.target).columns[each.target_column] for each in copies],
+        ):
+            self._add(constraint)
+
+    def _add(self, constraint: Constraint) -> None:
         if isinstance(constraint, Balance):
             self._balance(constraint)
             return
         builder, rows = self._builder, constraint.rows
         source, weight = self._source(rows), self._term(constraint.weight)
         match constraint:
+            case Zero(terms=(term,)):
+                builder.require(source, weight * self._term(term))
             case Zero(terms=terms):
-                for term in terms:
-                    builder.require(source, weight * self._term(term))
+                builder.require(source, weight * self._folded(terms, builder.challenge("plan/delta")))
             case Nonnegative(term=term, width=width):
                 builder.certified(weight, lambda: self._values(constraint.weight, rows))
                 expr = self._term(term)
@@ -116,12 +150,18 @@ class Compiler:
                 builder.require(source, weight * (expr * inverse + bit - 1))
 
     def _balance(self, balance: Balance) -> None:
-        family = self._builder.family()
+        family, tallied, entries = self._builder.family(), {*balance.tallied}, list[Entry]()
         for sides, left in ((balance.left, True), (balance.right, False)):
             for side in sides:
+                if side not in tallied:
+                    factor = side.rows * side.weight.linear[1] * (-1 if left else 1)
+                    amounts = tuple(factor * each.linear[1] for each in side.amounts)
+                    entries.append((amounts, tuple(each.linear[1] for each in side.key)))
+                    continue
                 key = self._folded(side.key, family.alpha)
                 amount = self._folded(side.amounts, self._builder.challenge("plan/delta"))
                 family.tally(self._source(side.rows), key, self._term(side.weight) * amount, left=left)
+        family.listed(entries, self._builder.challenge("plan/delta"))
 
     def _source(self, rows: int) -> Source:
         return self._builder.table(self._tables[rows])

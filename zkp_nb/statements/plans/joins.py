@@ -71,7 +71,6 @@ class Equijoin:
     def counted(self) -> tuple[Rows, Term]:
         """The left rows that have partners, and how many."""
         groups = Groups(self.build, self.build_key, self.probe_key)
-        groups.close()
         hit, (count,) = match(self.probe, self.probe_key, groups.chain, [groups.size])
         return self.probe.where(hit), count
 
@@ -141,7 +140,7 @@ def inner_join(inputs: Sequence[Relation], conditions: Sequence[Expr], needed: C
     relations = []
     for each in inputs:
         each, conditions = _filtered(each, conditions)
-        relations.append(each)
+        relations.append(Relation(each.rows, each.columns))  # Equal inputs must be two objects.
     while len(relations) > 1:
         join, unique = _next_join(relations, conditions)
         wanted = {*needed, *columns_of(*join.rest)}
@@ -190,7 +189,6 @@ def outer_join(
         pairs, number = join.pairs(wanted)
         pairs, own = _filtered(pairs, join.rest)[0], Key.of([left.rows.space.index])
         groups = Groups(pairs.rows, Key.of([number]), own)
-        groups.close()
         hit = match(left.rows, own, groups.chain, [])[0]
         if how == "left":
             return _with_unmatched(pairs, left.where(1 - hit), needed)

@@ -9,9 +9,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from zkp_nb.errors import StatementError
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.circuit import Space
+from zkp_nb.statements.plans.circuit import Circuit, Space
+from zkp_nb.statements.plans.constraints import Side
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
@@ -73,6 +73,22 @@ def copied(terms: Sequence[Term], source: Space, target: Space, places: Callable
         for term in dict.fromkeys(terms)
     }
     return [made[term].within(term.low, term.high) for term in terms]
+
+
+def constants(circuit: Circuit, table: Sequence[Sequence[int]]) -> tuple[Rows, list[Term]]:
+    """A public table of at least one row, as witness columns for `look_up`. The prover keeps its order of rows."""
+    listed = tuple(map(tuple, table))
+
+    def make() -> tuple[Rows, list[Term]]:
+        rows = Rows(circuit.space(len(listed)))
+        columns = [
+            rows.space.wire(min(cells), max(cells), partial(np.array, cells, object))
+            for cells in zip(*listed, strict=True)
+        ]
+        circuit.balance([rows.side(columns)], [Side(1, ONE, tuple(map(lift, each))) for each in listed])
+        return rows, columns
+
+    return circuit.once(("constants", listed), make)
 
 
 def uses(places: Callable[[], Places], source: Space) -> Term:
@@ -139,6 +155,7 @@ def chain(rows: Rows, key: Key, probe: Key | None = None) -> Chain:
     first = [unit.space.wire(*bound, partial(smallest, at)) for at, bound in enumerate(bounds)]
     rows.circuit.balance([rows.side(key.order), unit.side(ends)], [rows.side(after), unit.side(first)])
     rows.ordered([next_ - own for next_, own in zip(after, key.order, strict=True)], strict=True)
+    rows.note_key(key.order)
     return Chain(rows, key, after, first, [lift(least), *zeros])
 
 
@@ -197,13 +214,19 @@ class Groups:
         self.rows, self.key = rows, key
         self.places = cache(self._places)
         self._totals: dict[Term, Term] = {}
-        self._closed = False
+        self._proven = 0
         if key is None:
             self.heads = Rows(rows.circuit.space(1))
         else:
             self.heads = rows.subset(lambda: self.places() == np.arange(rows.count))
             self.chain = chain(self.heads, key, probe)
         self.size = self.total(ONE).within(int(key is not None), rows.count)
+        rows.circuit.defer(self.close)
+
+    @classmethod
+    def of(cls, rows: Rows, key: Key | None) -> Groups:
+        """The groups, shared with every other operator that has the same rows and key."""
+        return rows.circuit.once(("groups", rows.count, rows.live, key), lambda: cls(rows, key))
 
     def _places(self) -> Places:
         """The representative of each row, or -1."""
@@ -214,9 +237,7 @@ class Groups:
         return np.where(ranks < 0, -1, first[group])
 
     def total(self, term: Term) -> Term:
-        """The sum of a term over each group. It is proven by `close`."""
-        if self._closed:
-            raise StatementError("A sum was asked of groups that are closed.")
+        """The sum of a term over each group."""
         term, count = term.flat(), self.rows.count
         if term not in self._totals:
             self._totals[term] = self.heads.space.wire(
@@ -230,8 +251,9 @@ class Groups:
         return look_up(self.rows, key, self.heads, key, terms, self.places)
 
     def close(self) -> None:
-        """Proves all sums."""
-        key, self._closed = self.key.parts if self.key else (ZERO,), True
-        self.rows.circuit.balance(
-            [self.rows.side(key, [*self._totals])], [self.heads.side(key, [*self._totals.values()])]
-        )
+        """Proves the sums that are not proven yet, with one balance. The circuit calls it at the end."""
+        key, terms = self.key.parts if self.key else (ZERO,), [*self._totals][self._proven :]
+        self._proven = len(self._totals)
+        if terms:
+            totals = [self._totals[each] for each in terms]
+            self.rows.circuit.balance([self.rows.side(key, terms)], [self.heads.side(key, totals)])

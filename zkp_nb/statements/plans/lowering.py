@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
 from functools import reduce
 from typing import Final
 
@@ -10,32 +11,26 @@ import numpy as np
 
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Column, Expr, Opaque, Unsupported, columns_of, conjuncts
-from zkp_nb.plan.operators import Plan, names_of
-from zkp_nb.statements.plans import integers
+from zkp_nb.plan.operators import Plan, expressions_of, inputs_of, names_of
+from zkp_nb.plan.positions import top_sort
 from zkp_nb.statements.plans.aggregates import aggregate
 from zkp_nb.statements.plans.circuit import Circuit
+from zkp_nb.statements.plans.guide import Guide
 from zkp_nb.statements.plans.joins import inner_join, outer_join
-from zkp_nb.statements.plans.ordering import limited, sort_values
+from zkp_nb.statements.plans.ordering import Order, sliced
 from zkp_nb.statements.plans.output import require_output
+from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.relation import Relation, union
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.terms import ONE
-from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of, unified
-from zkp_nb.statements.programs.compare import Mask
-from zkp_nb.statements.programs.sources import Source
+from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of
+from zkp_nb.statements.programs.sources import Source, SourceColumn
 
 MAX_JOINED: Final = 16
 """Tables in one inner join. Choosing their order takes cubic time."""
 
 
-def top_sort(plan: Plan) -> op.Sort | None:
-    """The sort that orders the output."""
-    plan = plan.input if isinstance(plan, op.Project) else plan
-    return plan if isinstance(plan, op.Sort) else None
-
-
 class Lowering:
-    """One plan.
+    """One plan. Equal parts of it are lowered once.
 
     Args:
         sources: the tables that it scans, by their names in it.
@@ -44,109 +39,157 @@ class Lowering:
     def __init__(self, circuit: Circuit, plan: Plan, sources: Mapping[str, Source], output: Source) -> None:
         self._circuit, self._plan, self._sources, self._output = circuit, plan, sources, output
         self._schemas = {name: source.names for name, source in sources.items()}
+        self._needed: dict[Plan, set[str]] = {}
+        self._shown: dict[Plan, dict[str, SourceColumn]] = {}
+        self._readers: Counter[Plan] = Counter()
+        self._lowered: dict[Plan, Relation] = {}
+        self._scanned: list[tuple[Value, SourceColumn]] = []
 
     def run(self) -> int:
         """Adds all constraints, and returns by how many of the top sort's keys the output is proven to be ordered."""
         plan, sort = self._plan, top_sort(self._plan)
-        names = names_of(plan, self._schemas)
-        exprs: list[Expr] = [Column(name=name) for name in names]
+        exprs: list[Expr] = [Column(name=name) for name in names_of(plan, self._schemas)]
         if isinstance(plan, op.Project):
             exprs, plan = [each.expr for each in plan.columns], plan.input
         keys = sort.keys if sort else ()
-        self._shown = dict(zip(exprs, self._output.columns, strict=False))
-        relation = self._lower(plan, columns_of(*exprs, *(each.expr for each in keys)))
-        order = sort_values(relation, keys)
+        outputs = zip(exprs, self._output.columns, strict=False)
+        shown = {expr.name: column for expr, column in outputs if isinstance(expr, Column)}
+        self._require(plan, columns_of(*exprs, *(each.expr for each in keys)), shown)
+        relation = self._lower(plan)
+        order = Order.by(relation, keys)
         values = [None if isinstance(each, Opaque) else relation.value(each) for each in exprs]
-        require_output(relation.rows, values, order, self._output)
-        return len(order) // 2
+        copies = self._copies(values)
+        computed = [None if at in copies else value for at, value in enumerate(values)]
+        require_output(Placement(relation.rows, order, [*copies.values()]), computed, self._output)
+        self._circuit.finish({each.extent.rows for each in (*self._sources.values(), self._output)})
+        return order.keys
 
-    def _lower(self, plan: Plan, needed: Collection[str]) -> Relation:
-        """A relation with at least those of the needed columns that the plan has, and no column that it lacks."""
-        if getattr(plan, "position", None) in needed or getattr(plan, "offset", 0):
-            raise Unsupported("Row numbers are not supported.")
+    def _copies(self, values: Sequence[Value | None]) -> dict[int, tuple[SourceColumn, SourceColumn]]:
+        """The output columns that are input columns of the same type."""
+        scanned = {id(value): column for value, column in self._scanned}
+        return {
+            shown.number: (own, shown)
+            for value, shown in zip(values, self._output.columns, strict=False)
+            if (own := scanned.get(id(value))) and own.type == shown.type
+        }
+
+    def _require(self, plan: Plan, names: Collection[str], shown: Mapping[str, SourceColumn]) -> None:
+        """Notes which columns of an operator and of its inputs are read, and which of them reach the output."""
+        own, is_new = names_of(plan, self._schemas), plan not in self._needed
+        needed = self._needed.setdefault(plan, set())
+        shown = self._shown[plan] = {**shown, **self._shown.get(plan, {})}
+        if not is_new and needed.issuperset({*names}.intersection(own)):
+            return
+        needed.update({*names}.intersection(own))
+        self._readers.update(inputs_of(plan) if is_new else ())
+        match plan:
+            case op.Project():
+                wanted = columns_of(*(each.expr for each in plan.columns if each.name in needed))
+                shown = _renamed(plan.columns, shown)
+            case op.Aggregate():
+                read = (expr for each in plan.measures if each.name in needed for expr in each.exprs)
+                wanted, shown = (
+                    columns_of(*(each.expr for each in plan.keys), *read),
+                    _renamed(plan.keys, shown),
+                )
+            case op.Window():
+                read = (expr for each in plan.measures if each.name in needed for expr in each.exprs)
+                wanted = needed | columns_of(*plan.partition, *read)
+            case op.Union():
+                for each in plan.inputs:
+                    its = dict(zip(own, names_of(each, self._schemas), strict=True))
+                    theirs = {its[name]: column for name, column in shown.items() if name in its}
+                    self._require(each, {its[name] for name in needed}, theirs)
+                return
+            case op.Sort(limit=None, offset=0):
+                wanted = needed
+            case _:
+                wanted = needed | columns_of(*expressions_of(plan))
+        for each in inputs_of(plan):
+            self._require(each, wanted, shown)
+
+    def _lower(self, plan: Plan) -> Relation:
+        """A relation with at least the needed columns of the plan, and no column that it lacks."""
+        if plan not in self._lowered:
+            self._lowered[plan] = self._relation(plan, self._needed[plan])
+        return self._lowered[plan]
+
+    def _relation(self, plan: Plan, needed: Collection[str]) -> Relation:
         match plan:
             case op.Scan():
-                source = self._sources[plan.table]
-                space = self._circuit.space(source.extent.rows)
-                columns = {it.name: of_column(it, space) for it in source.columns if it.name in needed}
-                return Relation(Rows(space), columns)
+                return self._scan(plan, needed)
             case op.Project():
-                named = [each for each in plan.columns if each.name in needed]
-                relation = self._lower(plan.input, columns_of(*(each.expr for each in named)))
-                return Relation(relation.rows, {each.name: relation.value(each.expr) for each in named})
+                relation = self._lower(plan.input)
+                named = {each.name: relation.value(each.expr) for each in plan.columns if each.name in needed}
+                return Relation(relation.rows, named)
             case op.Filter() | op.Join(how="inner"):
-                inputs, conditions = _flattened(plan)
+                inputs, conditions = self._flattened(plan)
                 if len(inputs) > MAX_JOINED:
                     raise Unsupported(f"A join may have at most {MAX_JOINED} tables.")
-                wanted = {*needed, *columns_of(*conditions)}
-                return inner_join([self._lower(each, wanted) for each in inputs], conditions, needed)
+                return inner_join([*map(self._lower, inputs)], conditions, needed)
             case op.Join():
-                kept = {*needed}.intersection(names_of(plan, self._schemas))
-                left, right = (
-                    self._lower(each, kept | columns_of(plan.on)) for each in (plan.left, plan.right)
-                )
-                return outer_join(plan.how, left, right, conjuncts(plan.on), kept)
+                left, right = map(self._lower, inputs_of(plan))
+                return outer_join(plan.how, left, right, conjuncts(plan.on), needed)
             case op.Aggregate() | op.Window():
                 return self._aggregated(plan, needed)
             case op.Union():
                 names = names_of(plan, self._schemas)
-                return reduce(union, [self._renamed(each, names, needed) for each in plan.inputs])
+                return reduce(union, [self._as_named(each, names, needed) for each in plan.inputs])
             case op.Sort():
-                keys = [each.expr for each in plan.keys] if plan.limit else []
-                sorted_ = self._lower(plan.input, {*needed, *columns_of(*keys)})
-                if plan.limit is None:
-                    return sorted_
-                return limited(sorted_, plan.keys, plan.limit, lambda: self._in_output(sorted_))
+                relation = self._lower(plan.input)
+                if plan.limit is None and not plan.offset:
+                    return relation
+                guide = Guide(relation.rows, relation.columns, self._shown[plan])
+                return sliced(relation, plan.keys, plan.offset, plan.limit, guide.is_shown)
+
+    def _scan(self, plan: op.Scan, needed: Collection[str]) -> Relation:
+        source = self._sources[plan.table]
+        space = self._circuit.space(max(source.extent.rows, 1))
+        columns = {each.name: of_column(each, space) for each in source.columns if each.name in needed}
+        if plan.position is not None:
+            columns[plan.position] = Value("number", space.index)
+        if source.extent.rows:
+            self._scanned += [(columns[each.name], each) for each in source.columns if each.name in needed]
+            return Relation(Rows(space), columns)
+        # An empty table is one dead row, whose cells are a witness column of zeros.
+        dead = space.bit(lambda: np.zeros(1, np.bool_), proven=False)
+        Rows(space).zero(dead)
+        for name, value in columns.items():
+            terms = (it if it.constant is not None else dead.within(it.low, it.high) for it in value.terms)
+            columns[name] = value.of_terms(terms)
+        return Relation(Rows(space, dead), columns)
 
     def _aggregated(self, plan: op.Aggregate | op.Window, needed: Collection[str]) -> Relation:
         measures = [each for each in plan.measures if each.name in needed]
-        is_window = isinstance(plan, op.Window)
+        relation = self._lower(plan.input)
+        if isinstance(plan, op.Window) and not measures:
+            return relation
         exprs = plan.partition if isinstance(plan, op.Window) else [each.expr for each in plan.keys]
-        wanted = columns_of(*exprs, *(each.arg for each in measures))
-        relation = self._lower(plan.input, wanted.union(needed) if is_window else wanted)
         keys = [*map(relation.value, exprs)]
         groups, found = aggregate(relation, keys, measures)
         if isinstance(plan, op.Window):
             return Relation(relation.rows, relation.columns | rebuilt(found, groups.spread(terms_of(found))))
         return Relation(groups.heads, {it.name: key for it, key in zip(plan.keys, keys, strict=True)} | found)
 
-    def _renamed(self, plan: Plan, names: tuple[str, ...], needed: Collection[str]) -> Relation:
-        own = {
-            name: its
-            for name, its in zip(names, names_of(plan, self._schemas), strict=True)
-            if name in needed
-        }
-        relation = self._lower(plan, {*own.values()})
-        return Relation(relation.rows, {name: relation.columns[its] for name, its in own.items()})
+    def _as_named(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
+        relation, pairs = self._lower(plan), zip(names, names_of(plan, self._schemas), strict=True)
+        return Relation(relation.rows, {name: relation.columns[its] for name, its in pairs if name in needed})
 
-    def _in_output(self, relation: Relation) -> Mask:
-        """Rows that look like those of the output, each as often as there. It only guides the prover among ties."""
-        rows, count = relation.rows, self._output.extent.rows
-        space, parts = self._circuit.space(count), [np.append(rows.mask, np.ones(count, np.bool_))]
-        for expr, column in self._shown.items() if count else ():
-            value: Value | None = relation.columns.get(expr.name) if isinstance(expr, Column) else None
-            shown = of_column(column, space)
-            if value and value.kind == shown.kind and value.divisor == ONE and not column.type.rounded:
-                value, shown = unified(value, shown)
-                null = rows.values(value.null)
-                parts.append(np.append(null, space.values(shown.null)))
-                parts.append(
-                    np.append(np.where(null, 0, rows.values(value.number)), space.values(shown.number))
-                )
-        ranks = integers.ranks(parts, rows.count + count)
-        own, wanted = ranks[: rows.count], np.bincount(ranks[rows.count :], minlength=len(ranks))
-        order = np.argsort(own, kind="stable")
-        found = np.empty(rows.count, np.bool_)
-        found[order] = np.arange(rows.count) - np.searchsorted(own[order], own[order]) < wanted[own[order]]
-        return found
+    def _flattened(self, plan: op.Filter | op.Join) -> tuple[list[Plan], list[Expr]]:
+        """Nested filters and inner joins as their other inputs, and all of their conditions."""
+        inputs, conditions = list[Plan](), list[Expr]()
+        for each in inputs_of(plan):
+            is_inner = isinstance(each, op.Filter) or (isinstance(each, op.Join) and each.how == "inner")
+            if isinstance(each, op.Filter | op.Join) and is_inner and self._readers[each] == 1:
+                more, own = self._flattened(each)
+                inputs, conditions = inputs + more, conditions + own
+            else:
+                inputs.append(each)
+        return inputs, conditions + conjuncts(*expressions_of(plan))
 
 
-def _flattened(plan: Plan) -> tuple[list[Plan], list[Expr]]:
-    """Nested filters and inner joins as their other inputs, and all of their conditions."""
-    if isinstance(plan, op.Filter):
-        inputs, conditions = _flattened(plan.input)
-        return inputs, [*conditions, *conjuncts(plan.predicate)]
-    if isinstance(plan, op.Join) and plan.how == "inner":
-        (left, ours), (right, theirs) = _flattened(plan.left), _flattened(plan.right)
-        return [*left, *right], [*ours, *theirs, *conjuncts(plan.on)]
-    return [plan], []
+def _renamed(columns: Sequence[op.Named], shown: Mapping[str, SourceColumn]) -> dict[str, SourceColumn]:
+    """The output columns, by the names that they have before a projection."""
+    return {
+        it.expr.name: shown[it.name] for it in columns if isinstance(it.expr, Column) and it.name in shown
+    }

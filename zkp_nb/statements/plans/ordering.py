@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from fractions import Fraction
 from functools import cache
 
@@ -21,59 +21,121 @@ from zkp_nb.statements.plans.values import Value, rebuilt, terms_of
 from zkp_nb.statements.programs.compare import Mask
 
 
-def sort_values(relation: Relation, keys: Sequence[SortKey]) -> dict[int, Value]:
-    """Values that ascend as the rows do, for the keys before the first one that is hashed."""
-    found: list[Value] = []
-    for key in keys:
-        value = relation.value(key.expr)
-        if value.tail:
-            break
-        value = value.cleaned()
-        found.append(Value("number", -value.null if key.nulls_first else value.null))
-        found.append(replace(value, number=-value.number if key.descending else value.number, null=ZERO))
-    return dict(enumerate(found))
+def ascending(rows: Rows, value: Value) -> list[Value] | None:
+    """Numbers without nulls whose lexicographic order is that of the value; None if its order cannot be proven.
+
+    Where the value is null they must be the same on every row.
+    """
+    if value.tail:
+        return None
+    value = value.cleaned()
+    return [Value("number", value.number, divisor=value.divisor)]
 
 
-def sort_ranks(rows: Rows, values: dict[int, Value]) -> Places:
-    """The rank of each row in that order, for the prover."""
+@dataclass(frozen=True)
+class Order:
+    """Numbers that ascend lexicographically as the rows do.
 
-    def exact(value: Value) -> Integers:
-        numbers = rows.values(value.number)
-        if value.divisor == ONE:
-            return numbers
-        pairs = zip(numbers.tolist(), np.maximum(rows.values(value.divisor), 1).tolist(), strict=True)
-        fractions = [Fraction(*pair) if pair[0] else 0 for pair in pairs]
-        places = {each: at for at, each in enumerate(sorted({*fractions}))}
-        return np.array([places[each] for each in fractions])
+    Attributes:
+        keys: how many sort keys they stand for: those before the first one whose order cannot be proven.
+    """
 
-    return integers.ranks([*map(exact, values.values())], rows.count)
+    values: tuple[Value, ...]
+    keys: int
+
+    @classmethod
+    def by(cls, relation: Relation, keys: Sequence[SortKey]) -> Order:
+        """The order by these keys."""
+        rows, found = relation.rows, list[Value]()
+        for at, key in enumerate(keys):
+            value = relation.value(key.expr)
+            numbers = ascending(rows, value)
+            if numbers is None:
+                return cls(tuple(found), at)
+            null = Value("number", -value.null if key.nulls_first else value.null)
+            for each in (null, *(replace(it, number=-it.number) if key.descending else it for it in numbers)):
+                if each.number.constant is None or each.divisor.constant is None:
+                    found.append(each)
+            if rows.is_key([each.number for each in found if each.divisor == ONE]):
+                break
+        return cls(tuple(found), len(keys))
+
+    def reversed(self) -> Order:
+        """The opposite order."""
+        return Order(tuple(replace(each, number=-each.number) for each in self.values), self.keys)
+
+    def is_position(self, rows: Rows) -> bool:
+        """Whether it is the order in which the rows lie in their space."""
+        if not self.values or self.values[0].divisor != ONE:
+            return False
+        number = self.values[0].number
+        return number - number.linear[1] == rows.space.index
+
+    def terms(self) -> list[Term]:
+        """The linear terms that make it up."""
+        return terms_of(dict(enumerate(self.values)))
+
+    def of_terms(self, terms: Sequence[Term]) -> Order:
+        """The same order, from copies of its terms."""
+        return Order(tuple(rebuilt(dict(enumerate(self.values)), terms).values()), self.keys)
+
+    def minus(self, rows: Rows, other: Order) -> list[Term]:
+        """Terms with the signs of the differences from the values of another row."""
+        return [difference(rows, *pair) for pair in zip(self.values, other.values, strict=True)]
+
+    def ranks(self, rows: Rows) -> Places:
+        """The rank of each row, for the prover."""
+
+        def exact(value: Value) -> Integers:
+            numbers = rows.values(value.number)
+            if value.divisor == ONE:
+                return numbers
+            pairs = zip(numbers.tolist(), np.maximum(rows.values(value.divisor), 1).tolist(), strict=True)
+            fractions = [Fraction(*pair) if pair[0] else 0 for pair in pairs]
+            places = {each: at for at, each in enumerate(sorted({*fractions}))}
+            return np.array([places[each] for each in fractions])
+
+        return integers.ranks([*map(exact, self.values)], rows.count)
 
 
-def _differences(rows: Rows, later: dict[int, Value], earlier: dict[int, Value]) -> list[Term]:
-    return [difference(rows, later[at], value) for at, value in earlier.items()]
-
-
-def limited(
-    relation: Relation, keys: Sequence[SortKey], limit: int, preferred: Callable[[], Mask]
+def sliced(
+    relation: Relation, keys: Sequence[SortKey], offset: int, limit: int | None, shown: Callable[[], Mask]
 ) -> Relation:
+    """At most `limit` rows after the first `offset`.
+
+    Args:
+        shown: the rows that the prover keeps among ties.
+    """
+    rows, order = relation.rows, Order.by(relation, keys)
+    end = rows.count if limit is None else min(offset + limit, rows.count)
+    if offset >= rows.count:
+        return relation.where(ZERO)
+    if rows.live == ONE and order.is_position(rows):
+        return relation.where((rows.space.first(end) - rows.space.first(offset)).within(0, 1))
+    is_partial = order.keys < len(keys)
+    if end < rows.count:
+        rows = _first(rows, order, end, shown, strict=is_partial)
+    if offset:
+        rows = rows.where(1 - _first(rows, order, offset, lambda: ~shown(), strict=is_partial).live)
+    return Relation(rows, relation.columns)
+
+
+def _first(rows: Rows, order: Order, limit: int, preferred: Callable[[], Mask], *, strict: bool) -> Rows:
     """The first rows: none of them comes after a pivot row, and no other row comes before it.
 
     Args:
-        preferred: the rows that the prover takes first among ties.
+        strict: a later key has no provable order, so this order alone must decide which rows are taken.
     """
-    rows, values = relation.rows, sort_values(relation, keys)
-    limit = min(limit, rows.count)
 
     @cache
     def first() -> Places:
-        order = np.lexsort((~preferred(), sort_ranks(rows, values)))
-        return order[rows.mask[order]][:limit]
+        places = np.lexsort((~preferred(), order.ranks(rows)))
+        return places[rows.mask[places]][:limit]
 
     taken = rows.subset(lambda: np.isin(np.arange(rows.count), first()))
     pivot = rows.subset(lambda: np.isin(np.arange(rows.count), first()[-1:]))
-    everything = Groups(rows, None)
+    everything = Groups.of(rows, None)
     count, pivots, unit = everything.total(taken.live), everything.total(pivot.live), everything.heads
-    everything.close()
     unit.zero(pivots * (pivots - 1))
     unit.nonnegative(limit - count)
     unit.zero((limit - count) * (everything.size - count))
@@ -81,18 +143,19 @@ def limited(
     def places() -> Places:
         return np.where(rows.mask, first()[-1] if len(first()) else -1, -1)
 
-    bound = rebuilt(values, look_up(rows, [ZERO], pivot, [ZERO], terms_of(values), places))
+    bound = order.of_terms(look_up(rows, [ZERO], pivot, [ZERO], order.terms(), places))
     sign = (2 * taken.live - 1).within(-1, 1)
-    tied = rows.ordered([sign * each for each in _differences(rows, bound, values)])
-    if len(values) < 2 * len(keys):
-        # A later key has no provable order, so the earlier ones alone must decide which rows are taken.
-        rows.zero(tied * (1 - taken.live))
-    return Relation(taken, relation.columns)
+    steps = [sign * each for each in bound.minus(rows, order)]
+    if strict:
+        rows.zero(rows.ordered(steps) * (1 - taken.live))
+    else:
+        rows.not_below(steps)
+    return taken
 
 
-def require_ascending(rows: Rows, values: dict[int, Value]) -> None:
+def require_ascending(rows: Rows, order: Order) -> None:
     """Requires that no row of a whole space comes after the next one."""
-    space, terms = rows.space, terms_of(values)
+    space, terms = rows.space, order.terms()
     if space.rows == 1 or all(each.constant is not None for each in terms):
         return
     before_last, after_first = rows.where(space.first(space.rows - 1)), rows.where(1 - space.first(1))
@@ -100,4 +163,4 @@ def require_ascending(rows: Rows, values: dict[int, Value]) -> None:
     rows.circuit.balance(
         [before_last.side([space.index + 1, *following])], [after_first.side([space.index, *terms])]
     )
-    before_last.ordered(_differences(before_last, rebuilt(values, following), values))
+    before_last.not_below(order.of_terms(following).minus(before_last, order))

@@ -13,30 +13,27 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.functions import difference
 from zkp_nb.statements.plans.integers import Integers, Places
-from zkp_nb.statements.plans.keys import copied
-from zkp_nb.statements.plans.ordering import require_ascending, sort_ranks
+from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, too_large
+from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, too_large
 from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of, unified
 from zkp_nb.statements.programs.sources import Source
 
 
-def require_output(
-    rows: Rows, columns: Sequence[Value | None], order: dict[int, Value], output: Source
-) -> None:
-    """Requires the live rows to be those of the output, in an order in which the values of `order` ascend.
+def require_output(placement: Placement, columns: Sequence[Value | None], output: Source) -> None:
+    """Requires the live rows to be those of the output, in the placement's order.
 
     A column of a rounded type may differ from the exact result by one unit of its last digit. Nothing is
     required of a column whose value is None.
     """
+    rows = placement.rows
     if len(columns) != len(output.columns):
         raise StatementFalse(f"The plan has {len(columns)} columns, and the table has {len(output.columns)}.")
     if not output.extent.rows:
         rows.zero(ONE)
         return
     target = Rows(rows.circuit.space(output.extent.rows))
-    ours: list[Term] = [ONE]
-    theirs: list[Term] = [ONE]
+    ours, theirs = placement.copied_terms(target)
     inexact: dict[int, Value] = {}
     shown: dict[int, tuple[Value, int]] = {}
     for value, column in zip(columns, output.columns, strict=True):
@@ -82,16 +79,11 @@ def require_output(
         near_given = [_nearest(target, value, step) for value, step in shown.values()]
         found = np.empty(len(live), np.int64)
         found[np.argsort(integers.ranks([given, *near_given], len(live)), kind="stable")] = live[
-            np.argsort(integers.ranks([own, *near, sort_ranks(rows, order)[live]], len(live)))
+            np.argsort(integers.ranks([own, *near, placement.order.ranks(rows)[live]], len(live)))
         ]
         return found
 
-    if rows.circuit.proving:
-        places()
-    inexact_terms = terms_of(inexact)
-    sent = [*inexact_terms, *terms_of(order)]
-    copies = copied(sent, rows.space, target.space, places)
-    rows.circuit.balance([rows.side([*ours, *sent])], [target.side([*theirs, *copies])])
+    copies = placement.tie(target, ours, theirs, terms_of(inexact), places)
     for at, value in rebuilt(inexact, copies).items():
         scaled, step = shown[at]
         excess = difference(target, scaled, value).flat()
@@ -100,7 +92,6 @@ def require_output(
                 target.nonnegative(value.divisor * step + side)
         else:
             target.zero(excess)
-    require_ascending(target, rebuilt(order, copies[len(inexact_terms) :]))
 
 
 def _nearest(rows: Rows, value: Value, step: int) -> Integers:

@@ -40,7 +40,11 @@ class Relation:
 
     def where(self, bit: Term) -> Relation:
         """The live rows on which the bit is 1."""
-        return self if bit == ONE else Relation(self.rows.where(bit), self.columns)
+        if bit == ONE:
+            return self
+        found = Relation(self.rows.where(bit), self.columns)
+        found._values.update(self._values)
+        return found
 
     def only(self, names: Collection[str]) -> dict[str, Value]:
         """Those of its columns that are named."""

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections import ChainMap
+from collections.abc import Callable, Collection, Hashable, Sequence
 from functools import partial
-from typing import Final
+from typing import Any, Final, cast
 
 import numpy as np
 
@@ -31,14 +32,26 @@ class Rows:
         live: 1 on these rows, and 0 on all others.
     """
 
-    def __init__(self, space: Space, live: Term = ONE) -> None:
+    def __init__(self, space: Space, live: Term = ONE, parent: Rows | None = None) -> None:
         self.space, self.live = space, live.flat()
         self.circuit, self.count = space.circuit, space.rows
-        self._known: dict[tuple[str, Term], Term] = {}
+        # What is proven of some rows is proven of every subset.
+        own = self.circuit.once(("rows", self.count, self.live), dict[Hashable, Any])
+        self._known: ChainMap[Hashable, Any] = parent._known.new_child(own) if parent else ChainMap(own)
 
     def where(self, bit: Term) -> Rows:
         """The live rows on which the bit is 1."""
-        return self if bit == ONE else Rows(self.space, all_bits([self.live, bit]))
+        return self if bit == ONE else Rows(self.space, all_bits([self.live, bit]), self)
+
+    def note_key(self, terms: Collection[Term]) -> None:
+        """Records that constraints prove that no two live rows agree in all these terms."""
+        self._known["key", frozenset(terms)] = None
+
+    def is_key(self, terms: Collection[Term]) -> bool:
+        """Whether it is proven that no two live rows agree in all these terms."""
+        given = {*terms, *(-each for each in terms)}
+        keys = (each[1] for each in self._known if isinstance(each, tuple) and each[0] == "key")
+        return self.count == 1 or self.space.index in given or any(key <= given | {ZERO} for key in keys)
 
     def side(self, key: Sequence[Term], amounts: Sequence[Term] = (ONE,)) -> Side:
         """These rows as one side of a balance."""
@@ -92,7 +105,7 @@ class Rows:
             bit = self.space.bit(lambda: self.mask & (self.values(term) == 0), proven=False)
             self.circuit.add(IsZero(self.count, self.live, term, bit))
             self._known["zero", term] = bit
-        return self._known["zero", term]
+        return cast("Term", self._known["zero", term])
 
     def is_nonnegative(self, term: Term) -> Term:
         """The bit `term >= 0`."""
@@ -104,7 +117,7 @@ class Rows:
             size = max(term.high, -term.low - 1)
             self.nonnegative(((2 * bit - 1) * term.flat() + bit - 1).within(-size - 1, size))
             self._known["sign", term] = bit
-        return self._known["sign", term]
+        return cast("Term", self._known["sign", term])
 
     def times(self, a: Term, b: Term) -> Term:
         """The product. Factors whose intervals would make it too large are proven to be smaller."""
@@ -130,6 +143,8 @@ class Rows:
             return a, ZERO
         if a.constant is not None and b.constant is not None:
             return lift(a.constant // b.constant), lift(a.constant % b.constant)
+        if (asked := ("divide", a, b)) in self._known:
+            return cast("tuple[Term, Term]", self._known[asked])
         a, b = self._narrowed(a).flat(), self._narrowed(b).flat()
         least = max(b.low, 1)
         low, high = min(a.low // least, 0), max(a.high // least, 0)
@@ -141,7 +156,8 @@ class Rows:
         self.nonnegative(remainder.within(remainder.low, b.high - 1) if _fits(remainder) else remainder)
         remainder = remainder.within(0, 1 << b.high.bit_length() + _SLACK)
         self.nonnegative((b - 1 - remainder).within(-remainder.high, b.high - 1))
-        return quotient, remainder.within(0, b.high - 1)
+        found = self._known[asked] = quotient, remainder.within(0, b.high - 1)
+        return found
 
     def ordered(self, differences: Sequence[Term], *, strict: bool = False) -> Term:
         """Requires the first difference that is not 0 to be positive; returns the bit that all are 0.
@@ -178,11 +194,19 @@ class Rows:
             before = still
         return before
 
+    def not_below(self, differences: Sequence[Term]) -> None:
+        """Like `ordered`, for a caller that does not ask whether all are 0."""
+        steps = [each for each in differences if each != ZERO]
+        if len(steps) > 1:
+            self.ordered(steps)
+        elif steps:
+            self.nonnegative(steps[0])
+
     def subset(self, cells: Callable[[], Mask]) -> Rows:
         """Live rows that the prover picks."""
         bit = self.space.bit(cells, proven=False)
         self.circuit.add(Zero(self.count, ONE, (bit * (bit - self.live),)))
-        return Rows(self.space, bit)
+        return Rows(self.space, bit, self)
 
 
 def _fits(term: Term) -> bool:

@@ -9,13 +9,13 @@ from typing import Annotated, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
-from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.plan.operators import Plan, Sort, names_of, operators_of, tables_of
+from zkp_nb.plan.positions import top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.plans.circuit import WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.constraints import Compiler, Constraint
-from zkp_nb.statements.plans.lowering import Lowering, top_sort
+from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
@@ -104,7 +104,8 @@ class PlanStatement(Statement):
             StatementError: the plan does not fit the records, or the other fields do not fit the plan.
         """
         circuit, output = Circuit(self.width, self.choices), builder.table(self.outputs[0], may_be_empty=True)
-        sources = dict(zip(tables_of(self.plan), map(builder.table, self.inputs), strict=True))
+        inputs = (builder.table(each, may_be_empty=True) for each in self.inputs)
+        sources = dict(zip(tables_of(self.plan), inputs, strict=True))
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
         found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
         if found != (self.ordered_by, self.rounded, self.renamed, self.choices):
@@ -129,7 +130,7 @@ def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) 
         Unsupported: the plan cannot be proven for these types.
     """
     builder = Builder(records_of(*tables.values(), output))
-    sources = {name: builder.table(each.dataset_id) for name, each in tables.items()}
+    sources = {name: builder.table(each.dataset_id, may_be_empty=True) for name, each in tables.items()}
     data = {each.dataset_id: each.table for each in (*tables.values(), output)}
 
     def at(width: int) -> tuple[Circuit, int]:
@@ -147,10 +148,6 @@ def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) 
 def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
     """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`."""
     circuit, ordered_by = evaluated(plan, tables, output)
-    if not circuit.constraints:
-        raise Unsupported(
-            "The query's conditions hold for no row of any table, so there is nothing to prove."
-        )
     witnesses = WitnessTables(output)
     for number, table in enumerate(circuit.witness_tables(), 1):
         witnesses.add(table, f"{output.name[:150]}: witness {number}")

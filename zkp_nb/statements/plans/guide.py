@@ -1,0 +1,77 @@
+"""Where a plan leaves a choice among ties, the prover looks at the output. No constraint depends on this."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cached_property
+
+import numpy as np
+
+from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.integers import Integers, Places
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.terms import ONE, Term
+from zkp_nb.statements.plans.values import Value, of_column, unified
+from zkp_nb.statements.programs.compare import Mask
+from zkp_nb.statements.programs.sources import SourceColumn
+
+
+class Guide:
+    """Pairs live rows with output rows that have the same values.
+
+    Args:
+        columns: values of the rows, by name.
+        shown: the output column that each name ends up as.
+    """
+
+    def __init__(self, rows: Rows, columns: Mapping[str, Value], shown: Mapping[str, SourceColumn]) -> None:
+        self._rows, self._columns, self._shown = rows, columns, shown
+
+    def including(self, columns: Mapping[str, Value]) -> Guide:
+        """A guide that compares these values too."""
+        return Guide(self._rows, {**self._columns, **columns}, self._shown)
+
+    def is_shown(self) -> Mask:
+        """The rows that have a partner."""
+        return self.places >= 0
+
+    def numbers(self, name: str) -> Integers | None:
+        """The cells that the partners have in the column of that name, if it is shown; 0 without a partner."""
+        column = self._shown.get(name)
+        if column is None or column.type.kind not in ("int", "decimal") or not column.source.extent.rows:
+            return None
+        space = self._rows.circuit.space(column.source.extent.rows)
+        return integers.take(space.values(of_column(column, space).number), self.places)
+
+    @cached_property
+    def places(self) -> Places:
+        """The partner of each row, or -1. No output row is the partner of two."""
+        rows = self._rows
+        count = next((each.source.extent.rows for each in self._shown.values()), 0)
+        found = np.full(rows.count, -1)
+        if not count:
+            return found
+        space, parts = rows.circuit.space(count), [np.append(rows.mask, np.ones(count, np.bool_))]
+        for name, column in self._shown.items():
+            for ours, theirs in self._compared(name, column, count):
+                present = 1 - rows.values(self._columns[name].null)
+                own = rows.values(ours) if ours is self._columns[name].null else rows.values(ours) * present
+                parts.append(np.concatenate([own, space.values(theirs)]))
+        own, wanted = np.split(integers.ranks(parts, rows.count + count), [rows.count])
+        ours_sorted, theirs_sorted = np.argsort(own, kind="stable"), np.argsort(wanted, kind="stable")
+        own, wanted = own[ours_sorted], np.append(wanted[theirs_sorted], len(own) + count)
+        at = np.searchsorted(wanted, own) + np.arange(rows.count) - np.searchsorted(own, own)
+        at = np.minimum(at, count)
+        found[ours_sorted] = np.where(wanted[at] == own, np.append(theirs_sorted, -1)[at], -1)
+        return found
+
+    def _compared(self, name: str, column: SourceColumn, count: int) -> list[tuple[Term, Term]]:
+        value, shown = self._columns.get(name), of_column(column, self._rows.circuit.space(count))
+        if not value or value.kind != shown.kind or value.divisor != ONE or column.type.rounded:
+            return []
+        try:
+            scaled, shown = unified(value, shown)
+        except Unsupported:
+            return []
+        return [(value.null, shown.null), (scaled.number, shown.number)]
