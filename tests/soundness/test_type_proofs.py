@@ -245,7 +245,7 @@ def test_products_of_128_bit_columns_are_refused_before_proving(project):
 
 
 def test_a_newer_format_or_statement_is_not_called_a_forgery(project):
-    newer = zkp.verify(json.dumps({"version": 3, "entry": {}}).encode())
+    newer = zkp.verify(json.dumps({"version": 99, "entry": {}}).encode())
     assert (newer.ok, newer.unsupported) == (False, True)
     assert str(newer).startswith("NOT CHECKED: The receipt has a newer format")
     entry = project.prove(PAY, [zkp.unique("name")]).file.entry

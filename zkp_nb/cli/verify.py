@@ -61,7 +61,7 @@ def _read_query(_: click.Context, option: click.Parameter, file: Path | None) ->
         raise click.BadParameter(f"{file} is not UTF-8 text.", param=option) from None
 
 
-_verifier = click.option(
+verifier_option = click.option(
     "--verifier",
     type=click.Choice(["auto", "native", "reference", "both"]),
     default="auto",
@@ -87,7 +87,7 @@ _allow_asserted = click.option(
 
 @click.command()
 @click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
-@_verifier
+@verifier_option
 @_ledger_keys
 @click.option(
     "--table",
@@ -209,7 +209,7 @@ def page(receipts: Sequence[Path], out: Path) -> None:
     metavar="TABLE",
     help="An allowed source of the --to table. Repeat it for each source.",
 )
-@_verifier
+@verifier_option
 @_ledger_keys
 @_allow_asserted
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
@@ -272,7 +272,7 @@ def _print_verdict(file: Path, verdict: Verdict) -> None:
     for line in limits(verdict.weaknesses, verdict.assumptions):
         say(f"    {line}")
     for check in verdict.checks:
-        if check.name in ("table", "query", "pin"):
+        if check.name in ("endorsements", "table", "query", "pin"):
             say(f"    {check.detail}")
     for name, dataset in verdict.tables.items():
         say(f"    table  {dataset} is {fenced(name)}")

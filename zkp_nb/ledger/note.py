@@ -70,22 +70,27 @@ class VerifierKey:
         return f"{self.name}+{self.key_id.hex()}+{base64.b64encode(ED25519 + self.public).decode()}"
 
     @classmethod
-    def parse(cls, vkey: str) -> VerifierKey:
+    def parse(cls, vkey: str, whose: str = "log", kind: bytes = ED25519) -> VerifierKey:
         """Read "name+id+base64".
+
+        Args:
+            whose: what errors call the key's owner.
+            kind: the signature type that it must have.
 
         Raises:
             NoteError: it is malformed, of another signature type, or its key id is not that of the key.
         """
         parts = vkey.split("+", 2)
         if len(parts) != 3:
-            raise NoteError("The log key is not of the form name+id+base64.")
+            raise NoteError(f"The {whose} key is not of the form name+id+base64.")
         name, key_id, encoded = parts
-        material = decode_base64(encoded, "the log key")
-        if material[:1] != ED25519:
-            raise NoteError("The log key is of a type other than Ed25519.")
+        material = decode_base64(encoded, f"the {whose} key")
+        if material[:1] != kind:
+            wanted = "Ed25519" if kind == ED25519 else f"0x{kind.hex()}"
+            raise NoteError(f"The {whose} key is of a type other than {wanted}.")
         key = cls(name, material[1:])
-        if key.key_id.hex() != key_id:
-            raise NoteError("The log key does not match the key id written beside it.")
+        if hashlib.sha256(name.encode() + b"\n" + material).digest()[:4].hex() != key_id:
+            raise NoteError(f"The {whose} key does not match the key id written beside it.")
         return key
 
     def verify(self, message: bytes, signature: bytes) -> bool:
@@ -124,6 +129,21 @@ def open_note(note: bytes, key: VerifierKey) -> str:
     Raises:
         NoteError: the note is malformed, not signed by `key`, or signed wrongly.
     """
+    text, lines = signature_lines(note)
+    own = [signature for name, key_id, signature in lines if name == key.name and key_id == key.key_id]
+    if not all(key.verify(text.encode(), signature) for signature in own):
+        raise NoteError(f"The signature of {key.name} under the note is wrong.")
+    if not own:
+        raise NoteError(f"The note is not signed by the key of {key.name}.")
+    return text
+
+
+def signature_lines(note: bytes) -> tuple[str, list[tuple[str, bytes, bytes]]]:
+    """The text of a signed note, and the key name, key id and signature of each line. Nothing is verified.
+
+    Raises:
+        NoteError: the note is malformed.
+    """
     if len(note) > MAX_NOTE_BYTES:
         raise NoteError(f"The signed note is longer than {MAX_NOTE_BYTES} bytes.")
     try:
@@ -135,17 +155,7 @@ def open_note(note: bytes, key: VerifierKey) -> str:
     text, blank, signatures = content.rpartition("\n\n")
     if not blank or not signatures.endswith("\n"):
         raise NoteError("The signed note has no signature lines.")
-    text += "\n"
-    verified = False
-    for line in signatures[:-1].split("\n"):
-        name, key_id, signature = _signature_line(line)
-        if name == key.name and key_id == key.key_id:
-            if not key.verify(text.encode(), signature):
-                raise NoteError(f"The signature of {key.name} under the note is wrong.")
-            verified = True
-    if not verified:
-        raise NoteError(f"The note is not signed by the key of {key.name}.")
-    return text
+    return text + "\n", [_signature_line(line) for line in signatures[:-1].split("\n")]
 
 
 def _signature_line(line: str) -> tuple[str, bytes, bytes]:

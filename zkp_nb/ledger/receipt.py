@@ -19,6 +19,7 @@ from pydantic import Field, ValidationError, field_validator, model_validator
 from pydantic_core import from_json
 
 from zkp_nb.errors import LedgerError, ReceiptError
+from zkp_nb.ledger.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp
 from zkp_nb.ledger.identity import check_local_name
 from zkp_nb.ledger.merkle import leaf_hash, verify_inclusion
 from zkp_nb.ledger.note import Checkpoint, VerifierKey, decode_base64
@@ -43,8 +44,11 @@ SUFFIX: Final = ".zkp"
 MAX_RECEIPT_BYTES: Final = 4 * 1024 * 1024
 """A longer file is refused before it is read as JSON."""
 
-VERSION: Final = 2
-"""The newest receipt format. A receipt has the highest version of its entries; all versions up to this are read."""
+VERSION: Final = 3
+"""The newest receipt format. A receipt has the lowest version that can hold it; all versions up to this are read."""
+
+_ENDORSED: Final = 3
+"""The version that adds signatures and stamps."""
 
 MAX_STEPS: Final = 64
 """Steps of one change."""
@@ -112,7 +116,7 @@ class ReceiptFile(Document):
     """The content of a receipt file.
 
     Attributes:
-        version: the highest version of its entries.
+        version: the highest version of its entries; at least 3 if it has signatures or stamps.
         entry: what was logged.
         steps: the steps that produced the entry's intermediate tables, in order.
         datasets: records of exactly the datasets that the statements of steps and entry name; none for a dataset entry.
@@ -122,9 +126,11 @@ class ReceiptFile(Document):
         verification_key: the verification key of the trusted setup, base64; a convenience that counts only
             if its hash is the srs_id of the records.
         created: when the receipt was written, RFC 3339 UTC; not covered by any proof.
+        signatures: of users, on the entry, its steps or its datasets.
+        stamps: this or earlier checkpoints, with cosignatures or timestamps.
     """
 
-    version: Literal[1, 2] = 1
+    version: Literal[1, 2, 3] = 1
     entry: Entry
     steps: Annotated[tuple[ProvenStep, ...], Field(max_length=MAX_STEPS)] = ()
     datasets: Annotated[tuple[NamedDataset, ...], Field(max_length=10_000)]
@@ -133,6 +139,10 @@ class ReceiptFile(Document):
     ledger_key: str
     verification_key: str | None = None
     created: str
+    signatures: tuple[Signature, ...] = Field(
+        default=(), max_length=MAX_SIGNATURES, exclude_if=lambda signatures: not signatures
+    )
+    stamps: tuple[Stamp, ...] = Field(default=(), max_length=MAX_STAMPS, exclude_if=lambda stamps: not stamps)
 
     @field_validator("created")
     @classmethod
@@ -148,9 +158,13 @@ class ReceiptFile(Document):
 
     @model_validator(mode="after")
     def _versioned(self) -> Self:
-        if self.version != max(entry.version for entry in self.entries):
+        if self.version != self._lowest_version():
             raise LedgerError("The receipt's version is not the highest version of its entries.")
         return self
+
+    def _lowest_version(self) -> int:
+        endorsed = _ENDORSED if self.signatures or self.stamps else 1
+        return max(endorsed, *(entry.version for entry in self.entries))
 
     @classmethod
     def parse(cls, data: bytes) -> ReceiptFile:
@@ -264,6 +278,33 @@ class ReceiptFile(Document):
             return self
         return self.model_copy(update={"verification_key": base64.b64encode(verification_key).decode()})
 
+    def endorsed(self, signatures: Sequence[Signature] = (), stamps: Sequence[Stamp] = ()) -> ReceiptFile:
+        """The receipt with these signatures and stamps in addition to its own. They are not checked.
+
+        Raises:
+            ReceiptError: they are too many.
+        """
+        if not signatures and not stamps:
+            return self
+        all_signatures = tuple(dict.fromkeys((*self.signatures, *signatures)))
+        all_stamps = tuple(dict.fromkeys((*self.stamps, *stamps)))
+        if len(all_signatures) > MAX_SIGNATURES or len(all_stamps) > MAX_STAMPS:
+            raise ReceiptError(
+                f"A receipt holds at most {MAX_SIGNATURES:,} signatures and {MAX_STAMPS} stamps."
+            )
+        version = max(self.version, _ENDORSED)
+        return self.model_copy(
+            update={"signatures": all_signatures, "stamps": all_stamps, "version": version}
+        )
+
+    def leaves(self) -> dict[int, DatasetEntry | ProofEntry | AssertedEntry]:
+        """The entries that it shows to be in the log, by index: its own, then its datasets, then its steps."""
+        found = {self.inclusion.index: self.entry}
+        for each in self.datasets:
+            if each.inclusion is not None:
+                found[each.inclusion.index] = DatasetEntry(record=each.record)
+        return found | {step.inclusion.index: step.entry for step in self.steps}
+
     def records(self) -> dict[str, DatasetRecord]:
         """Dataset id, computed from the record, to the record."""
         return self._records(self.written())
@@ -281,7 +322,8 @@ class ReceiptFile(Document):
 
         The checkpoint is signed by the key that the receipt names, the entry is in its tree, the records are
         exactly those that the entry names, each record that comes with an inclusion proof is in the log, and
-        an included verification key is that of their trusted setup. Whether the reader knows the log's key is
+        an included verification key is that of their trusted setup. Its signatures verify, and its stamps are of
+        the same history. Whether the reader knows the log's key is
         checked separately (`KnownLogs.knows(receipt.ledger_key)`).
 
         Args:
@@ -305,7 +347,20 @@ class ReceiptFile(Document):
         self._check_datasets(checkpoint, records, written)
         self._check_steps(checkpoint, records)
         self._check_verification_key(records)
+        self._check_endorsements(key, checkpoint)
         return checkpoint, records
+
+    def _check_endorsements(self, key: VerifierKey, checkpoint: Checkpoint) -> None:
+        leaves = self.leaves() if self.signatures else {}
+        try:
+            for each in self.signatures:
+                if each.index not in leaves:
+                    raise LedgerError(f"A signature is on entry {each.index}, which the receipt lacks.")
+                each.check(checkpoint.origin, leaves[each.index].leaf())
+            for stamp in self.stamps:
+                stamp.check(key, checkpoint)
+        except LedgerError as error:
+            raise ReceiptError("A signature or stamp in the receipt is invalid.", why=str(error)) from None
 
     def _check_steps(self, checkpoint: Checkpoint, records: Mapping[str, DatasetRecord]) -> None:
         """Checks that every step is in the log and produces an input of a later step or the entry, and

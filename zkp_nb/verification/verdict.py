@@ -21,6 +21,7 @@ from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, 
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.results import Results
 from zkp_nb.statements.exactness import weaknesses
+from zkp_nb.statements.naming import fenced
 from zkp_nb.statements.sentences import sentence_with_notes
 from zkp_nb.statements.statement import (
     UnknownStatement,
@@ -219,6 +220,8 @@ def verify(
                 todo="Ask the log's owner for its key, not whoever gave you the receipt.",
             )
         checks.append(Check("log", True, _log_words(document, known)))
+        if document.signatures or document.stamps:
+            checks.append(Check("endorsements", True, _endorsement_words(document)))
 
         entry = document.entry
         if isinstance(entry, ProofEntry):
@@ -458,6 +461,15 @@ def _verification_key(document: ReceiptFile) -> bytes:
             todo="Ask its maker for one that does.",
         )
     return base64.b64decode(document.verification_key)
+
+
+def _endorsement_words(document: ReceiptFile) -> str:
+    own = (each for each in document.signatures if each.index == document.inclusion.index)
+    signers = listed([fenced(each.key.partition("+")[0]) for each in own] or ["nobody"])
+    return (
+        f"Signed by {signers}, with {count_of(len(document.stamps), 'stamp')}. "
+        "Anyone can use any name: zkp audit checks the keys against a policy."
+    )
 
 
 def _log_words(document: ReceiptFile, known: bool) -> str:

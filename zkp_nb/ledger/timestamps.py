@@ -1,0 +1,61 @@
+"""RFC 3161 timestamps: reading and verifying the responses of a timestamp authority (TSA)."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING
+
+from zkp_nb.errors import LedgerError
+
+if TYPE_CHECKING:
+    from cryptography.x509 import Certificate
+
+
+@dataclass(frozen=True)
+class Timestamp:
+    """What a response says.
+
+    Attributes:
+        authority: the common name in the signer's certificate.
+        time: the latest time that it allows, given its accuracy.
+        trusted: it is for the message, and its certificate chain ends in a trusted root.
+    """
+
+    authority: str
+    time: datetime
+    trusted: bool
+
+
+def read_timestamp(response: bytes, message: bytes, roots: Sequence[Certificate] = ()) -> Timestamp:
+    """Reads a response, and verifies it if any roots are given.
+
+    Raises:
+        LedgerError: it is malformed, or a refusal.
+    """
+    from cryptography import x509
+    from rfc3161_client import PKIStatus, VerificationError, VerifierBuilder, decode_timestamp_response
+
+    try:
+        decoded = decode_timestamp_response(response)
+        if decoded.status != PKIStatus.GRANTED:
+            raise LedgerError("The timestamp was not granted.", why=" ".join(decoded.status_string)[:200])
+        info, signed = decoded.tst_info, decoded.signed_data
+        signers = {(each.issuer, each.serial_number) for each in signed.signer_infos}
+        names = [
+            str(name.value)
+            for each in map(x509.load_der_x509_certificate, signed.certificates)
+            if (each.issuer, each.serial_number) in signers
+            for name in each.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
+        ]
+        time = info.gen_time.replace(tzinfo=info.gen_time.tzinfo or UTC)
+        if (accuracy := info.accuracy) is not None:
+            time += timedelta(0, accuracy.seconds or 0, accuracy.micros or 0, accuracy.millis or 0)
+        try:
+            trusted = bool(roots) and VerifierBuilder(roots=[*roots]).build().verify_message(decoded, message)
+        except VerificationError:
+            trusted = False
+    except (ValueError, OverflowError, x509.InvalidVersion):
+        raise LedgerError("The timestamp is not a valid RFC 3161 response.") from None
+    return Timestamp(min(names, default="an unnamed authority"), time, trusted)
