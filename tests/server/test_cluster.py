@@ -18,6 +18,7 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.ledger import DatasetEntry
 from zkp_nb.server.cluster import postgres as database
 from zkp_nb.server.settings import SettingsError
+from zkp_nb.server.watch import Watch
 
 pytestmark = pytest.mark.anyio
 
@@ -46,6 +47,7 @@ async def test_every_node_takes_entries_and_shows_those_of_the_others(join: Join
 
 async def test_what_was_not_published_is_not_shown(join: Join, monkeypatch: pytest.MonkeyPatch) -> None:
     """A node that dies between its commit and the mark leaves entries that the next one publishes."""
+    monkeypatch.setattr(Watch, "look", lambda _: None)  # its periodic check publishes them too, at any moment
     first, second = join("node-0"), join("node-1")
     async with client_of(first) as one, client_of(second) as two:
         await one.post("/api/v1/entries", json=body_of(DatasetEntry(record=make_record("a"))))
