@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from zkp_nb.disclosure import counting
 from zkp_nb.disclosure.constants import constants_of
 from zkp_nb.disclosure.names import Naming, may_be_spread_from, naming
+from zkp_nb.disclosure.plans import basis_of, private_literals
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Basis, Notes, constant_key
 from zkp_nb.disclosure.screen import Screen, claim_key
@@ -139,23 +140,32 @@ class Gate:
             self._clear(statement, judged, found.withheld)
         return found
 
-    def allows_plan(self, planned: Planned, written: Written) -> bool:
-        """Whether the user wrote every literal of a plan, and no name in it is a private value."""
-        if "values" in self.policy.publish:
-            return True
+    def names_private_values(self, planned: Planned, written: Written) -> bool:
+        """Whether a name in a plan is a private value."""
         screen = self.screen(written, [*planned.tables.values()])
-        return all(_is_written(each, written) for each in planned.literals) and not any(
+        return "values" not in self.policy.publish and any(
             not screen.is_chosen(name) and screen.holds_private(name) for name in planned.names
         )
 
-    def state_plan(self, planned: Planned, subject: BoundTable) -> Statement | None:
-        """The statement of a plan that `allows_plan`; None if it does not fit a receipt."""
-        try:
-            statement = planned.statement(subject)
-        except StatementError:
-            return None
-        basis: Basis = "setting" if "values" in self.policy.publish else "literal"
-        self._clear(statement, [(use, basis) for use in constants_of(statement)])
+    def private_literals(self, planned: Planned, written: Written, *, computed: bool) -> list[Literal]:
+        """The constants of a plan that may not be public.
+
+        Args:
+            computed: some may come from the data; otherwise all follow from the code's literals.
+        """
+        if "values" in self.policy.publish:
+            return []
+        screen = self.screen(written, [*planned.tables.values()])
+        return private_literals(planned, screen, computed=computed)
+
+    def state_plan(
+        self, planned: Planned, subject: BoundTable, written: Written, withheld: Sequence[str] = ()
+    ) -> Statement:
+        """The statement of a plan without private constants or names. Raises as `Planned.statement`."""
+        statement = planned.statement(subject)
+        screen = self.screen(written, [*planned.tables.values()])
+        uses = constants_of(statement)
+        self._clear(statement, [(use, basis_of(use.value, planned, screen)) for use in uses], withheld)
         return statement
 
     def _clear(self, statement: Statement, judged: Judged, withheld: Sequence[str] = ()) -> None:
@@ -296,10 +306,3 @@ def _keys(entry: object) -> list[str]:
     if not isinstance(entry, ProofEntry):
         return []
     return [sha256_hex(canonical_json(each)) for each in parts_of(entry.statement)]
-
-
-def _is_written(literal: Literal, written: Written) -> bool:
-    """Whether the user wrote it, with either sign, or it is one of the constants that translating a query adds."""
-    if literal.type == "number" and (literal.value in ("0", "1") or literal.value.lstrip("-") in written):
-        return True
-    return literal.type in ("bool", "null") or literal.value in written

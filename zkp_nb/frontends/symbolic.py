@@ -113,6 +113,7 @@ class Context:
         result_labels: the column labels of the frame that is being explained, for code that makes labels from values.
         add_source: gives a real frame a place among the inputs. It will be committed under the given name.
         real_of: the real object in the variable that holds a stand-in, or None.
+        variable: a variable as the current call sees it, for `@name` in a query and for the tables of SQL.
 
     Attributes:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
@@ -123,7 +124,9 @@ class Context:
         result_labels: Sequence[Any] = (),
         add_source: Callable[[Any, str], Source] | None = None,
         real_of: Callable[[Symbolic], Any] = lambda _: None,
+        variable: Callable[[str], Any] = lambda name: Unknown(f"`{name}` is not known."),
     ) -> None:
+        self.variable = variable
         self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source
         self.computed = False
         self._numbers = count(1)

@@ -15,7 +15,7 @@ from contextvars import ContextVar
 from functools import lru_cache, partial
 from pathlib import Path
 from types import FrameType
-from typing import Final, Literal
+from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Disclosure
@@ -34,6 +34,7 @@ from zkp_nb.notebook.code.lineage import (
 )
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
 from zkp_nb.notebook.code.suggested import claims_of
+from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
 from zkp_nb.notebook.sql.calls import in_python, query_of
 from zkp_nb.notebook.sql.running import Queried, queried
@@ -50,6 +51,9 @@ from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.rows.subsets import MAX_SPLIT
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import AnyReceipt
+
+if TYPE_CHECKING:
+    from zkp_nb.project.derivations import Derivation
 
 _projects: dict[Path, Project] = {}
 
@@ -176,6 +180,7 @@ def _read_by_code(opened: Project) -> Project:
 def close() -> None:
     """Closes every project that this session opened; the next verb opens its own again."""
     with lock:
+        forget_layouts()
         while _projects:
             _projects.popitem()[1].close()
 
@@ -221,7 +226,8 @@ def prove(
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
         return prove_split(parts, parents=parents, quiet=quiet)
     with _watched(quiet) as progress:
-        hints, written, asked = [], None, None
+        hints, written = [], None
+        asked: Derivation | None = None
         named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
         if not wanted and not named and (known := _proven_by_tracking(frame)):
             return known
@@ -244,6 +250,9 @@ def prove(
             )
             if asked is None and (in_code := query_for(variable)):
                 asked = in_code.resolved({each.name: dataset for each, dataset in made_from.items()})
+            if asked is None:
+                ids = made_from or {at: it.id for at, it in _committed_variables(named)}
+                asked = from_code(variable, at_this_moment(variable), ids, frame)
             written = written_for(
                 variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
             )
@@ -261,7 +270,7 @@ def prove(
                 hints=hints,
                 code=code,
                 written=written,
-                query=asked,
+                derivation=asked,
                 progress=progress,
             )
 
@@ -272,6 +281,15 @@ def prove(
                 raise
             _commit_beginnings(at_this_moment(variable), frame, progress)
             return proven()
+
+
+def _committed_variables(frames: Sequence[object]) -> Iterator[tuple[VariableAt, Dataset]]:
+    """The variables that hold some frames or datasets."""
+    for each in frames:
+        if isinstance(each, Dataset):
+            yield from ((at, each) for at in project().parentage.variables(each.id))
+        elif variable := _variable_now(each):
+            yield variable, project().commit(each)
 
 
 def _proven_by_tracking(frame: object) -> Receipt | None:
@@ -431,7 +449,10 @@ def _tracked(dataset_id: str) -> Tracked:
 
 def _variable_now(frame: object) -> VariableAt | None:
     name = variable_of(frame)
-    return None if name is None else at_this_moment(name)
+    if name is None:
+        return None
+    remember_layout(variable := at_this_moment(name), frame)
+    return variable
 
 
 def at_this_moment(name: str) -> VariableAt:

@@ -30,6 +30,7 @@ from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
 from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
+from zkp_nb.notebook.derivations import FromCode, from_code, remember_layout
 from zkp_nb.notebook.shell import cells, is_cell, shell_of
 from zkp_nb.notebook.versions import State, Version, is_followed
 from zkp_nb.progress import Progress
@@ -83,6 +84,7 @@ class _Job:
     hints: tuple[Claim, ...]
     written: Written
     query: Query | None
+    code: FromCode | None
     parents: Mapping[VariableAt, Version]
 
 
@@ -308,6 +310,7 @@ class Tracker:
         content = sources if passes_on else frozenset({version})
         if made is not None or self._values.get(name) != content:
             version.variables += (session.at_this_moment(name),)
+            remember_layout(version.variables[-1], frame)
         return content
 
     def _ask(
@@ -326,7 +329,9 @@ class Tracker:
         hints = tuple(session.hints_for(name, held, before)) if sources else ()
         version.frame = _copy(as_frame(frame))
         written, query = session.written_for(name, held), session.query_for(name) if sources else None
-        self._put(_Job(version, session.at_this_moment(name), version.frame, hints, written, query, held))
+        at = session.at_this_moment(name)
+        code = from_code(name, at, {}, frame) if sources else None
+        self._put(_Job(version, at, version.frame, hints, written, query, code, held))
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""
@@ -393,7 +398,8 @@ class Tracker:
                 told = (each for each in project.history(known) if _tells(each, known.id, version.code))
                 receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
             if receipt is None and parents:
-                datasets = {at.name: each.dataset.id for at, each in job.parents.items() if each.dataset}
+                ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
+                query = job.query and job.query.resolved({at.name: each for at, each in ids.items()})
                 receipt = project.prove(
                     job.frame,
                     name=name,
@@ -402,7 +408,7 @@ class Tracker:
                     hints=(*job.hints, *([claims.split(*(each.dataset for each in parts))] if parts else [])),
                     code=version.code,
                     written=job.written,
-                    query=job.query and job.query.resolved(datasets),
+                    derivation=query or (job.code and replace(job.code, parents=ids)),
                     progress=self._progress,
                 )
             elif receipt is None:

@@ -85,9 +85,9 @@ class Parentage:
         names = {*self._tables[dataset_id].table.names}
         return sorted(found, key=lambda each: len(names.symmetric_difference(self._tables[each].table.names)))
 
-    def variables(self) -> set[VariableAt]:
-        """The variables that held a loaded table."""
-        return {variable for each in self._tables for variable in self._variables(each)}
+    def variables(self, *ids: str) -> set[VariableAt]:
+        """The variables that held one of these tables; by default any loaded one."""
+        return {variable for each in ids or self._tables for variable in self._variables(each)}
 
     def _variables(self, dataset_id: str) -> set[VariableAt]:
         return self._tables.variables(dataset_id).union(self.tracked(dataset_id).variables)

@@ -45,15 +45,14 @@ from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import CommittedTables, Content, VariableAt
 from zkp_nb.project.dry_run import DryProver, throwaway
 from zkp_nb.project.parent_resolution import Parentage
-from zkp_nb.project.queries import Query, planned
 from zkp_nb.proving import LocalProver, Prover, Task
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.statements import BoundTable, Claim, Statement, conjunction, path
-from zkp_nb.statements.bound_table import uncommitted
+from zkp_nb.statements.bound_table import records_of, uncommitted
 from zkp_nb.statements.claims import conforms
-from zkp_nb.statements.exactness import weaknesses
+from zkp_nb.statements.exactness import Chain, weaknesses
 from zkp_nb.statements.inference.empty import check_provable, with_rows
 from zkp_nb.statements.inference.precision import rounded_where_said
 from zkp_nb.statements.sentences import stated
@@ -79,7 +78,8 @@ from zkp_nb.verification.verdict import (
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
-    from zkp_nb.planner.fitting import Planned
+    from zkp_nb.planner.search import Fit
+    from zkp_nb.project.derivations import Derivation, Planning
 
 PROVER: Final = f"zkp-nb/{version('zkp-nb')}"
 _VAULT: Final = "vault.sqlite"
@@ -105,7 +105,7 @@ class _ProveOptions(TypedDict, total=False):
     hints: Sequence[Claim]
     code: str
     written: Written | None
-    query: Query | None
+    derivation: Derivation | None
     progress: Progress | None
 
 
@@ -518,7 +518,7 @@ class Project:
         hints: Sequence[Claim] = (),
         code: str = "",
         written: Written | None = None,
-        query: Query | None = None,
+        derivation: Derivation | None = None,
         dry_run: bool = False,
         progress: Progress | None = None,
     ) -> Receipt | Disclosure:
@@ -540,7 +540,7 @@ class Project:
                 literals masked.
             written: the literals in that code; by default the constants of the hints. Other constants are published
                 only if they are labels or aggregates.
-            query: the SQL query that it may be the result of.
+            derivation: what a front end has read in that code.
             dry_run: prove and log nothing, and return what the receipt would disclose.
             progress: see `zkp_nb.progress`.
 
@@ -567,7 +567,7 @@ class Project:
                     hints=hints,
                     code=code,
                     written=written,
-                    query=query,
+                    derivation=derivation,
                 ).disclosed
         for claim in claims:
             if not isinstance(claim, Claim):
@@ -586,16 +586,17 @@ class Project:
         said = [each for each in said if self._tables[each].table.n_rows]
         if written is None:
             written = Written.of_claims(each.text for each in hints) if hints else self._written(variable)
-        by_plan = planned(query, content.table, self._subject_alone) if query and not claims else None
+        planning = None if claims else self._planning(derivation, named or said or [*self._tables], written)
+        as_given = content.table
         if said and content.table.n_rows and (claims or hints):
             calculated = self._as_calculated(
                 content.table, tuple(map(self._subject_alone, said)), claims, hints
             )
             content = replace(content, table=calculated)
-        if by_plan and self._needs_plan(by_plan[0], content.table, said, hints, written):
-            content = replace(content, table=by_plan[1])
-        else:
-            by_plan = None
+        fit = None
+        if planning and planning.readings and not self._is_one_exact_step(content.table, said, hints):
+            fit = planning.fit(as_given, name or "", partial=False)
+            content = replace(content, table=fit.table) if fit else content
         content = self._screened(content, said, written, claims, hints)
         record, _ = self._tables.commit(content, name, variable, progress)
         sources = named or self.parentage.tracked(record.id).parents or said
@@ -616,8 +617,13 @@ class Project:
         unchanged = record.id in sources
         if unchanged and (known := self._origin_logged(record.id, ProofEntry)):
             return known
-        if by_plan and not unchanged and (statement := self._gate.state_plan(by_plan[0], subject)):
-            return self._prove(statement, progress)
+        if (
+            planning
+            and fit
+            and not unchanged
+            and (receipt := self._prove_fit(planning, fit, subject, progress))
+        ):
+            return receipt
         if not record.n_rows and not origins:
             return self._dataset(record).receipt
         if not subject.parents and not origins:
@@ -627,6 +633,15 @@ class Project:
         found = self._gate.find_origin(
             subject, written, self._subject_alone, hints, chosen, made_from=bool(origins)
         )
+        if planning and not unchanged and (not found.steps or found.withheld):
+            fit = planning.fit(subject.table, subject.name, partial=not found.steps)
+            if (
+                fit
+                and fit.table is subject.table
+                and (receipt := self._prove_fit(planning, fit, subject, progress))
+            ):
+                return receipt
+            found.why = planning.why or found.why
         receipt = self._prove_steps(found.steps, progress) if found.steps else None
         if receipt is None and unchanged:
             receipt = self._origin_logged(record.id, AssertedEntry)
@@ -665,17 +680,37 @@ class Project:
         ]
         return self._receipt(max(logged)) if logged else None
 
-    def _needs_plan(
-        self, plan: Planned, table: Table, said: Sequence[str], hints: Sequence[Claim], written: Written
-    ) -> bool:
-        """Whether a plan may be public, and the statements of the catalogue do not prove the table exactly."""
+    def _planning(
+        self, derivation: Derivation | None, ids: Sequence[str], written: Written
+    ) -> Planning | None:
+        if derivation is None or not ids:
+            return None
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.project.derivations import Inputs, Planning
+
+        return Planning(
+            derivation, Inputs(self._subject_alone, self._subject_alone(ids[0])), self._gate, written
+        )
+
+    def _is_one_exact_step(self, table: Table, said: Sequence[str], hints: Sequence[Claim]) -> bool:
+        """Whether one statement of the catalogue proves the table, which is cheaper than a plan."""
         parents = [*map(self._subject_alone, said)]
-        if not self._gate.allows_plan(plan, written):
-            return False
         with suppress(StatementError, TableError):
-            steps = self._tried(table, parents, (), hints) if parents and table.n_rows else ()
-            return not steps or any(each.kind in ("rows-of", "append") for each in steps)
-        return True
+            tried = self._tried(table, parents, (), hints) if parents and table.n_rows else ()
+            steps = [each for each in tried if each.outputs]
+            if len(steps) == 1:
+                made = dict.fromkeys(steps[0].outputs, uncommitted(table, "tried", parents[0]).record)
+                return not Chain((), made | records_of(*parents), {}).weakness(steps[0].document())
+        return False
+
+    def _prove_fit(
+        self, planning: Planning, fit: Fit, subject: BoundTable, progress: Progress | None
+    ) -> Receipt | None:
+        def commit(frame: object, name: str) -> BoundTable:
+            return self._subject_alone(self._commit(frame, name, progress=progress)[0].id)
+
+        statement = planning.statement(fit, subject, commit)
+        return statement and self._prove(statement, progress)
 
     def _as_calculated(
         self, table: Table, parents: tuple[BoundTable, ...], claims: Sequence[Claim], hints: Sequence[Claim]

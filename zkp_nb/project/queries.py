@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from zkp_nb.errors import StatementError
-from zkp_nb.statements.bound_table import BoundTable
-from zkp_nb.table import Table
-
 if TYPE_CHECKING:
-    from zkp_nb.planner.fitting import Planned
+    from zkp_nb.project.derivations import Inputs, Reading
 
 
 @dataclass(frozen=True)
@@ -29,18 +25,11 @@ class Query:
         """The same query, given the dataset id of each variable that `tables` names in place of an id."""
         return Query(self.text, {name: datasets[it] for name, it in self.tables.items() if it in datasets})
 
+    def readings(self, inputs: Inputs) -> list[Reading]:
+        """Its plan."""
+        # Imported on first use: the SQL parser takes a second to load.
+        from zkp_nb.frontends.sql import plan_of
+        from zkp_nb.project.derivations import Reading
 
-def planned(query: Query, table: Table, bound: Callable[[str], BoundTable]) -> tuple[Planned, Table] | None:
-    """The query's plan, and the table in the types in which it is its result; None if the plan does not prove it."""
-    # Imported on first use: the SQL parser takes a second to load.
-    from zkp_nb.frontends.sql import plan_of
-    from zkp_nb.plan.operators import tables_of
-    from zkp_nb.planner.fitting import Planned
-
-    tables = {name: bound(each) for name, each in query.tables.items()}
-    try:
-        plan = plan_of(query.text, {name: each.table.names for name, each in tables.items()})
-        found = Planned(plan, {name: tables[name] for name in tables_of(plan)})
-        return found, found.fitted(table)
-    except StatementError:
-        return None
+        schemas = {name: inputs.committed(each, name)[1].table.names for name, each in self.tables.items()}
+        return [Reading(plan_of(self.text, schemas))]

@@ -17,6 +17,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance import words
+from zkp_nb.statements.lineage import Step, broken
 from zkp_nb.statements.naming import poses
 from zkp_nb.statements.statement import name_of
 from zkp_nb.verification.edges import Order, ProvenanceEdge, ordered
@@ -78,12 +79,14 @@ class Answer:
     """The result of `Trace.came_from`. It is truthy if `ok` is.
 
     Attributes:
-        ok: the table was derived from the sources alone, and every step is proven.
+        ok: the table was derived from the sources alone, every step is proven, and no column of the
+            table depends on one that a step only asserts.
         sentence: the answer in plain English.
         tables: the tables along the derivation, parents first.
         begins: ids of the sources that were named; their own origin is not examined.
         exact: `ok`, and no step left the prover a choice of rows or values.
         assumptions: column types that these steps rely on without proving them; see `Verdict`.
+        unbroken: the table's columns whose own chain from the sources is proven and exact.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -99,6 +102,7 @@ class Answer:
     begins: tuple[str, ...] = field(default=(), repr=False)
     exact: bool = False
     assumptions: tuple[str, ...] = ()
+    unbroken: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
         return self.ok
@@ -219,7 +223,13 @@ class Trace:
         tables = self._tables(order, [wanted])
         if wanted in named:
             return Answer(
-                True, f"{name_of(self.names, wanted)} is that table itself.", tables, named, exact=True
+                True,
+                f"{name_of(self.names, wanted)} is that table itself.",
+                tables,
+                named,
+                True,
+                (),
+                self._intact(wanted, ()),
             )
         if named and wanted not in order.origins:
             return Answer(False, words.no_answer(self, wanted, named), self._tables(self.order, [wanted]))
@@ -228,11 +238,38 @@ class Trace:
         grown = [each for step in steps if step.grows for each in step.outputs]
         ok = all(each.proven or (allow_asserted and not each.doubt) for each in steps)
         ok = ok and (allow_asserted or not grown)
-        ok = ok and bool(steps) and not doubts
+        asserted = self._broken(wanted, (Step(each.statement, each.outputs) for each in steps)) if ok else ()
+        ok = ok and bool(steps) and not doubts and (allow_asserted or not asserted)
         sentence = words.answer(self, wanted, began, steps) + words.weak(steps)
+        sentence += words.asserted_columns(
+            self, wanted, asserted if any(each.unproven for each in steps) else ()
+        )
         sentence += words.further(self, grown) + words.but(doubts)
-        exact = ok and all(each.exact for each in steps)
-        return Answer(ok, sentence, tables, named, exact, self._assumed(steps))
+        exact = ok and not asserted and all(each.proven and not each.open_rows for each in steps)
+        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), self._intact(wanted, steps))
+
+    def unbroken(self, table: str) -> tuple[str, ...]:
+        """Returns the columns of a table whose chain from its sources is proven and exact.
+
+        A column that a step only asserts breaks the chain of the columns that depend on it, and of no other.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans)).unbroken("first")
+            ('age',)
+        """
+        wanted = self.table(table).id
+        return self._intact(wanted, _way(wanted, self.order.origins.get)[0])
+
+    def _intact(self, table: str, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:
+        exact = (Step(it.statement if it.proven and not it.open_rows else None, it.outputs) for it in steps)
+        lost = self._broken(table, exact)
+        return tuple(each.name for each in self.records[table].columns if each.name not in lost)
+
+    def _broken(self, table: str, steps: Iterable[Step]) -> tuple[str, ...]:
+        lost = broken(steps, self.records)
+        return tuple(each.name for each in self.records[table].columns if (table, each.name) in lost)
 
     def _assumed(self, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:
         """What the receipts of some steps assume; of several receipts of one step, that which assumes least."""

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.statements.naming import printable
-from zkp_nb.statements.statement import count_of, listed, name_of
+from zkp_nb.statements.statement import count_of, listed, name_of, quoted
 from zkp_nb.verification.edges import ProvenanceEdge
 
 if TYPE_CHECKING:
@@ -99,10 +99,17 @@ def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[Pro
 
 def weak(steps: Sequence[ProvenanceEdge]) -> str:
     """What is to be added where proven steps are weak; `further` speaks of those that add rows."""
-    found = [each.weakness for each in steps if each.proven and each.weakness and not each.grows]
+    found = [each.weakness for each in steps if each.proven and each.open_rows and not each.grows]
     if not found:
         return ""
     return f" {'One step is' if len(found) == 1 else f'{len(found)} steps are'} weak. {_some(found)}"
+
+
+def asserted_columns(trace: Trace, table: str, columns: Sequence[str]) -> str:
+    """What is to be added where columns of the table depend on values that a step only asserts."""
+    if not columns:
+        return ""
+    return f" But {listed(map(quoted, columns))} of {_called(trace, [table])} {_is(columns)} only asserted."
 
 
 def further(trace: Trace, grown: Sequence[str]) -> str:
@@ -173,6 +180,7 @@ def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
     newer = sum(each.verdict.unsupported for each in trace.receipts)
     refused = sum(not each.verdict.ok for each in trace.receipts) - newer
     asserted = 0 if allow_asserted else sum(each.status == "asserted" for each in said)
+    partial = 0 if allow_asserted else sum(bool(each.unproven) for each in said)
     doubtful = sum(bool(each.doubt) for each in said)
     found = [
         f"{count_of(number, noun)} {one if number == 1 else many}"
@@ -180,6 +188,7 @@ def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
             (refused, "receipt", "does not verify", "do not verify"),
             (newer, "receipt", "is of a newer format", "are of a newer format"),
             (asserted, "statement", "is only asserted", "are only asserted"),
+            (partial, "statement", "only asserts some columns", "only assert some columns"),
             (doubtful, "statement", "is in doubt", "are in doubt"),
         )
         if number

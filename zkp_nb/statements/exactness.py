@@ -18,7 +18,7 @@ from enum import Enum, auto
 from typing import Any, Final
 
 from zkp_nb.ledger.records import ProofEntry
-from zkp_nb.statements.statement import Records, listed, name_of, names_of
+from zkp_nb.statements.statement import Records, listed, name_of, names_of, parse, quoted
 
 Document = Mapping[str, Any]
 
@@ -89,6 +89,13 @@ class Chain:
 
     def weakness(self, step: Document) -> str:
         """Why a step would be weak after those that were added; "" if it is exact."""
+        unproven = parse(step).unproven if step["kind"] == "plan" else ()
+        asserted = f"{listed(map(quoted, unproven))} of {self._called(step['outputs'])}" if unproven else ""
+        columns = asserted and f"The values of {asserted} are only asserted."
+        return f"{self.row_weakness(step)} {columns}".strip()
+
+    def row_weakness(self, step: Document) -> str:
+        """The same, apart from the columns that it leaves unproven."""
         return next(self._reasons(step), "") if _made(step) else ""
 
     def add(self, step: Document) -> str:

@@ -172,6 +172,11 @@ class Statement(DocumentModel):
         return (self,)
 
     @property
+    def unproven(self) -> tuple[str, ...]:
+        """The output columns about which it says nothing."""
+        return ()
+
+    @property
     def made(self) -> tuple[str, ...]:
         """The tables whose derivation it states, including those that one part produces and another consumes."""
         return tuple(

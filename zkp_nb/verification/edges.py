@@ -42,6 +42,7 @@ class ProvenanceEdge:
         doubt: a sentence on why it may still be false; "" if there is no such reason.
         weakness: a sentence on what its proof leaves to the prover's choice; "" if it is exact or has no proof.
         types: what its entry proves about column types.
+        open_rows: its `weakness` is more than that some columns are `unproven`.
     """
 
     status: Literal["proven", "asserted"]
@@ -54,6 +55,12 @@ class ProvenanceEdge:
     statement: Statement | None = field(default=None, repr=False, compare=False)
     weakness: str = ""
     types: Properties = field(default_factory=Properties, repr=False, compare=False)
+    open_rows: bool = False
+
+    @property
+    def unproven(self) -> tuple[str, ...]:
+        """The output columns that a proven step only asserts."""
+        return self.statement.unproven if self.statement else ()
 
     @property
     def proven(self) -> bool:
@@ -258,7 +265,10 @@ class _Ordering:
         """The edge with its `weakness`, given the steps followed so far."""
         if change.statement is None:
             return change
-        return replace(change, weakness=self._chain.weakness(change.statement.document()))
+        document, chain = change.statement.document(), self._chain
+        return replace(
+            change, weakness=chain.weakness(document), open_rows=bool(chain.row_weakness(document))
+        )
 
     def _examined(self, said: ProvenanceEdge) -> ProvenanceEdge:
         """The edge with its `doubt`."""

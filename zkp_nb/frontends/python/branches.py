@@ -56,3 +56,8 @@ def paths(function: Callable[..., Any], *args: Any, **options: Any) -> list[tupl
             return found
         answers[-1] = False
     raise Unsupported(f"The function has more than {MAX_PATHS} branches.")
+
+
+def in_a_row_function() -> bool:
+    """Whether a function is being followed by `paths`."""
+    return _run.get() is not None

@@ -9,7 +9,8 @@ from typing import Annotated, ClassVar, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
-from zkp_nb.plan.operators import Plan, Sort, names_of, operators_of, tables_of
+from zkp_nb.plan.expressions import Opaque
+from zkp_nb.plan.operators import Plan, Project, Sort, names_of, operators_of, tables_of
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
@@ -63,6 +64,14 @@ class PlanStatement(Statement):
     def rounds(self) -> frozenset[str]:
         return frozenset(name for name, _ in self.rounded)
 
+    @property
+    def unproven(self) -> tuple[str, ...]:
+        columns = self.plan.columns if isinstance(self.plan, Project) else ()
+        names = self.renamed or [each.name for each in columns]
+        return tuple(
+            name for name, each in zip(names, columns, strict=False) if isinstance(each.expr, Opaque)
+        )
+
     def sentence(self, names: Mapping[str, str]) -> str:
         tables = {
             table: names.get(each, each[:12])
@@ -74,6 +83,8 @@ class PlanStatement(Statement):
             notes.append(f"its order is proven {only}" if self.ordered_by else "its order is not proven")
         if not sort and any(isinstance(each, Sort) for each in operators_of(self.plan)):
             notes.append("its order is not proven")
+        if self.unproven:
+            notes.insert(0, f"nothing is proven about {listed(map(quoted, self.unproven))}")
         if self.renamed:
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
         notes += [f"{quoted(name)} to within {decimal_text(1, scale)}" for name, scale in self.rounded]

@@ -1,0 +1,333 @@
+"""Evaluates expressions. One that cannot be followed is `Unknown`, with a reason that names it."""
+
+from __future__ import annotations
+
+import ast
+import operator
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from copy import deepcopy
+from functools import reduce
+from itertools import islice
+from typing import Any, Final, TypeAlias
+
+from zkp_nb.frontends.python import live
+from zkp_nb.frontends.python.libraries import ASKED_OF_STAND_INS, BUILTINS, attribute
+from zkp_nb.frontends.python.scopes import Function, Scope
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
+from zkp_nb.plan.expressions import Unsupported
+
+MAX_STEPS: Final = 50_000
+"""Expressions that one statement of a cell may evaluate, and items of one loop."""
+
+OPERATORS: Final[dict[type[ast.AST], str]] = {
+    ast.Add: "add", ast.Sub: "sub", ast.Mult: "mul", ast.Div: "truediv", ast.FloorDiv: "floordiv", ast.Mod: "mod",
+    ast.Pow: "pow", ast.MatMult: "matmul", ast.BitAnd: "and", ast.BitOr: "or", ast.BitXor: "xor",
+    ast.LShift: "lshift", ast.RShift: "rshift", ast.USub: "neg", ast.UAdd: "pos", ast.Invert: "invert",
+    ast.Eq: "eq", ast.NotEq: "ne", ast.Lt: "lt", ast.LtE: "le", ast.Gt: "gt", ast.GtE: "ge",
+}  # fmt: skip
+
+
+Site: TypeAlias = str
+"""Identifies a call by its code."""
+
+
+def site_of(call: ast.Call) -> Site:
+    """The site of a call. Calls with the same code share one, and are told apart by their order."""
+    return ast.unparse(call)
+
+
+class TooLong(BaseException):
+    """A statement takes too many steps. It is no `Exception`, so that it ends the whole statement."""
+
+
+class Evaluator:
+    """The expressions of one translation.
+
+    Args:
+        session: the real global variables.
+        columns: names that reasons may quote.
+
+    Attributes:
+        captured: what calls that read a table gave, by their site; each is taken once.
+        scope: that of the call that is being made, for `df.query("x > @least")`.
+    """
+
+    def __init__(self, session: Mapping[str, Any], columns: Collection[str]) -> None:
+        self._session, self._columns = session, columns
+        self.captured: dict[Site, list[Any]] = {}
+        self.steps = 0
+        self.scope = Scope()
+
+    def value(self, node: ast.expr, scope: Scope) -> Any:
+        """What an expression stands for."""
+        self.steps += 1
+        if self.steps > MAX_STEPS:
+            raise TooLong
+        try:
+            return self._value(node, scope)
+        except Exception as error:  # noqa: BLE001 - stand-ins raise whatever Python raises for an unknown argument
+            return self.unknown(node, error)
+
+    def unknown(self, node: ast.AST, error: BaseException) -> Unknown:
+        """What stands for code that raised. The first reason, which names the innermost expression, is kept."""
+        cause = error.what if isinstance(error, Unsupported) else "This form is not supported."
+        return Unknown(cause if cause.startswith("In `") else f"In `{self._masked(node)}`: {cause}")
+
+    def variable(self, name: str, scope: Scope) -> Any:
+        """A variable. For a global one that could not be followed, its plain value in the session."""
+        holder = scope.holder(name)
+        value = holder.values.get(name, BUILTINS.get(name, Unknown(f"`{name}` is not a committed table.")))
+        if holder.outer is None and isinstance(value, Unknown) and name in self._session:
+            found = live.copied(self._session[name])
+            if not isinstance(found, Unknown):
+                CONTEXT.get().computed |= not isinstance(found, live.Library)
+                return found
+        return value
+
+    def function(self, name: str, spec: ast.arguments, scope: Scope, run: Callable[[Scope], Any]) -> Function:
+        """A function with its defaults evaluated."""
+        positional = [*spec.posonlyargs, *spec.args][::-1]
+        pairs = [
+            *zip(positional, spec.defaults[::-1], strict=False),
+            *zip(spec.kwonlyargs, spec.kw_defaults, strict=True),
+        ]
+        return Function(
+            name, spec, {it.arg: self.value(node, scope) for it, node in pairs if node}, scope, run
+        )
+
+    def assign(self, target: ast.expr, value: Any, scope: Scope) -> None:
+        """Binds a name, unpacks, or changes an object."""
+        match target:
+            case ast.Name(id=name):
+                scope.set(name, value)
+            case ast.Tuple(elts=parts) | ast.List(elts=parts):
+                for part, each in zip(parts, self._unpacked(target, parts, value), strict=True):
+                    self.assign(part.value if isinstance(part, ast.Starred) else part, each, scope)
+            case ast.Subscript(value=base, slice=key):
+                self.change(
+                    target,
+                    scope,
+                    lambda: operator.setitem(self.value(base, scope), self.value(key, scope), value),
+                )
+            case ast.Attribute(value=base, attr=name):
+                self.change(target, scope, lambda: _set_attribute(self.value(base, scope), name, value))
+
+    def change(self, target: ast.expr, scope: Scope, apply: Callable[[], object]) -> None:
+        """Changes an object in place. If that fails, the variable that holds it is no longer followed."""
+        try:
+            apply()
+        except Exception as error:  # noqa: BLE001 - as in `value`
+            self._forget(target, scope, self.unknown(target, error))
+
+    def items(self, value: Any) -> list[Any]:
+        """What a loop runs over."""
+        found = [*islice(value, MAX_STEPS + 1)]
+        if len(found) > MAX_STEPS:
+            raise TooLong
+        return found
+
+    def _value(self, node: ast.expr, scope: Scope) -> Any:
+        def of(each: ast.expr | None) -> Any:
+            return None if each is None else self.value(each, scope)
+
+        match node:
+            case ast.Constant(value=constant):
+                return constant
+            case ast.Name(id=name):
+                return self.variable(name, scope)
+            case ast.Attribute(value=base, attr=name):
+                return attribute(of(base), name)
+            case ast.Subscript(value=base, slice=key):
+                return _item(of(base), of(key))
+            case ast.Slice(lower=lower, upper=upper, step=step):
+                return slice(of(lower), of(upper), of(step))
+            case ast.Call():
+                return self._call(node, scope)
+            case ast.BinOp(left=left, op=op, right=right):
+                return operated(OPERATORS[type(op)], of(left), of(right))
+            case ast.UnaryOp(op=ast.Not(), operand=operand):
+                return not of(operand)
+            case ast.UnaryOp(op=op, operand=operand):
+                return operated(OPERATORS[type(op)], of(operand))
+            case ast.BoolOp(op=op, values=[*first, last]):
+                return self._logic(op, first, last, scope)
+            case ast.Compare(left=left, ops=ops, comparators=others):
+                sides = [of(left), *map(of, others)]
+                *earlier, final = map(_compared, ops, sides, sides[1:])
+                return all(earlier) and final
+            case ast.IfExp(test=test, body=body, orelse=orelse):
+                return of(body if of(test) else orelse)
+            case ast.List(elts=parts) | ast.Tuple(elts=parts) | ast.Set(elts=parts):
+                kind = {ast.List: list, ast.Tuple: tuple, ast.Set: set}[type(node)]
+                return kind(self._spread(parts, scope))
+            case ast.Dict(keys=keys, values=values):
+                pairs = zip(keys, map(of, values), strict=True)
+                return dict(
+                    it for key, value in pairs for it in ([(of(key), value)] if key else value.items())
+                )
+            case ast.ListComp(elt=item) | ast.GeneratorExp(elt=item) | ast.SetComp(elt=item):
+                found = [self.value(item, each) for each in self._turns(node.generators, Scope(scope))]
+                return set(found) if isinstance(node, ast.SetComp) else found
+            case ast.DictComp(key=key, value=item, generators=loops):
+                return {
+                    self.value(key, each): self.value(item, each) for each in self._turns(loops, Scope(scope))
+                }
+            case ast.Lambda(args=spec, body=body):
+                return self.function("<lambda>", spec, scope, lambda inner: self.value(body, inner))
+            case ast.JoinedStr(values=parts):
+                return reduce(lambda a, b: operated("add", a, b), map(of, parts)) if parts else ""
+            case ast.FormattedValue(value=value, conversion=conversion, format_spec=spec):
+                shown = _called(repr if conversion == ord("r") else lambda it: it, [of(value)], {})
+                return _called(format, [shown, of(spec) or ""], {})
+            case ast.NamedExpr(target=target, value=value):
+                self.assign(target, found := of(value), scope)
+                return found
+        raise Unsupported("This form is not supported.")
+
+    def _logic(self, op: ast.boolop, first: Sequence[ast.expr], last: ast.expr, scope: Scope) -> Any:
+        for each in first:
+            value = self.value(each, scope)
+            if bool(value) == isinstance(op, ast.Or):
+                return value
+        return self.value(last, scope)
+
+    def _call(self, node: ast.Call, scope: Scope) -> Any:
+        if self.captured and (waiting := self.captured.get(site_of(node))):
+            return waiting.pop(0)
+        function = self.value(node.func, scope)
+        args, options = [*self._spread(node.args, scope)], dict[str, Any]()
+        for word in node.keywords:
+            value = self.value(word.value, scope)
+            options |= {word.arg: value} if word.arg else value
+        self.scope = scope
+        try:
+            return _called(function, args, options)
+        except Exception as error:  # noqa: BLE001 - as in `value`
+            unknown = next((each for each in (*args, *options.values()) if isinstance(each, Unknown)), None)
+            cause = (
+                Unsupported(unknown.reason)
+                if unknown is not None and not isinstance(function, Unknown)
+                else error
+            )
+            if options.get("inplace") is True:
+                self._forget(node.func, scope, self.unknown(node, cause))
+            raise cause from None
+
+    def _spread(self, nodes: Iterable[ast.expr], scope: Scope) -> Iterator[Any]:
+        for node in nodes:
+            if isinstance(node, ast.Starred):
+                yield from self.items(self.value(node.value, scope))
+            else:
+                yield self.value(node, scope)
+
+    def _turns(self, loops: Sequence[ast.comprehension], scope: Scope) -> Iterator[Scope]:
+        if not loops:
+            yield scope
+            return
+        for item in self.items(self.value(loops[0].iter, scope)):
+            self.assign(loops[0].target, item, scope)
+            if all(self.value(each, scope) for each in loops[0].ifs):
+                yield from self._turns(loops[1:], scope)
+
+    def _unpacked(self, target: ast.expr, parts: Sequence[ast.expr], value: Any) -> list[Any]:
+        try:
+            items = self.items(value)
+        except Exception as error:  # noqa: BLE001 - as in `value`
+            return [self.unknown(target, error)] * len(parts)
+        for at, part in enumerate(parts):
+            if isinstance(part, ast.Starred):
+                end = len(items) - (len(parts) - at - 1)
+                items[at:end] = [items[at:end]]
+        return items if len(items) == len(parts) else [self.unknown(target, ValueError())] * len(parts)
+
+    def _forget(self, node: ast.expr, scope: Scope, unknown: Unknown) -> None:
+        while isinstance(node, (ast.Attribute, ast.Subscript)):
+            node = node.value
+        if isinstance(node, ast.Name):
+            values = scope.holder(node.id).values
+            if isinstance(held := values.get(node.id), Unknown):
+                return
+            if isinstance(held, Symbolic):
+                held.forget(unknown.reason)
+            values[node.id] = unknown
+
+    def _masked(self, node: ast.AST) -> str:
+        """The end of the code, with `...` for each literal that is not a column name."""
+        node = deepcopy(node)
+        for each in ast.walk(node):
+            if isinstance(each, ast.Constant) and type(each.value) not in (bool, type(None)):
+                is_text = isinstance(each.value, str)
+                each.value = (
+                    each.value if is_text and each.value in self._columns else "..." if is_text else ...
+                )
+        text = ast.unparse(node).partition("\n")[0].replace("`", "'")
+        return text if len(text) <= 80 else f"...{text[-77:]}"
+
+
+def operated(name: str, *operands: Any) -> Any:
+    """The result of an operator, by the name of its special method."""
+    _require_known(operands)
+    return getattr(operator, f"__{name}__")(*operands)
+
+
+def _require_known(values: Iterable[Any]) -> None:
+    for each in values:
+        if isinstance(each, Unknown):
+            raise Unsupported(each.reason)
+
+
+def _compared(op: ast.cmpop, left: Any, right: Any) -> Any:
+    if isinstance(op, (ast.Is, ast.IsNot)):
+        _require_known((left, right))
+        return (left is right) == isinstance(op, ast.Is)
+    if not isinstance(op, (ast.In, ast.NotIn)):
+        return operated(OPERATORS[type(op)], left, right)
+    _require_known((left, right))
+    if isinstance(left, Symbolic):
+        found = left.as_argument_of("in", right)
+    elif isinstance(right, Symbolic) and hasattr(type(right), "__contains__"):
+        found = right.__contains__(left)  # `in` would take the truth value of a stand-in
+    else:
+        found = left in right
+    return found if isinstance(op, ast.In) else ~found if isinstance(found, Symbolic) else not found
+
+
+def _item(base: Any, key: Any) -> Any:
+    _require_known((base, key))
+    if isinstance(key, Symbolic) and not isinstance(base, Symbolic) and "zkp_nb" not in type(base).__module__:
+        return key.as_argument_of("getitem", base)
+    return base[key]
+
+
+def _set_attribute(base: Any, name: str, value: Any) -> None:
+    _require_known([base])
+    if not isinstance(base, Symbolic):
+        raise Unsupported(f"Assigning `{name}` is not supported.")
+    setattr(base, name, value)
+
+
+def _called(function: Any, args: list[Any], options: dict[str, Any]) -> Any:
+    _require_known([function])
+    if isinstance(function, (Function, Symbolic)) or "zkp_nb" in (getattr(function, "__module__", "") or ""):
+        return function(*args, **options)
+    owner = getattr(function, "__self__", None)
+    if not isinstance(owner, (list, dict)):
+        _require_known(args)
+    if args and isinstance(args[0], Symbolic):
+        if isinstance(owner, dict) and function.__name__ == "get":
+            return args[0].as_argument_of("get", owner, *args[1:])
+        if name := ASKED_OF_STAND_INS.get(function):
+            return _asked(name, function, args, options)
+        if isinstance(owner, str) or function is repr:
+            raise Unsupported("Formatting a value of the data is not supported.")
+    return function(*args, **options)
+
+
+def _asked(name: str, function: Callable[..., Any], args: list[Any], options: dict[str, Any]) -> Any:
+    """A built-in function of a stand-in. One that lists constants, such as the columns, can just be iterated."""
+    try:
+        return args[0].as_argument_of(name, *args[1:], **options)
+    except Unsupported:
+        if name in ("str", "format", "isinstance"):
+            raise
+        return function(*args, **options)

@@ -1,0 +1,169 @@
+"""Runs statements. One that cannot be followed makes what it assigns `Unknown`."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Sequence
+from operator import delitem
+from typing import Any
+
+from zkp_nb.frontends.python.branches import in_a_row_function
+from zkp_nb.frontends.python.evaluator import OPERATORS, Evaluator, TooLong, operated
+from zkp_nb.frontends.python.libraries import Library
+from zkp_nb.frontends.python.scopes import Class, Scope
+from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.plan.expressions import Unsupported
+
+
+class _Jump(BaseException):
+    """`return`, `break` or `continue`, by the class of its node."""
+
+    def __init__(self, kind: type[ast.stmt], value: Any = None) -> None:
+        self.kind, self.value = kind, value
+
+
+class Interpreter:
+    """One run of some statements.
+
+    Args:
+        guesses: the outcomes to assume for the first conditions that depend on the data; true for all later ones.
+
+    Attributes:
+        guessed: how many such conditions there were.
+    """
+
+    def __init__(self, evaluator: Evaluator, guesses: Sequence[bool] = ()) -> None:
+        self._evaluator, self._guesses = evaluator, guesses
+        self.globals, self.guessed = Scope(), 0
+
+    def run(self, statement: ast.stmt) -> None:
+        """Runs a statement of a cell."""
+        self._evaluator.steps = 0
+        try:
+            self._block([statement], self.globals)
+        except (TooLong, _Jump, RecursionError):
+            self._give_up(statement, self.globals, Unsupported("It takes too many steps to follow."))
+
+    def _block(self, body: Sequence[ast.stmt], scope: Scope) -> None:
+        for statement in body:
+            try:
+                self._statement(statement, scope)
+            except Exception as error:
+                if scope.outer is not None and any(
+                    isinstance(each, ast.Return) for each in ast.walk(statement)
+                ):
+                    raise  # the call has no known result
+                self._give_up(statement, scope, error)
+
+    def _give_up(self, statement: ast.stmt, scope: Scope, error: BaseException) -> None:
+        unknown = self._evaluator.unknown(statement, error)
+        self._evaluator.steps = 0
+        for node in ast.walk(statement):
+            if isinstance(node, (ast.Name, ast.Subscript, ast.Attribute)) and isinstance(node.ctx, ast.Store):
+                self._evaluator.assign(node, unknown, scope)
+
+    def _statement(self, statement: ast.stmt, scope: Scope) -> None:
+        evaluator = self._evaluator
+        match statement:
+            case ast.Expr(value=value):
+                evaluator.value(value, scope)
+            case ast.Assign(targets=targets, value=value):
+                found = evaluator.value(value, scope)
+                for target in targets:
+                    evaluator.assign(target, found, scope)
+            case ast.AnnAssign(target=target, value=ast.expr() as value):
+                evaluator.assign(target, evaluator.value(value, scope), scope)
+            case ast.AugAssign(target=target, op=op, value=value):
+                sides = evaluator.value(target, scope), evaluator.value(value, scope)
+                evaluator.assign(target, operated(f"i{OPERATORS[type(op)]}", *sides), scope)
+            case ast.Delete(targets=targets):
+                for target in targets:
+                    self._delete(target, scope)
+            case ast.If(test=test, body=body, orelse=orelse):
+                self._block(body if self._holds(test, scope) else orelse, scope)
+            case ast.For():
+                self._loop(statement, scope)
+            case ast.While(test=test, body=body):
+                while evaluator.value(test, scope) and self._turn(body, scope):
+                    pass
+            case ast.With(items=items, body=body):
+                for item in items:
+                    if item.optional_vars:
+                        evaluator.assign(item.optional_vars, evaluator.value(item.context_expr, scope), scope)
+                self._block(body, scope)
+            case ast.Try(body=body, orelse=orelse, finalbody=final):
+                self._block([*body, *orelse, *final], scope)
+            case ast.FunctionDef(name=name, args=spec, body=body):
+                scope.set(
+                    name, evaluator.function(name, spec, scope, lambda inner: self._returned(body, inner))
+                )
+            case ast.ClassDef():
+                scope.set(statement.name, self._class(statement, scope))
+            case ast.Import(names=names):
+                for each in names:
+                    scope.set(each.asname or each.name.partition(".")[0], Library(each.name))
+            case ast.ImportFrom(module=module, names=names):
+                for each in names:
+                    scope.set(each.asname or each.name, Library(module or "").member(each.name))
+            case ast.Global(names=declared):
+                scope.declared_global.update(declared)
+            case ast.Return(value=result):
+                raise _Jump(ast.Return, result and evaluator.value(result, scope))
+            case ast.Break() | ast.Continue():
+                raise _Jump(type(statement))
+            case ast.Raise() if scope.outer is not None:
+                raise _Jump(ast.Return)  # no row took this path, or the cell would have failed
+            case ast.Match() | ast.Nonlocal():
+                raise Unsupported("This statement is not supported.")
+
+    def _holds(self, test: ast.expr, scope: Scope) -> bool:
+        """A plan is checked against the data, so a condition that cannot be evaluated may be guessed."""
+        value = self._evaluator.value(test, scope)
+        try:
+            return bool(value)
+        except Unsupported:
+            if in_a_row_function():
+                raise
+        self.guessed += 1
+        return self._guesses[self.guessed - 1] if self.guessed <= len(self._guesses) else True
+
+    def _loop(self, loop: ast.For, scope: Scope) -> None:
+        for item in self._evaluator.items(self._evaluator.value(loop.iter, scope)):
+            self._evaluator.assign(loop.target, item, scope)
+            if not self._turn(loop.body, scope):
+                return
+        self._block(loop.orelse, scope)
+
+    def _turn(self, body: Sequence[ast.stmt], scope: Scope) -> bool:
+        """Runs the body of a loop, and says whether the loop goes on."""
+        try:
+            self._block(body, scope)
+        except _Jump as jump:
+            if jump.kind is ast.Return:
+                raise
+            return jump.kind is ast.Continue
+        return True
+
+    def _returned(self, body: Sequence[ast.stmt], scope: Scope) -> Any:
+        if any(isinstance(node, (ast.Yield, ast.YieldFrom)) for each in body for node in ast.walk(each)):
+            return Unknown("Generator functions are not supported.")
+        try:
+            self._block(body, scope)
+        except _Jump as jump:
+            return jump.value
+        return None
+
+    def _delete(self, target: ast.expr, scope: Scope) -> None:
+        value = self._evaluator.value
+        if isinstance(target, ast.Subscript):
+            self._evaluator.change(
+                target, scope, lambda: delitem(value(target.value, scope), value(target.slice, scope))
+            )
+
+    def _class(self, node: ast.ClassDef, scope: Scope) -> Class:
+        body = Scope(scope)
+        for base in (self._evaluator.value(each, scope) for each in reversed(node.bases)):
+            body.values |= vars(base)["_members"] if isinstance(base, Class) else {}
+        self._block(node.body, body)
+        fields = [ast.unparse(each.target) for each in node.body if isinstance(each, ast.AnnAssign)]
+        return Class(body.values | {"__fields__": fields})

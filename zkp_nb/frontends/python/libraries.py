@@ -1,0 +1,96 @@
+"""What the interpreter may import and call: stand-ins for libraries, and the parts of Python without side effects."""
+
+from __future__ import annotations
+
+import builtins
+import re
+from collections.abc import Callable
+from importlib import import_module
+from typing import Any, Final
+
+from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
+from zkp_nb.plan.expressions import Unsupported
+
+FRONT_ENDS: Final = {
+    "pandas": "pandas.api",
+    "numpy": "numpy.api",
+    "math": "numpy.math_api",
+    "polars": "polars.api",
+    "sklearn": "sklearn.api",
+}
+"""The module that stands for each library. It offers what its `__all__` lists."""
+
+_PURE_MODULES: Final = {
+    "collections": "Counter OrderedDict defaultdict",
+    "copy": "",
+    "datetime": "date datetime time timedelta timezone",
+    "decimal": "Decimal",
+    "functools": "partial reduce",
+    "itertools": "chain combinations permutations product",
+    "operator": "add and_ eq ge gt itemgetter le lt mul ne or_ sub truediv",
+    "re": "IGNORECASE I compile escape findall fullmatch match search split sub",
+    "string": "ascii_letters ascii_lowercase ascii_uppercase digits punctuation",
+}
+_PURE_TYPES: Final = ("builtins", "collections", "datetime", "decimal", "itertools", "numpy", "pandas", "re")
+_WRITES: Final = re.compile(
+    r"to_(?!list|numpy|pydate|frame|series|period|timestamp|datetime|dict)|tofile|dump|plot|hist|boxplot|style|eval"
+    r"|query|ctypes|gi_|now$|today$|utcnow$"
+)
+
+BUILTINS: Final[dict[str, Any]] = {
+    name: getattr(builtins, name)
+    for name in """abs all any bool chr dict divmod enumerate filter float format frozenset int isinstance len list map
+    max min object ord pow range reversed round set slice sorted str sum tuple zip""".split()  # noqa: SIM905
+}
+ASKED_OF_STAND_INS: Final[dict[Any, str]] = {
+    BUILTINS[name]: name
+    for name in "float format int isinstance len list max min set sorted str sum".split()  # noqa: SIM905
+}
+
+
+class Library:
+    """A module. Stand-ins are flat: a submodule offers the same names as its library."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name.partition(".")[0]
+
+    def member(self, name: str) -> Any:
+        """A function, class or constant of it, or a submodule."""
+        if name in _PURE_MODULES.get(self.name, "").split():
+            return getattr(import_module(self.name), name)
+        if self.name == "copy" and name in ("copy", "deepcopy"):
+            return lambda value: value.clone() if "polars" in type(value).__module__ else value.copy()
+        api = front_end(self.name)
+        if api is not None and name in api.__all__:
+            return getattr(api, name)
+        if self.name == "sklearn" and name.islower():
+            return self
+        return Unknown(f"`{self.name}.{name}` is not supported.")
+
+
+def front_end(library: str) -> Any:
+    """The module that stands for a library; None if there is none."""
+    try:
+        return import_module(f"zkp_nb.frontends.{FRONT_ENDS[library]}")
+    except (KeyError, ImportError):
+        return None
+
+
+def stand_in(source: Source) -> Symbolic:
+    """The stand-in for a committed table, in the library of its frame."""
+    libraries = (each.__module__.partition(".")[0] for each in type(source.header).__mro__)
+    make: Callable[[Source], Symbolic] | None = next(
+        (api.stand_in for api in map(front_end, libraries) if hasattr(api, "stand_in")), None
+    )
+    return make(source) if make else Unknown(f"Code on a {type(source.header).__name__} is not supported.")
+
+
+def attribute(value: Any, name: str) -> Any:
+    """An attribute of a stand-in, or one of a constant that has no side effects."""
+    if isinstance(value, Library):
+        return value.member(name)
+    module = (value if isinstance(value, type) else type(value)).__module__
+    is_pure = module.partition(".")[0] in _PURE_TYPES and not _WRITES.match(name)
+    if name.startswith("_") or not (is_pure or module.startswith("zkp_nb.frontends.")):
+        raise Unsupported(f"`{name}` is not supported.")
+    return getattr(value, name)

@@ -1,0 +1,55 @@
+"""Values of the running session, for variables whose code could not be followed. They count as computed."""
+
+from __future__ import annotations
+
+import inspect
+from datetime import date, timedelta
+from decimal import Decimal
+from types import ModuleType
+from typing import Any, Final
+
+import numpy as np
+
+from zkp_nb.frontends.python.libraries import Library
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.plan.expressions import Unsupported
+
+MAX_ITEMS: Final = 1_000
+MAX_ARRAY: Final = 32
+"""A longer array is taken for a column, which is not a constant."""
+
+_SCALARS: Final = (bool, int, float, str, Decimal, date, timedelta, np.generic, type(None))
+
+
+class Settings(Symbolic):
+    """An object of the user's, such as parsed arguments. Its stored attributes are read; no property is run."""
+
+    def __init__(self, real: object) -> None:
+        self._real = real
+
+    def __getattr__(self, name: str) -> Any:
+        found = copied(inspect.getattr_static(self._real, name, ...), depth=1)
+        if isinstance(found, Unknown):
+            raise Unsupported(f"`{name}` is not supported.")
+        return found
+
+
+def copied(value: Any, depth: int = 3) -> Any:
+    """A copy of plain data, which the interpreter may change; `Unknown` for anything else."""
+    if isinstance(value, _SCALARS):
+        return value
+    if isinstance(value, ModuleType):
+        return Library(value.__name__)
+    module = type(value).__module__
+    if isinstance(value, np.ndarray) and value.size <= MAX_ARRAY:
+        return value.copy()
+    if module.startswith("pandas") and type(value).__name__.endswith("Index") and len(value) <= MAX_ARRAY:
+        return copied(value.tolist(), depth)
+    if depth and isinstance(value, (list, tuple, set, frozenset, dict)) and len(value) <= MAX_ITEMS:
+        if isinstance(value, dict):
+            return {key: copied(each, depth - 1) for key, each in value.items()}
+        kind = next(each for each in (list, tuple, set, frozenset) if isinstance(value, each))
+        return kind(copied(each, depth - 1) for each in value)
+    if module in ("__main__", "argparse", "types") and not callable(value):
+        return Settings(value)
+    return Unknown(f"A value of type {type(value).__name__} is not supported.")

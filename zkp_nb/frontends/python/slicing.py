@@ -1,0 +1,151 @@
+"""Picks the statements of a notebook that one variable depends on."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import lru_cache
+from typing import NamedTuple
+
+
+class Moment(NamedTuple):
+    """A line of a cell. Cells are numbered from 1."""
+
+    cell: int
+    line: int
+
+
+@dataclass(frozen=True, eq=False)
+class Statement:
+    """A statement of a cell.
+
+    Attributes:
+        writes: names that it binds, or whose object it assigns into.
+        may_change: names whose object it passes to a call that is not assigned, or calls a method of.
+        defines: it only binds its names, whatever they held before.
+    """
+
+    node: ast.stmt
+    reads: frozenset[str]
+    writes: frozenset[str]
+    may_change: frozenset[str]
+    defines: bool
+
+
+@lru_cache(maxsize=4096)
+def statements_of(cell: str) -> tuple[Statement, ...]:
+    """The statements of a cell; none if it cannot be parsed."""
+    try:
+        body = ast.parse(cell).body
+    except (SyntaxError, ValueError, RecursionError):
+        return ()
+    return tuple(
+        Statement(
+            each, frozenset(_reads(each)), frozenset(_writes(each)), frozenset(_changed(each)), _defines(each)
+        )
+        for each in body
+    )
+
+
+def needed(
+    history: Sequence[Statement], names: Collection[str], known_after: Mapping[int, Collection[str]]
+) -> set[int]:
+    """The places in the history of the statements that lead to the last values of some variables.
+
+    Args:
+        known_after: for a place, the variables whose values after that statement are given.
+    """
+    bodies: dict[str, set[str]] = {}
+    imported = set[str]()
+    for each in history:
+        if isinstance(each.node, (ast.Import, ast.ImportFrom)):
+            imported |= each.writes
+        elif any(isinstance(node, (ast.FunctionDef, ast.Lambda)) for node in ast.walk(each.node)):
+            for name in (
+                each.writes
+                if isinstance(each.node, (ast.FunctionDef, ast.ClassDef)) or _is_lambda(each)
+                else ()
+            ):
+                bodies.setdefault(name, set()).update(each.reads)
+    wanted, found = _with_bodies(names, bodies), set[int]()
+    for place in reversed(range(len(history))):
+        each = history[place]
+        wanted.difference_update(known_after.get(place, ()))
+        if wanted & (each.writes | (each.may_change - imported)):
+            found.add(place)
+            wanted = (wanted - each.writes if each.defines else wanted) | _with_bodies(each.reads, bodies)
+    return found
+
+
+def _is_lambda(statement: Statement) -> bool:
+    return isinstance(statement.node, ast.Assign) and isinstance(statement.node.value, ast.Lambda)
+
+
+def _with_bodies(names: Collection[str], bodies: Mapping[str, set[str]]) -> set[str]:
+    """The names, and the globals of the functions among them, which are read when these are called."""
+    found, waiting = set[str](), [*names]
+    while waiting:
+        if (name := waiting.pop()) not in found:
+            found.add(name)
+            waiting += bodies.get(name, ())
+    return found
+
+
+def _defines(statement: ast.stmt) -> bool:
+    if isinstance(statement, ast.Assign):
+        return all(isinstance(each, ast.Name) for each in statement.targets)
+    return isinstance(statement, (ast.FunctionDef, ast.ClassDef, ast.Import, ast.ImportFrom))
+
+
+def _reads(statement: ast.stmt) -> Iterator[str]:
+    """Its names, and the words of strings that may be queries, which name variables and tables."""
+    for node in ast.walk(statement):
+        match node:
+            case ast.Name(id=name, ctx=ast.Load()) | ast.AugAssign(target=ast.Name(id=name)):
+                yield name
+            case ast.Constant(value=str(text)) if re.search(r"@|\bfrom\b", text, re.IGNORECASE):
+                yield from re.findall(r"\w+", text)
+
+
+def _outside_functions(node: ast.AST) -> Iterator[ast.AST]:
+    yield node
+    if not isinstance(node, (ast.FunctionDef, ast.ClassDef, ast.Lambda)):
+        for child in ast.iter_child_nodes(node):
+            yield from _outside_functions(child.iter if isinstance(child, ast.comprehension) else child)
+
+
+def _writes(statement: ast.stmt) -> Iterator[str]:
+    for node in _outside_functions(statement):
+        match node:
+            case ast.FunctionDef(name=name) | ast.ClassDef(name=name):
+                yield name
+            case ast.alias(name=name, asname=alias):
+                yield alias or name.partition(".")[0]
+            case ast.Name() | ast.Subscript() | ast.Attribute() if not isinstance(node.ctx, ast.Load):
+                yield from _base(node)
+            case ast.keyword(arg="inplace"):
+                yield from _changed(statement)
+
+
+def _changed(statement: ast.stmt) -> Iterator[str]:
+    for node in _outside_functions(statement):
+        match node:
+            case ast.Call(func=ast.Attribute(value=subject, attr=method)) if method.startswith(
+                ("fit", "pop")
+            ):
+                yield from _base(subject)
+            case ast.Expr(value=ast.Call(func=ast.Attribute(value=subject))):
+                yield from _base(subject)
+            case ast.Expr(value=ast.Call(func=ast.Name(id=name), args=args)) if name not in (
+                "print",
+                "display",
+            ):
+                yield from (each.id for each in args if isinstance(each, ast.Name))
+
+
+def _base(node: ast.expr) -> list[str]:
+    while isinstance(node, (ast.Subscript, ast.Attribute)):
+        node = node.value
+    return [node.id] if isinstance(node, ast.Name) else []

@@ -1,0 +1,174 @@
+"""Translates the code that made a value into plans over committed tables."""
+
+from __future__ import annotations
+
+import ast
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from zkp_nb.frontends.python.evaluator import Evaluator, Site
+from zkp_nb.frontends.python.interpreter import Interpreter
+from zkp_nb.frontends.python.libraries import stand_in
+from zkp_nb.frontends.python.slicing import Moment, Statement, needed, statements_of
+from zkp_nb.frontends.symbolic import CONTEXT, Context, Result, Source, Symbolic
+from zkp_nb.plan.expressions import Unsupported
+
+_GUESSES: Final = ((), (False,), (True, False), (False, False))
+"""Outcomes to try for the first two conditions that depend on the data."""
+
+
+@dataclass(frozen=True)
+class Anchor:
+    """A variable, or an item of one such as `folds[0]`, held a committed table at some moment."""
+
+    name: str
+    moment: Moment
+    source: Source
+
+
+@dataclass(frozen=True)
+class Code:
+    """What ran in a session.
+
+    Attributes:
+        until: the line that is running, or that failed.
+        variables: the real global variables.
+        captured: the tables that the last cell read from files.
+    """
+
+    cells: Sequence[str]
+    until: Moment
+    variables: Mapping[str, Any] = field(repr=False)
+    anchors: Sequence[Anchor] = ()
+    captured: Mapping[Site, Sequence[Source]] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Translation:
+    """One reading of the code.
+
+    Attributes:
+        computed: it may have constants that do not follow from the code's literals.
+    """
+
+    result: Result
+    computed: bool
+
+
+def translate(
+    code: Code, expression: str, labels: Sequence[Any], add_source: Callable[[Any, str], Source]
+) -> list[Translation]:
+    """The readings of an expression after the code has run: several where the code branches on the data.
+
+    Args:
+        labels, add_source: see `Context`.
+
+    Raises:
+        Unsupported: there is none. The message names the first expression that could not be followed.
+    """
+    found, errors = list[Translation](), list[Unsupported]()
+    guessed = len(_GUESSES)
+    for guesses in _GUESSES:
+        if len(guesses) <= guessed:
+            run = _Run(code, guesses)
+            try:
+                found.append(run.translated(expression, labels, add_source))
+            except Unsupported as error:
+                errors.append(error)
+            guessed = max(guessed if guesses else 0, run.interpreter.guessed)
+    if not found:
+        raise errors[0]
+    return found
+
+
+class _Run:
+    def __init__(self, code: Code, guesses: Sequence[bool]) -> None:
+        self._code = code
+        sources = [
+            *(each.source for each in code.anchors),
+            *(it for each in code.captured.values() for it in each),
+        ]
+        self._evaluator = Evaluator(code.variables, {name for each in sources for name in each.names})
+        self.interpreter = Interpreter(self._evaluator, guesses)
+        self._history: list[tuple[Moment, Statement]] = [
+            (moment, each)
+            for number, cell in enumerate(code.cells, 1)
+            for each in statements_of(cell)
+            if (moment := Moment(number, each.node.lineno)) < code.until
+        ]
+        self._bound: dict[str, tuple[str, Symbolic, Result | None]] = {}
+
+    def translated(
+        self, expression: str, labels: Sequence[Any], add_source: Callable[[Any, str], Source]
+    ) -> Translation:
+        context = Context(labels, add_source, self._real_of, self._variable)
+        token = CONTEXT.set(context)
+        try:
+            (last,) = statements_of(expression)
+            assert isinstance(last.node, ast.Expr)
+            self._follow(last)
+            value = self._evaluator.value(last.node.value, self.interpreter.globals)
+            if not isinstance(value, Symbolic):
+                raise Unsupported("The code does not compute it from a committed table.")
+            return Translation(value.as_result(), context.computed)
+        finally:
+            CONTEXT.reset(token)
+
+    def _follow(self, last: Statement) -> None:
+        anchors = self._anchors()
+        known = {place: [each.name for each in here] for place, here in anchors.items()}
+        places = needed([each for _, each in self._history], last.reads, known)
+        for place in range(-1, len(self._history)):
+            if place in places:
+                moment, statement = self._history[place]
+                if moment.cell == len(self._code.cells) and not self._evaluator.captured:
+                    self._evaluator.captured = {
+                        site: [*map(stand_in, it)] for site, it in self._code.captured.items()
+                    }
+                self.interpreter.run(statement.node)
+            for anchor in anchors.get(place, ()):
+                self._bind(anchor)
+
+    def _anchors(self) -> dict[int, list[Anchor]]:
+        """The anchors that hold after each statement: at their moment, and since their variable was last written."""
+        found = defaultdict[int, list[Anchor]](list)
+        for anchor in sorted(self._code.anchors, key=lambda each: each.moment):
+            before = [place for place, (moment, _) in enumerate(self._history) if moment < anchor.moment]
+            name = anchor.name.partition("[")[0]
+            written = max((place for place in before if name in self._history[place][1].writes), default=-1)
+            for place in {written, max(before, default=-1)}:
+                found[place].append(anchor)
+        return found
+
+    def _bind(self, anchor: Anchor) -> None:
+        values = self.interpreter.globals.values
+        name, _, item = anchor.name.partition("[")
+        table, held, result = self._bound.get(anchor.name, ("", None, None))
+        if table == anchor.source.table and values.get(name) is held and _result_of(held) == result:
+            return  # aliases of the stand-in stay aliases
+        made = stand_in(anchor.source)
+        self._bound[anchor.name] = anchor.source.table, made, _result_of(made)
+        if not item:
+            values[name] = made
+            return
+        if not isinstance(values.get(name), (list, dict)):
+            real = self._code.variables.get(name)
+            values[name] = [None] * len(real) if isinstance(real, (list, tuple)) else {}
+        with suppress(IndexError, TypeError):
+            values[name][ast.literal_eval(item[:-1])] = made
+
+    def _real_of(self, value: Symbolic) -> Any:
+        names = (name for name, each in self.interpreter.globals.values.items() if each is value)
+        return next((self._code.variables[name] for name in names if name in self._code.variables), None)
+
+    def _variable(self, name: str) -> Any:
+        return self._evaluator.variable(name, self._evaluator.scope)
+
+
+def _result_of(value: Symbolic | None) -> Result | None:
+    with suppress(Unsupported):
+        return None if value is None else value.as_result()
+    return None

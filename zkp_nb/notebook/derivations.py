@@ -1,0 +1,135 @@
+"""Gives the Python front end what it needs of a session: the code, the variables, and the committed frames."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+
+from zkp_nb.notebook.shell import cells, current_shell, variables
+from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.table import Table
+from zkp_nb.table.exports import is_of
+from zkp_nb.table.frames import as_frame
+
+if TYPE_CHECKING:
+    from zkp_nb.frontends.symbolic import Source
+    from zkp_nb.project.derivations import Inputs, Reading
+
+MAX_DISTINCT: Final = 1_000
+
+
+@dataclass(frozen=True)
+class Layout:
+    """What a committed table does not tell of its frame; see `Source`."""
+
+    header: Any = field(repr=False)
+    numbered: bool = True
+
+    @classmethod
+    def of(cls, frame: Any) -> Layout:
+        """The layout of a frame or series of any library."""
+        if is_of(frame, "pandas", "DataFrame", "Series"):
+            index = frame.index
+            numbered = index.dtype.kind in "iu" and np.array_equal(index, np.arange(len(index)))
+            return cls(frame.iloc[:0].copy(), numbered)
+        return cls(frame.clear() if is_of(frame, "polars", "DataFrame", "Series") else None)
+
+
+_layouts: dict[VariableAt, Layout] = {}
+
+
+def remember_layout(variable: VariableAt, frame: object) -> None:
+    """Notes the layout of a frame that a variable holds, which may change before code that read it is translated."""
+    _layouts[variable] = Layout.of(frame)
+
+
+def forget_layouts() -> None:
+    """Forgets them all, when the projects of the session are closed."""
+    _layouts.clear()
+
+
+@dataclass(frozen=True)
+class FromCode:
+    """The derivation of a value from the code that has run. It can be read later, in another thread.
+
+    Attributes:
+        expression: gives the value after the code.
+        labels: the columns of its frame.
+        parents: the dataset that each variable held.
+        captured: the datasets that the last cell read from files, by the code of the call.
+    """
+
+    expression: str
+    until: tuple[int, int]
+    cells: Sequence[str] = field(repr=False)
+    variables: Mapping[str, Any] = field(repr=False)
+    labels: Sequence[Any] = field(repr=False)
+    parents: Mapping[VariableAt, str]
+    captured: Sequence[tuple[str, Layout, str]] = field(default=(), repr=False)
+
+    def readings(self, inputs: Inputs) -> list[Reading]:
+        """See `Derivation`."""
+        # Imported on first use, like the front ends themselves.
+        from zkp_nb.frontends.python.slicing import Moment
+        from zkp_nb.frontends.python.translation import Anchor, Code, translate
+        from zkp_nb.project.derivations import Reading
+
+        def committed(dataset_id: str, layout: Layout) -> Source:
+            name, bound = inputs.committed(dataset_id)
+            return _source(name, bound.table, layout)
+
+        def added(frame: Any, name: str) -> Source:
+            name, bound = inputs.added(frame, name)
+            return _source(name, bound.table, Layout.of(frame))
+
+        anchors = [
+            Anchor(at.name, Moment(at.cell, at.line), committed(each, _layouts[at]))
+            for at, each in self.parents.items()
+            if at in _layouts
+        ]
+        captured: dict[str, list[Source]] = {}
+        for site, layout, each in self.captured:
+            captured.setdefault(site, []).append(committed(each, layout))
+        code = Code(self.cells, Moment(*self.until), self.variables, anchors, captured)
+        return [
+            Reading(each.result, each.computed)
+            for each in translate(code, self.expression, self.labels, added)
+        ]
+
+
+def from_code(
+    expression: str, at: VariableAt, parents: Mapping[VariableAt, str], frame: object
+) -> FromCode | None:
+    """The derivation of a frame at this moment; None outside of a notebook or a followed script."""
+    if current_shell() is None:
+        return None
+    labels = [*getattr(as_frame(frame), "columns", ())] if not is_of(frame, "pyarrow", "Table") else []
+    return FromCode(expression, (at.cell, at.line), cells(), dict(variables()), labels, parents)
+
+
+def _source(name: str, table: Table, layout: Layout) -> Source:
+    from zkp_nb.frontends.symbolic import Source
+
+    nullable = frozenset(each.name for each in table.columns if each.null is not None and each.null.any())
+    distinct = partial(_distinct, table)
+    return Source(name, table.names, layout.header, table.n_rows, layout.numbered, nullable, distinct)
+
+
+def _distinct(table: Table, name: str) -> list[object] | None:
+    """The values of a column in the order of their first rows, with None for null; None if there are many."""
+    column = table.column(name)
+    cells = column.data[0]
+    null = np.zeros(table.n_rows, np.bool_) if column.null is None else column.null
+    present = np.flatnonzero(~null)
+    firsts = present[np.unique(cells[present], return_index=True, axis=0)[1]]
+    rows = np.sort(np.append(firsts, np.flatnonzero(null)[:1]))
+    if len(rows) > MAX_DISTINCT or column.type.wide:
+        return None
+    if column.type.is_hashed:
+        texts = column.take(rows).known_texts() if column.type.kind == "text" else None
+        return None if texts is None else [*texts]
+    return [None if null[row] else column.type.decode(int(cells[row])) for row in rows]
