@@ -132,6 +132,8 @@ class Chain:
         """The inputs whose order the step depends on, and the prover chose."""
         kind, inputs = step["kind"], step["inputs"]
         unordered = [each for each in inputs if each in self._open]
+        if kind == "plan" and unordered:
+            return [each for each in unordered if each in self._positions(step)[0]]
         if kind == "sample":
             # Any order is fair if it was fixed before the seed; that of an intermediate table cannot have been.
             return [each for each in unordered if self._records[each].made_for_a_proof]
@@ -144,11 +146,25 @@ class Chain:
         kind, inputs = step["kind"], step["inputs"]
         if self._rows([output]) == 1:
             return None
+        if kind == "plan" and (order := self._positions(step)[1]) is not None:
+            return output if any(each in self._open for each in order) else None
         if ORDER_OF.get(kind, Order.OPEN) is Order.OPEN or step["parameters"].get("ordered") is False:
             return output
         if kind in ("concat", "labelled-concat"):
             return output if any(each in self._open for each in inputs) else None
         return self._open.get(inputs[0])
+
+    def _positions(self, step: Document) -> tuple[list[str], list[str] | None]:
+        """The inputs of a plan on whose order its content depends, and its order; None if that is open anyway."""
+        # Imported here: building the classes of plans takes time, and most receipts have none.
+        from zkp_nb.plan.operators import tables_of
+        from zkp_nb.plan.positions import has_total_order, position_dependence
+
+        plan = dict(parse(step))["plan"]
+        ids = dict(zip(tables_of(plan), step["inputs"], strict=True))
+        schemas = {name: [it.name for it in self._records[each].columns] for name, each in ids.items()}
+        content, order = ([ids[name] for name in each] for each in position_dependence(plan, schemas))
+        return content, order if has_total_order(plan, schemas, step["parameters"]["ordered_by"]) else None
 
     def _rows(self, tables: Sequence[str]) -> int:
         return self._records[tables[0]].n_rows
