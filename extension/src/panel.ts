@@ -8,8 +8,6 @@ import { add } from '../../zkp_nb/notebook/views/static/receipt.js';
 import type { Graphs } from './graphs';
 import type { KernelGraph } from './kernelgraph';
 
-const LEAST_SCALE = 0.7;
-
 /** Shows the graph of whatever notebook is in front. */
 export class GraphPanel extends Widget {
   private _looked: KernelGraph | null = null;
@@ -66,7 +64,6 @@ export class GraphPanel extends Widget {
     const graph = now?.graph ?? null;
     if (now !== null && graph !== null && this._drawn?.of === now) {
       this._drawn.shown.update(graph);
-      this._fit();
       return;
     }
     this._drawn = null;
@@ -79,18 +76,7 @@ export class GraphPanel extends Widget {
     add(this.node, 'p', this._graphs.title, 'zkp-quiet');
     const saveReceipt = (entry: number) => now.saveReceipt(entry);
     this._drawn = { of: now, shown: showGraph(add(this.node, 'div'), graph, { saveReceipt }) };
-    this._fit();
     this._enter();
-  }
-
-  /** Makes a wide picture smaller, as long as it can be read. */
-  private _fit(): void {
-    const picture = this.node.querySelector<SVGSVGElement>('svg.zkp-graph');
-    if (picture !== null) {
-      const natural = picture.width.baseVal.value;
-      picture.style.width = `clamp(${LEAST_SCALE * natural}px, 100%, ${natural}px)`;
-      picture.style.height = 'auto';
-    }
   }
 }
 

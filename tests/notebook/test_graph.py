@@ -11,7 +11,8 @@ import pytest
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
-from zkp_nb.notebook.views.graph import Graph, Node
+from zkp_nb.notebook.views.folding import folded_graph
+from zkp_nb.notebook.views.graph import Graph, Node, State
 from zkp_nb.notebook.views.graphview import GRAPH_TYPE, WIDGET_TYPE, graph_bundle, graph_html, graph_text
 from zkp_nb.notebook.views.graphwidget import GraphWidget
 from zkp_nb.notebook.views.layout import laid_out
@@ -177,3 +178,37 @@ def test_every_state_is_told_without_colour() -> None:
     dev, other = (graph_svg(Graph((Node("a", "a", 1, (), "proven", "", dev=dev),))) for dev in (True, False))
     assert ">dev<" in dev
     assert ">dev<" not in other
+
+
+def _versions() -> Graph:
+    def node(name: str, state: State, *parents: str, kind: str = "") -> Node:
+        return Node(name, name, 1, (), state, f"About {name}.", parents, kind=kind)
+
+    return Graph(
+        (
+            node("raw", "committed"),
+            node("df, step 1", "proven", "raw", kind="filter"),
+            node("df", "proven", "df, step 1", kind="derive"),
+            node("df, version 2", "asserted", "df"),
+            node("df, version 3", "proven", "df, version 2", kind="sort"),
+            node("train", "proven", "df, version 3", kind="split"),
+            node("sample", "proven", "df", kind="sample"),
+            node("joined", "proven", "sample", "not shown", kind="join"),
+        )
+    )
+
+
+def test_a_chain_is_unbroken_only_if_every_step_is_shown_and_proven() -> None:
+    assert _versions().chains == {
+        **dict.fromkeys(("df, step 1", "df", "sample"), "unbroken"),
+        **dict.fromkeys(("df, version 3", "train"), "broken"),
+    }
+
+
+def test_folding_keeps_branches_and_never_hides_an_asserted_step() -> None:
+    graph = folded_graph(_versions())
+    nodes = _by_name(graph.nodes)
+    assert [*nodes] == ["raw", "df", "df, version 3", "train", "sample", "joined"]
+    assert (nodes["df"].parents, nodes["df"].kind) == (("raw",), "filter, derive")
+    assert (nodes["df, version 3"].state, nodes["df, version 3"].absorbed) == ("asserted", ("df, version 2",))
+    assert graph.chains["train"] == "broken"

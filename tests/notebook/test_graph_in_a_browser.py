@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
@@ -62,6 +63,9 @@ def page(browser: Browser) -> Iterator[Page]:
 
 
 def test_the_keyboard_alone_goes_everywhere(page: Page) -> None:
+    for label in ("Find a frame", "Zoom out", "Zoom in", "Fit the whole graph"):
+        page.keyboard.press("Tab")
+        assert page.evaluate("document.activeElement.ariaLabel") == label
     page.keyboard.press("Tab")
     assert page.evaluate("document.activeElement.dataset.id") == "a"
     page.keyboard.press("ArrowRight")
@@ -106,7 +110,7 @@ def test_a_change_leaves_the_focus_on_the_button(page: Page) -> None:
     newer = graph_json(_graph("proven"))
     page.evaluate("(newer) => shown.update(newer)", newer)
     assert page.evaluate("document.activeElement.textContent") == "Save receipt of entry 3"
-    newer["nodes"][1]["facts"].append("Another fact.")
+    newer["nodes"][1]["text"].append(["p", {}, ["Another fact."]])
     page.evaluate("(newer) => shown.update(newer)", newer)
     assert "Another fact." in page.locator(".zkp-graph-panel").inner_text()
     assert page.evaluate("document.activeElement.textContent") == "Save receipt of entry 3"
@@ -143,8 +147,7 @@ def test_a_graph_too_wide_opens_at_its_newest_frame_and_can_be_seen_whole(page: 
     first, newest = page.locator('[data-id="0"] .zkp-box'), page.locator('[data-id="40"] .zkp-box')
     expect(newest).to_be_in_viewport(ratio=0.99)
     expect(first).not_to_be_in_viewport()
-    page.keyboard.press("Tab")
-    assert page.evaluate("document.activeElement.ariaLabel") == "Fit the whole graph"
+    page.get_by_role("button", name="Fit the whole graph").focus()
     page.keyboard.press("Enter")
     expect(first).to_be_in_viewport(ratio=0.99)
     expect(newest).to_be_in_viewport(ratio=0.99)
@@ -164,6 +167,38 @@ def test_a_graph_a_little_too_wide_is_shown_whole_until_it_grows(page: Page) -> 
     page.evaluate("graph => shown.update(graph)", graph_json(_wide()))
     expect(page.locator('[data-id="40"] .zkp-box')).to_be_in_viewport(ratio=0.99)
     expect(first).not_to_be_in_viewport()
+
+
+def test_search_goes_to_a_frame_and_zoom_changes_its_size(page: Page) -> None:
+    page.evaluate("graph => shown.update(graph)", graph_json(_wide()))
+    search, wanted = page.get_by_label("Find a frame"), page.locator('[data-id="17"] .zkp-box')
+    search.fill("frame_1")
+    expect(page.locator(".zkp-match")).to_have_count(11)
+    search.fill("FRAME_17")
+    search.press("Enter")
+    expect(wanted).to_be_in_viewport(ratio=0.99)
+    expect(page.locator(".zkp-graph-panel")).to_contain_text("Every step from its sources is proven.")
+    width = "box => box.getBoundingClientRect().width"
+    before = wanted.evaluate(width)
+    page.get_by_role("button", name="Zoom in").click()
+    assert wanted.evaluate(width) == pytest.approx(1.4 * before, rel=0.02)
+    expect(wanted).to_be_in_viewport(ratio=0.99)
+
+
+def test_many_versions_open_folded(page: Page) -> None:
+    source, *later = _wide().nodes
+    versions = (replace(node, name=f"df, version {node.id}") for node in later)
+    page.evaluate("graph => shown.update(graph)", graph_json(Graph((source, *versions))))
+    expect(page.locator(".zkp-node")).to_have_count(2)
+    page.get_by_role("button", name="Fold versions and steps").click()
+    expect(page.locator(".zkp-node")).to_have_count(41)
+
+
+def test_choosing_a_frame_dims_what_is_not_its_lineage(page: Page) -> None:
+    page.locator('[data-id="b"]').click()
+    expect(page.locator(".zkp-node.zkp-dimmed")).to_have_attribute("data-id", "c")
+    page.keyboard.press("Escape")
+    expect(page.locator(".zkp-dimmed")).to_have_count(0)
 
 
 def test_on_paper_the_saved_picture_is_whole_and_the_table_open(page: Page) -> None:

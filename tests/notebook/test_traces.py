@@ -48,5 +48,6 @@ def test_the_graph_is_drawn_from_receipts_alone(
     drawn = base64.b64decode(picture).decode()
     assert drawn.count("zkp-edge zkp-proven") == 2
     assert drawn.count("zkp-edge zkp-asserted") == 1
-    assert "3 steps · 30 rows" in drawn
+    assert "join" in drawn.partition('class="zkp-label"')[2].partition("</g>")[0]
+    assert "zkp-node zkp-proven zkp-unbroken" in drawn
     assert not (tmp_path / "nothing").exists()

@@ -23,7 +23,9 @@ MAX_ROWS: Final = 12
 MAX_FOLDED: Final = 200
 """Further rows that are shown on request."""
 
-_PERCENT: Final = frozenset({"accuracy", "precision", "recall", "f1", "share", "rate", "rate_ratio"})
+_PERCENT: Final = frozenset(
+    {"accuracy", "precision", "recall", "f1", "share", "rate", "rate_ratio", "rate_difference"}
+)
 _BARS: Final = ("rate", "share", "rows")
 """The first of these metrics that a grouped table has is drawn as bars."""
 

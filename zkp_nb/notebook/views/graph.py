@@ -5,8 +5,9 @@ Read from the ledger, which knows what is logged, and from tracking, which knows
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.ledger.lineage import MAX_DATASETS
@@ -15,7 +16,7 @@ from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, Pr
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
 from zkp_nb.statements.exactness import Chain, parts_of
 from zkp_nb.statements.naming import printable
-from zkp_nb.statements.statement import names_of
+from zkp_nb.statements.statement import Statement, names_of, parse
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import made_by, sentence_of
 
@@ -25,6 +26,8 @@ if TYPE_CHECKING:
     from zkp_nb.project import Project
 
 State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]
+Lineage = Literal["unbroken", "broken"]
+"""Whether every step from the sources is proven, or one is only asserted."""
 
 _BEST_FIRST: Final = ("proven", "weak", "asserted")
 
@@ -40,12 +43,13 @@ class Node:
         id: dataset id, or a name of its own where it is not committed yet.
         state: of the step that made it; "weak" where that is proven and not exact, "committed" where nothing is
             said about it.
-        kind: of the statement, such as "filter"; empty where there is none.
+        kind: the operations of the step, such as "filter, join"; empty where there is no statement.
         sentence: what is said.
         parents: ids of the nodes that it came from.
         facts: what else is proven about it, each a sentence.
         entry: index of the step's entry in the ledger, None where it is not logged.
         dev: whether the makers of its set-up could have forged the proof.
+        absorbed: names of the earlier versions and intermediate tables that are folded into it.
     """
 
     id: str
@@ -59,6 +63,7 @@ class Node:
     entry: int | None = None
     dev: bool = False
     kind: str = ""
+    absorbed: tuple[str, ...] = ()
 
     @property
     def standing(self) -> str:
@@ -108,6 +113,48 @@ class Graph:
             for parent in dict.fromkeys(node.parents)
             if parent in position and parent != node.id
         )
+
+    @cached_property
+    def chains(self) -> Mapping[str, Lineage]:
+        """How each derived node with a proof is linked to its sources, by id; absent where that is not known."""
+        children: dict[str, list[str]] = {node.id: [] for node in self.nodes}
+        for parent, child in self.edges:
+            children[self.nodes[parent].id].append(self.nodes[child].id)
+        asserted = [node.id for node in self.nodes if node.state in ("asserted", "failed")]
+        unknown = [
+            node.id
+            for node in self.nodes
+            if node.state == "pending" or any(each not in children for each in node.parents)
+        ]
+        broken, open_ = (_reached(each, children.__getitem__) for each in (asserted, unknown))
+        return {
+            node.id: "broken" if node.id in broken else "unbroken"
+            for node in self.nodes
+            if node.state in ("proven", "weak") and (node.id in broken or node.id not in open_)
+        }
+
+
+def _reached(starts: Iterable[str], onward: Callable[[str], Iterable[str]]) -> set[str]:
+    found, waiting = set[str](), [*starts]
+    while waiting:
+        if (each := waiting.pop()) not in found:
+            found.add(each)
+            waiting += onward(each)
+    return found
+
+
+def operations_of(statements: Iterable[Statement]) -> str:
+    """What some steps do, for the label of an edge: "filter, join"."""
+    found: list[str] = []
+    for part in (part for each in statements for part in each.parts if part.outputs):
+        if part.kind != "plan":
+            found.append(part.kind.replace("-", " "))
+            continue
+        from zkp_nb.plan.operators import operators_of
+
+        operators = [each.op for each in operators_of(vars(part)["plan"])]
+        found += [each for each in operators if each not in ("scan", "project")] or ["select"]
+    return ", ".join(dict.fromkeys(found))
 
 
 def graph_of(project: Project, versions: Sequence[Version] = (), about: str | None = None) -> Graph:
@@ -220,7 +267,7 @@ def columns_of(record: DatasetRecord) -> tuple[tuple[str, str], ...]:
 
 
 def _kind(entry: ProofEntry | AssertedEntry) -> str:
-    return str(entry.statement["kind"]) if isinstance(entry, ProofEntry) else ""
+    return operations_of([parse(entry.statement)]) if isinstance(entry, ProofEntry) else ""
 
 
 def _on_the_way(versions: Sequence[Version], known: Collection[str]) -> list[Node]:
@@ -254,14 +301,6 @@ def _around(nodes: Sequence[Node], about: str) -> list[Node]:
         for parent in node.parents:
             children.setdefault(parent, []).append(node.id)
 
-    def reached(onward: Callable[[str], Iterable[str]]) -> set[str]:
-        found, waiting = set[str](), [about]
-        while waiting:
-            each = waiting.pop()
-            if each in by_id and each not in found:
-                found.add(each)
-                waiting += onward(each)
-        return found
-
-    kept = reached(lambda each: by_id[each].parents) | reached(children.__getitem__)
+    kept = _reached([about], lambda each: by_id[each].parents if each in by_id else ())
+    kept |= _reached([about], lambda each: children.get(each, ()))
     return [node for node in nodes if node.id in kept]

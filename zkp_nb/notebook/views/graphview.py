@@ -12,9 +12,10 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from zkp_nb.notebook.views.cards import Bundle, card
+from zkp_nb.notebook.views.folding import FOLD_ABOVE, folded_graph, opening_graph
 from zkp_nb.notebook.views.graph import Graph, Node
 from zkp_nb.notebook.views.markup import Content, element, folded, prose, table
-from zkp_nb.notebook.views.picture import graph_svg
+from zkp_nb.notebook.views.picture import CHAIN_WORDS, graph_svg, legend
 from zkp_nb.notebook.views.words import SHAPES
 
 GRAPH_TYPE: Final = "application/vnd.zkp.graph+json"
@@ -53,7 +54,7 @@ def graph_bundle(view: GraphView) -> Bundle:
     graph = view.read()
     bundle: Bundle = {"text/plain": graph_text(graph)}
     try:
-        picture = graph_svg(graph)
+        picture = graph_svg(opening_graph(graph))
     except ImportError:
         return bundle | {"text/html": graph_html(graph)}
     bundle |= {"text/html": graph_html(graph, picture), "image/svg+xml": picture}
@@ -104,27 +105,48 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
     data = base64.b64encode(picture.encode()).decode()
     alt = "Where the frames came from; the table says the same"
     image = element("img", alt=alt, src=f"data:image/svg+xml;base64,{data}")
-    return element("div", image, class_="zkp-wide"), note, folded("The same as a table", listing)
+    return (
+        element("div", image, class_="zkp-wide"),
+        legend(graph),
+        note,
+        folded("The same as a table", listing),
+    )
 
 
 def graph_json(graph: Graph, down: bool = False) -> dict[str, Any]:
-    """What static/graph.js draws: the picture, and what a click on each of its nodes tells."""
-    return {
-        "svg": graph_svg(graph, down),
-        "nodes": [details(node) for node in graph.nodes],
+    """What static/graph.js draws: the picture, and what a click on each of its nodes tells.
+
+    `folded` is the same for the folded graph, or None if nothing folds; `opens_folded` says which is shown first.
+    """
+
+    def drawn(each: Graph) -> dict[str, Any]:
+        return {"svg": graph_svg(each, down), "nodes": [_details(node, each) for node in each.nodes]}
+
+    shorter = folded_graph(graph)
+    return drawn(graph) | {
+        "folded": drawn(shorter) if len(shorter.nodes) < len(graph.nodes) else None,
+        "opens_folded": len(graph.nodes) > FOLD_ABOVE,
+        "legend": legend(graph),
         "note": graph.note,
     }
 
 
-def details(node: Node) -> dict[str, Any]:
-    """What a click on a node tells."""
+def _details(node: Node, graph: Graph) -> dict[str, Any]:
+    chain = graph.chains.get(node.id)
+    notes = [CHAIN_WORDS[chain]] if chain else []
+    notes += [f"Folded into it: {'; '.join(node.absorbed)}."] if node.absorbed else []
     return {
         "id": node.id,
         "name": node.name,
         "state": node.standing,
         "rows": None if node.rows is None else f"{node.rows:,}",
-        "sentence": node.sentence,
-        "facts": list(node.facts),
+        "operations": node.kind,
+        "parents": list(node.parents),
+        "absorbed": list(node.absorbed),
+        "text": [
+            *(element("p", prose(each)) for each in (node.sentence, *node.facts)),
+            *(element("p", each, class_="zkp-graph-quiet") for each in notes),
+        ],
         "columns": [list(each) for each in node.columns],
         "entry": node.entry,
     }

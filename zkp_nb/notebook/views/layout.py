@@ -16,7 +16,7 @@ from typing import Any, Final
 
 Point = tuple[int, int]
 
-_OPTIONS: Final = {"rankdir": "LR", "nodesep": 18, "edgesep": 14, "ranksep": 72, "marginx": 14, "marginy": 14}
+_OPTIONS: Final = {"rankdir": "LR", "nodesep": 18, "edgesep": 14, "ranksep": 96, "marginx": 14, "marginy": 14}
 
 
 @dataclass(frozen=True)

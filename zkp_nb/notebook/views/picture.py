@@ -10,12 +10,15 @@ from collections.abc import Callable, Sequence
 from functools import cache
 from html import escape
 from importlib.resources import files
+from textwrap import wrap
 from typing import Final
 from unicodedata import east_asian_width
 
-from zkp_nb.notebook.views.graph import Graph, Node
+from zkp_nb.notebook.views.graph import Graph, Lineage, Node
 from zkp_nb.notebook.views.layout import Point, laid_out
+from zkp_nb.notebook.views.markup import Element, element, minified, without_fences
 from zkp_nb.notebook.views.words import SHAPES, grade_words
+from zkp_nb.statements.statement import count_of
 
 WIDTH: Final = 172
 HEIGHT: Final = 62
@@ -29,6 +32,25 @@ MAX_EDGES: Final = 1500
 """Above these a layout takes minutes. One asserted entry of a stranger can name hundreds of tables on either side."""
 
 TITLE: Final = "Where the frames came from"
+
+CHAIN_WORDS: Final = {
+    "unbroken": "Every step from its sources is proven.",
+    "broken": "An earlier step is only asserted, so its link to the sources is not proven.",
+}
+
+_LEGEND: Final = {
+    "committed": "source",
+    "proven": "proven step",
+    "weak": "weak step",
+    "asserted": "asserted step",
+    "pending": "being proven",
+    "failed": "failed",
+    "unbroken": "proven back to the sources",
+    "broken": "after an asserted step (~ upstream)",
+}
+
+_LABEL_LENGTH: Final = 15
+"""Characters of an operation that fit between two layers."""
 
 _CORNERS: Final = {"proven": 8, "weak": 8, "asserted": 8, "committed": 0, "pending": 20, "failed": 0}
 
@@ -52,11 +74,26 @@ def graph_svg(graph: Graph, down: bool = False) -> str:
     width, height = (layout.height, layout.width) if down else (layout.width, layout.height)
     at = _exchanged if down else _plain
     lines = "".join(
-        _edge(layout.corners[parent], layout.corners[child], route, nodes[child], size, at)
+        _edge(layout.corners[parent], layout.corners[child], route, (nodes[parent], nodes[child]), size, at)
         for (parent, child), route in zip(edges, layout.routes, strict=True)
     )
-    boxes = "".join(_node(node, at(*corner)) for node, corner in zip(nodes, layout.corners, strict=True))
-    return _svg(width, height, lines + boxes)
+    placed = [(node, at(*corner)) for node, corner in zip(nodes, layout.corners, strict=True)]
+    labels = "".join(_operation(node, corner, down) for node, corner in placed if node.kind and node.parents)
+    boxes = "".join(_node(node, corner, graph.chains.get(node.id)) for node, corner in placed)
+    return _svg(width, height, lines + labels + boxes)
+
+
+def legend(graph: Graph) -> Element:
+    """Returns what the outlines, fills and tags of this graph mean."""
+    present = {node.state for node in graph.nodes} | {*graph.chains.values()}
+    keys = [
+        element("span", element("span", SHAPES.get(style), class_=f"zkp-key zkp-key-{style}"), f" {words} ")
+        for style, words in _LEGEND.items()
+        if style in present
+    ]
+    if any(node.forgeable for node in graph.nodes):
+        keys.append(element("span", element("span", "dev", class_="zkp-key zkp-key-dev"), " untrusted setup"))
+    return element("p", keys, class_="zkp-legend")
 
 
 def _svg(width: int, height: int, content: str) -> str:
@@ -77,14 +114,14 @@ def _exchanged(x: float, y: float) -> str:
 
 @cache
 def _style() -> str:
-    return " ".join((files(__package__) / "static" / "graph.css").read_text("utf-8").split())
+    return minified((files(__package__) / "static" / "graph.css").read_text("utf-8"))
 
 
 def _edge(
     parent: Point,
     child: Point,
     route: Sequence[Point],
-    node: Node,
+    ends: tuple[Node, Node],
     size: Point,
     at: Callable[[float, float], str],
 ) -> str:
@@ -96,10 +133,12 @@ def _edge(
         near = centre - sign * size[0] // 2
         path += f"{_bend((x, y), (near, lane), at)} L{at(near + sign * size[0], lane)}"
         x, y = near + sign * size[0], lane
-    sentence = escape(f"{node.standing}: {node.sentence}")
+    source, node = ends
+    sentence = escape(f"{node.standing}: {without_fences(node.sentence)}")
     back = end - sign * 9
     return (
-        f'<g class="zkp-edge zkp-{node.state}"><title>{sentence}</title>'
+        f'<g class="zkp-edge zkp-{node.state}" data-from="{escape(source.id)}" data-to="{escape(node.id)}">'
+        f"<title>{sentence}</title>"
         f'<path d="{path}{_bend((x, y), (end - sign * 8, height), at)}"/>'
         f'<path class="zkp-tip" d="M{at(end, height)} L{at(back, height - 4.5)} L{at(back, height + 4.5)} z"/></g>'
     )
@@ -114,20 +153,40 @@ def _bend(start: Point, end: Point, at: Callable[[float, float], str]) -> str:
     return f" C{at(start[0] + half, start[1])} {at(end[0] - half, end[1])} {at(*end)}"
 
 
-def _node(node: Node, corner: str) -> str:
+def _operation(node: Node, corner: str, down: bool) -> str:
+    """The label of the edges into a node, where they meet: up to two lines."""
+    lines = wrap(node.kind, _LABEL_LENGTH, max_lines=2, placeholder=" …")
+    x, y, anchor = (WIDTH // 2 + 8, -12, "start") if down else (-8, HEIGHT // 2 - 8, "end")
+    texts = "".join(
+        f'<text x="{x}" y="{y - 12 * above}" text-anchor="{anchor}">{escape(line)}</text>'
+        for above, line in enumerate(reversed(lines))
+    )
+    return f'<g class="zkp-label" data-to="{escape(node.id)}" transform="translate({corner})">{texts}</g>'
+
+
+def _node(node: Node, corner: str, chain: Lineage | None) -> str:
     rows = "" if node.rows is None else f"{node.rows:,} rows, "
-    more = f" {len(node.facts)} more said about it." if node.facts else ""
-    label = escape(f"{node.name}, {rows}{node.standing_words}. {node.sentence}{more}", quote=True)
+    words = [f"{node.name}, {rows}{node.standing_words}.", without_fences(node.sentence)]
+    words += [CHAIN_WORDS[chain]] if chain else []
+    words += [f"{len(node.facts)} more said about it."] if node.facts else []
+    label = escape(" ".join(words))
+    foot = [] if node.rows is None else [f"{_short(node.rows)} rows"]
+    if chain == "broken":
+        foot.append("~ upstream")
+    if node.absorbed:
+        foot.append(f"+{len(node.absorbed)} folded")
+    if node.facts:
+        foot.append(count_of(len(node.facts), "fact"))
     # A nested svg element cuts off what is wider than it.
-    name = _fitting(node.name)
-    foot = " · ".join(filter(None, (node.kind, "" if node.rows is None else f"{_short(node.rows)} rows")))
+    clip = f'<svg x="12" width="{WIDTH - 20}" height="{HEIGHT}">'
     return (
-        f'<g class="zkp-node zkp-{node.state}" role="img" data-id="{escape(node.id)}" aria-label="{label}" '
+        f'<g class="zkp-node zkp-{node.state}{f" zkp-{chain}" if chain else ""}" role="img" '
+        f'data-id="{escape(node.id)}" aria-label="{label}" '
         f'transform="translate({corner})"><title>{label}</title>{_outline(node)}'
-        f'<svg x="12" width="{WIDTH - 20}" height="24"><text class="zkp-name" y="18">{escape(name)}</text></svg>'
-        f'<text class="zkp-state" x="12" y="36">{SHAPES[node.state]} {grade_words(node.state)}</text>'
-        f"{_DEV if node.forgeable else ''}"
-        f'<text class="zkp-foot" x="12" y="52">{escape(foot)}</text></g>'
+        f'{clip}<text class="zkp-name" y="18">{escape(_fitting(node.name))}</text>'
+        f'<text class="zkp-state" y="36">{SHAPES[node.state]} {grade_words(node.state)}</text>'
+        f'<text class="zkp-foot" y="52">{" · ".join(foot[:2])}</text></svg>'
+        f"{_DEV if node.forgeable else ''}</g>"
     )
 
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from zkp_nb.notebook.views.cards import Bundle, card, head, warnings
-from zkp_nb.notebook.views.graph import Graph, Node, columns_of
+from zkp_nb.notebook.views.folding import opening_graph
+from zkp_nb.notebook.views.graph import Graph, Node, columns_of, operations_of
 from zkp_nb.notebook.views.graphview import graph_parts
 from zkp_nb.notebook.views.markup import element, prose
 from zkp_nb.notebook.views.picture import graph_svg
@@ -18,7 +19,7 @@ def trace_bundle(trace: Trace) -> Bundle:
     """All forms of a trace; the picture only where QuickJS is installed."""
     graph = trace_graph(trace)
     try:
-        picture = graph_svg(graph) if graph.nodes else ""
+        picture = graph_svg(opening_graph(graph)) if graph.nodes else ""
     except ImportError:
         picture = ""
     heads = [
@@ -58,13 +59,9 @@ def _node(table: Table, forgeable: bool) -> Node:
         rows=table.rows,
         columns=columns_of(table.record),
         state=table.grade,
-        sentence=" ".join(map(told, table.steps)) or "Nothing is said about its origin.",
+        sentence="\n".join(map(told, table.steps)) or "Nothing is said about its origin.",
         parents=table.parents,
         facts=tuple(map(told, table.facts)),
         dev=table.grade in ("proven", "weak") and forgeable,
-        kind=table.steps[0].kind
-        if len(table.steps) == 1
-        else f"{len(table.steps)} steps"
-        if table.steps
-        else "",
+        kind=operations_of(step.statement for step in table.steps if step.statement),
     )

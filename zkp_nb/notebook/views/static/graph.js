@@ -1,4 +1,4 @@
-// Shows a graph: the picture that the kernel drew, with selection, arrow keys and what a click tells.
+// Shows a graph: the picture that the kernel drew, with zoom, search, folding, arrow keys and a details panel.
 //
 //   const shown = showGraph(element, { svg, nodes }, { saveReceipt: (entry) => ... });
 //   shown.update({ svg, nodes });   // from then on
@@ -9,18 +9,20 @@
 // and was escaped where it was made.
 
 const MARGIN = 14; // of the picture, in pixels
-const READABLE = 0.7; // of its size: a graph is shown whole by itself as long as it need not be smaller
+const READABLE = 0.7; // the least scale at which a graph opens whole
+const FAR = 0.45; // below this scale only names are drawn
+const ZOOM_STEP = 1.4;
+const MAX_SCALE = 2;
 
 export function showGraph(element, graph, { saveReceipt } = {}) {
   const frame = add(element, "div", "zkp-graph-frame");
-  const fit = add(frame, "button", "", "Fit");
-  fit.setAttribute("aria-label", "Fit the whole graph");
-  let asked = false;
-  fit.addEventListener("click", () => {
-    asked = true;
-    showWhole(!box.classList.contains("zkp-whole"));
-  });
+  const tools = add(frame, "div", "zkp-graph-tools");
+  const search = add(tools, "input");
+  Object.assign(search, { type: "search", placeholder: "Find a frame, column or operation", ariaLabel: "Find a frame" });
+  const found = add(tools, "span");
+  found.setAttribute("aria-live", "polite");
   const box = add(frame, "div", "zkp-graph-box");
+  const legend = add(frame, "div");
   keepKeys(element);
   const panel = add(element, "div", "zkp-graph-panel");
   panel.setAttribute("role", "region");
@@ -29,17 +31,68 @@ export function showGraph(element, graph, { saveReceipt } = {}) {
   news.setAttribute("role", "status");
   let chosen = null;
   let told = null;
+  let folding = null; // what the user chose, if anything
+  let matches = [];
 
+  const isFolded = () => Boolean(graph.folded) && (folding ?? graph.opens_folded);
+  const shown = () => (isFolded() ? graph.folded : graph);
   const nodes = () => [...box.querySelectorAll(".zkp-node")];
+  const current = () => box.querySelector('[aria-pressed="true"]') ?? nodes().at(-1);
+
+  function tool(text, label, act) {
+    const button = add(tools, "button", "", text);
+    button.ariaLabel = button.title = label;
+    button.addEventListener("click", act);
+    return button;
+  }
+  const fold = tool("Fold", "Fold versions and steps", () => {
+    folding = !isFolded();
+    draw();
+    view.reveal(current());
+  });
+  tool("−", "Zoom out", () => view.zoom(1 / ZOOM_STEP));
+  tool("+", "Zoom in", () => view.zoom(ZOOM_STEP));
+  const fit = tool("Fit", "Fit the whole graph", () => view.toggleFit());
+  const view = viewport(box, current, (whole) => fit.setAttribute("aria-pressed", String(whole)));
 
   function choose(id) {
     chosen = id;
-    for (const node of nodes()) node.setAttribute("aria-pressed", String(node.dataset.id === chosen));
+    mark();
     tell();
   }
 
+  // Dims what does not match the search or, without one, what is not in the lineage of the chosen frame.
+  function mark() {
+    const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
+    matches = words.length ? matching(shown().nodes, words) : [];
+    const lit = words.length ? new Set(matches) : lineage(shown().nodes, chosen);
+    for (const each of box.querySelectorAll(".zkp-node, .zkp-edge, .zkp-label")) {
+      const { id, from, to } = each.dataset;
+      each.classList.toggle("zkp-dimmed", lit !== null && [id, from, to].some((end) => end && !lit.has(end)));
+      each.classList.toggle("zkp-match", words.length > 0 && lit.has(id));
+      if (id) each.setAttribute("aria-pressed", String(id === chosen));
+    }
+    const at = matches.indexOf(chosen) + 1;
+    found.textContent = !words.length ? "" : at ? `${at} of ${matches.length}` : `${matches.length} found`;
+  }
+
+  search.addEventListener("input", () => {
+    mark();
+    view.reveal(nodes().find((node) => node.dataset.id === matches[0]));
+  });
+  search.addEventListener("keydown", (event) => {
+    if (event.key !== "Enter" || !matches.length) return;
+    const at = matches.indexOf(chosen);
+    choose(matches.at(event.shiftKey ? Math.max(at, 0) - 1 : (at + 1) % matches.length));
+    enter(current());
+    view.reveal(current(), true);
+  });
+  box.addEventListener("click", (event) => {
+    if (!event.target.closest(".zkp-node") && !view.wasDragged()) choose(null);
+  });
+
   function tell() {
-    const node = graph.nodes.find((each) => each.id === chosen);
+    const node = shown().nodes.find((each) => each.id === chosen);
     // What has not changed stays as it is, and with it the focus and a click that is half done.
     const now = JSON.stringify(node ?? [graph.nodes.length, graph.note]);
     if (now === told) return;
@@ -54,14 +107,13 @@ export function showGraph(element, graph, { saveReceipt } = {}) {
     const head = add(panel, "p");
     add(head, "strong", "", node.name);
     add(head, "span", "", ` ${node.state}${node.rows === null ? "" : `, ${node.rows} rows`}`);
-    add(panel, "p", "", node.sentence);
-    for (const fact of node.facts) add(panel, "p", "", fact);
-    if (node.columns.length) columnsOf(node, add(panel, "table"));
+    for (const each of node.text) build(panel, each);
     if (node.entry !== null && saveReceipt) {
-      const button = add(panel, "button", "", `Save receipt of entry ${node.entry}`);
+      const button = add(add(panel, "p"), "button", "", `Save receipt of entry ${node.entry}`);
       button.addEventListener("click", () => saveReceipt(node.entry));
       if (focused) button.focus({ preventScroll: true });
     }
+    if (node.columns.length) columnsOf(node, add(add(panel, "div", "zkp-graph-columns"), "table"));
   }
 
   // One stop for the Tab key, however many frames there are; arrow keys go from frame to frame.
@@ -74,6 +126,11 @@ export function showGraph(element, graph, { saveReceipt } = {}) {
     const all = nodes();
     let next = null;
     if (event.key === "Enter" || event.key === " ") choose(node.dataset.id);
+    else if (event.key === "Escape") choose(null);
+    else if (event.key === "+" || event.key === "=") view.zoom(ZOOM_STEP);
+    else if (event.key === "-") view.zoom(1 / ZOOM_STEP);
+    else if (event.key === "0") view.toggleFit();
+    else if (event.key === "/") next = search;
     else if (event.key === "Home") next = all[0];
     else if (event.key === "End") next = all[all.length - 1];
     else if (event.key.startsWith("Arrow")) next = nearest(all, node, event.key);
@@ -82,49 +139,14 @@ export function showGraph(element, graph, { saveReceipt } = {}) {
     event.preventDefault();
   }
 
-  // Brings the chosen frame into view, else the newest.
-  function settle() {
-    const frame = box.querySelector('[aria-pressed="true"]') ?? nodes().at(-1);
-    if (!frame) return;
-    const [node, seen] = [frame.getBoundingClientRect(), box.getBoundingClientRect()];
-    box.scrollBy(node.right + MARGIN - seen.right, node.y + node.height / 2 - seen.y - seen.height / 2);
-  }
-
-  function showWhole(whole) {
-    const before = box.classList.contains("zkp-whole");
-    box.classList.toggle("zkp-whole", whole);
-    fit.setAttribute("aria-pressed", String(whole));
-    if (before && !whole) settle();
-  }
-
-  // Until somebody chooses, a graph that is just too large is made a little smaller.
-  function size() {
-    const { width, height } = box.firstChild.viewBox.baseVal;
-    const room = Math.min(box.clientWidth / width, parseFloat(getComputedStyle(box).maxHeight) / height);
-    if (!asked) showWhole(room < 1 && room >= READABLE);
-  }
-
-  // There is no size before the page has room for the graph.
-  let placed = false;
-  const sized = new ResizeObserver(() => {
-    if (!box.clientWidth) return;
-    size();
-    if (!placed) settle();
-    placed = true;
-    const cut = box.scrollWidth > box.clientWidth || box.scrollHeight > box.clientHeight;
-    fit.hidden = !cut && !box.classList.contains("zkp-whole");
-  });
-  sized.observe(box);
-
   function draw() {
     const focused = box.querySelector(".zkp-node:focus")?.dataset.id;
     const stop = box.querySelector('.zkp-node[tabindex="0"]')?.dataset.id;
-    const picture = new DOMParser().parseFromString(graph.svg, "image/svg+xml").documentElement;
-    box.replaceChildren(document.importNode(picture, true));
+    const picture = new DOMParser().parseFromString(shown().svg, "image/svg+xml").documentElement;
+    view.show(document.importNode(picture, true));
     const all = nodes();
     for (const node of all) {
       node.setAttribute("role", "button");
-      node.setAttribute("aria-pressed", String(node.dataset.id === chosen));
       node.addEventListener("click", () => {
         node.focus();
         choose(node.dataset.id);
@@ -134,8 +156,12 @@ export function showGraph(element, graph, { saveReceipt } = {}) {
     }
     enter(all.find((node) => node.dataset.id === stop) ?? all[0]);
     all.find((node) => node.dataset.id === focused)?.focus({ preventScroll: true });
-    if (box.clientWidth) size();
-    tell();
+    fold.hidden = !graph.folded;
+    fold.setAttribute("aria-pressed", String(isFolded()));
+    legend.replaceChildren();
+    build(legend, graph.legend);
+    choose(chosen);
+    view.resize();
   }
 
   function update(newer) {
@@ -150,10 +176,133 @@ export function showGraph(element, graph, { saveReceipt } = {}) {
 
   draw();
   const remove = () => {
-    sized.disconnect();
+    view.close();
     element.replaceChildren();
   };
   return { update, remove };
+}
+
+// Zooms and pans the picture in `box`, which scrolls. `current` gives the node to keep in view.
+function viewport(box, current, onFit) {
+  let asked = null; // a scale, "fit", or null until the user chooses
+  let scale = 1;
+  let whole = false;
+  let placed = false;
+  let dragged = false;
+  const natural = () => box.firstChild.viewBox.baseVal;
+
+  function fitting() {
+    const most = parseFloat(getComputedStyle(box).maxHeight) || Infinity;
+    return Math.min(1, (box.offsetWidth - 1) / natural().width, (most - 1) / natural().height);
+  }
+
+  function apply() {
+    const picture = box.firstChild;
+    picture.style.width = `${natural().width * scale}px`;
+    picture.style.height = `${natural().height * scale}px`;
+    picture.classList.toggle("zkp-far", scale < FAR);
+  }
+
+  function resize() {
+    // There is no size before the page has room for the graph.
+    if (!box.offsetWidth) return;
+    const [wasWhole, room] = [whole, fitting()];
+    whole = asked === "fit" || (asked === null && room >= READABLE);
+    scale = whole ? room : (asked ?? 1);
+    apply();
+    onFit(whole);
+    if (!placed || (wasWhole && asked === null && !whole)) reveal(current());
+    placed = true;
+  }
+
+  // Keeps the point under the pointer, or else the middle, in place.
+  function zoom(factor, pointer) {
+    const [seen, before] = [box.getBoundingClientRect(), scale];
+    const [x, y] = pointer ? [pointer.clientX - seen.x, pointer.clientY - seen.y] : [seen.width / 2, seen.height / 2];
+    const [left, top] = [box.scrollLeft + x, box.scrollTop + y];
+    asked = Math.min(MAX_SCALE, Math.max(fitting(), scale * factor));
+    resize();
+    box.scrollTo((left * scale) / before - x, (top * scale) / before - y);
+  }
+
+  function reveal(node, readable = false) {
+    if (!node) return;
+    if (readable && scale < READABLE) zoom(1 / scale);
+    const [at, seen] = [node.getBoundingClientRect(), box.getBoundingClientRect()];
+    const across = at.width + 2 * MARGIN > seen.width ? at.x - seen.x : at.x + at.width / 2 - seen.x - seen.width / 2;
+    box.scrollBy(across, at.y + at.height / 2 - seen.y - seen.height / 2);
+  }
+
+  // A pinch on a touchpad arrives as a wheel event with Ctrl. Without Ctrl the wheel scrolls, as in any output.
+  const onWheel = (event) => {
+    if (!event.ctrlKey && !event.metaKey) return;
+    event.preventDefault();
+    zoom(ZOOM_STEP ** Math.max(-1, Math.min(1, -event.deltaY / 50)), event);
+  };
+  box.addEventListener("wheel", onWheel, { passive: false });
+  box.addEventListener("pointerdown", () => (dragged = false));
+  box.addEventListener("pointermove", (event) => {
+    if (event.pointerType !== "mouse" || event.buttons !== 1 || event.target === box) return;
+    dragged ||= Math.abs(event.movementX) + Math.abs(event.movementY) > 1;
+    box.scrollBy(-event.movementX, -event.movementY);
+  });
+  // Only the width counts: resizing the picture changes the height of the box.
+  let width = 0;
+  const sized = new ResizeObserver(() => {
+    if (box.offsetWidth !== width) requestAnimationFrame(() => box.isConnected && resize());
+    width = box.offsetWidth;
+  });
+  sized.observe(box);
+
+  return {
+    resize,
+    zoom,
+    reveal,
+    wasDragged: () => dragged,
+    close: () => sized.disconnect(),
+    show(picture) {
+      const [left, top] = [box.scrollLeft, box.scrollTop];
+      box.replaceChildren(picture);
+      apply();
+      box.scrollTo(left, top);
+    },
+    toggleFit() {
+      asked = whole ? 1 : "fit";
+      resize();
+      reveal(current());
+    },
+  };
+}
+
+// The ids of the nodes that have every word; those that have them in their name come first.
+function matching(nodes, words) {
+  const has = (...texts) => words.every((word) => texts.join("\n").toLowerCase().includes(word));
+  const named = nodes.filter((node) => has(node.name));
+  const others = nodes.filter((node) => has(node.name, node.state, node.operations, ...node.absorbed, ...node.columns.map(([name]) => name)));
+  return [...new Set([...named, ...others])].map((node) => node.id);
+}
+
+// A node with its ancestors and descendants; null if it is not shown.
+function lineage(nodes, id) {
+  const parents = new Map(nodes.map((node) => [node.id, node.parents]));
+  if (!parents.has(id)) return null;
+  const children = new Map(nodes.map((node) => [node.id, []]));
+  for (const node of nodes) for (const parent of node.parents) children.get(parent)?.push(node.id);
+  const reached = (onward) => {
+    const found = new Set([id]);
+    for (const each of found) for (const next of onward.get(each) ?? []) found.add(next);
+    return found;
+  };
+  return new Set([...reached(parents), ...reached(children)]);
+}
+
+// Appends an element tree of markup.py. Its strings enter as text. receipt.js has the same: each file is loaded alone.
+function build(parent, markup) {
+  if (typeof markup === "string") return parent.append(markup);
+  const [tag, attributes, children] = markup;
+  const made = add(parent, tag);
+  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
+  for (const child of children) build(made, child);
 }
 
 // In a notebook, letters are commands, such as "x", which removes the cell. Those typed in `element` stay there, and
