@@ -12,6 +12,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementError
+from zkp_nb.notebook.sql import fallback
 
 NARROW = pl.DataFrame({
     "g": ["a", "a", "b"],
@@ -64,6 +65,18 @@ def assert_as_duckdb(query: str) -> None:
 )
 def test_integers_do_not_wrap_around(query: str) -> None:
     assert_as_duckdb(query)
+
+
+def test_duckdb_runs_what_polars_cannot() -> None:
+    query = "SELECT g, regr_count(u, i) AS n, sum(i) AS s FROM t GROUP BY g ORDER BY g"
+    assert_as_duckdb(query)
+    assert zkp.sql(query, t=NARROW).schema["s"] == pl.Int64
+
+
+def test_duckdb_reads_only_the_given_tables(tmp_path) -> None:
+    NARROW.write_parquet(file := tmp_path / "other.parquet")
+    assert fallback.execute(f"SELECT * FROM '{file}'", {}) is None
+    assert fallback.execute("SELECT * FROM NARROW", {}) is None
 
 
 def test_dates_are_subtracted_as_dates() -> None:

@@ -1,5 +1,7 @@
 """The SQL front end and the printer: DuckDB gives the same rows for a query and for the text of its plan."""
 
+# ruff: noqa: E501 - one query is one line
+
 import random
 from collections import Counter
 from datetime import date, timedelta
@@ -9,6 +11,7 @@ import pytest
 from pydantic import TypeAdapter
 
 from zkp_nb.frontends.sql import plan_of
+from zkp_nb.plan.equivalence import Forms
 from zkp_nb.plan.expression_text import identifier
 from zkp_nb.plan.expressions import Column, Literal, Unsupported, call
 from zkp_nb.plan.operators import Filter, Named, Plan, Project, Scan, names_of
@@ -21,6 +24,9 @@ SCHEMAS = {
     "e": ("k", "w"),
 }
 NAMES = {name: name for name in SCHEMAS}
+KINDS = {
+    table: {it: {"s": "text", "d": "date"}.get(it, "int") for it in names} for table, names in SCHEMAS.items()
+}
 
 QUERIES = """
 select * from t
@@ -114,24 +120,40 @@ with m as (select max(x) top from u) select a from t where a = (select top from 
 select k, (select count(*) from u where u.k = t.k), sum((select max(y) from u where x = a)) from t group by k
 select k from t group by k having sum(a) > (select min(x) from u) and k in (select z from v)
 select count(*), (select max(x) from u) from e
+select s like 'p%', s not like '_q', s ilike 'P%', starts_with(s, 'p'), suffix(s, 'q'), contains(s, ' ') from t
+select length(s), lower(s), ucase(s), trim(s), ltrim(s, 'p'), trim(trailing 'q' from s), replace(s, 'p', 'xy') from t
+select substring(s from 2 for 2), substr(s, -2), left(s, 2), left(s, -1), right(s, 2), right(s, -1), right(s, 0) from t
+select s || '-' || a, concat(s, '-', a), concat_ws('-', s, a, 'z'), split_part(s, ' ', 2), split_part(s, 'p', -1) from t
+select regexp_matches(s, 'p.'), regexp_full_match(s, 'p'), regexp_extract(s, '(p)(.)', 2), regexp_replace(s, 'p', '', 'g') from t
+select sign(a), trunc(a / 2), trunc(a / 8, 1), round_even(a / 2, 0), a // 2, a // 2.0, a::double // 2, a ** 2, pow(2, a) from t
+select sqrt(a + 3), ln(a + 3), log(a + 3), log2(a + 3), round(log(3, a + 3), 6), exp(a), isfinite(a), isinf(a), a < pi() from t
+select least(a, b), greatest(a, b, 0), fmod(a, 3), fdiv(a, 2), a < 'inf'::double from t
+select (a / 2)::int, (a * 0.5)::bigint, (a * 0.25)::decimal(5, 1), a::varchar, a::bool, (a > 0)::int, (a / 4)::float from t
+select try_cast(s as double), (a || '')::int, try_strptime('2020-01-0' || abs(a), '%Y-%m-%d') from t
+select x // 2, y // 2 from (select sum(a) x, sum(a::double) y from t group by k)
+select quarter(d), dayofweek(d), isodow(d), dayofyear(d), week(d), dayname(d), monthname(d), epoch(d) from t
+select extract(dow from d), extract(epoch from d), date_part('weeks', d), strftime(d, '%a %d.%m.%Y %H') from t
+select date_trunc('month', d), date_trunc('week', d), make_date(2020, 2, a + 3), day(last_day(d)), day(d + a), d - date '2020-01-01' from t
+select hour(m), minute(m), second(m), day(m::date), date_diff('hour', d, m) from (select d, d + interval '30 hours 62 seconds' m from t)
+select d + interval (a) month, d - interval (a) day, d + interval 2 week, interval 1 quarter + d from t
+select date_diff('day', d, date '2020-02-01'), datediff('month', d, date '2021-02-01'), date_diff('week', d, date '2020-02-01') from t
+select * replace (a + 1 as a) rename (b as c) from t
 """.strip().splitlines()
 
 REFUSALS = [
-    ("select a from t where s like 'secret'", "LIKE"),
+    ("select a from t where s like 'secret' escape '!'", "ESCAPE"),
     ("select mystery('secret') from t", "MYSTERY"),
     ("select 'secret from t", "syntax error"),
     ("select a from t where 'secret' =", "syntax error"),
     ("drop table t", "single SELECT"),
     ("select a from t; select b from t", "single SELECT"),
-    ("select a from t limit 3", "LIMIT without ORDER BY"),
-    ("select a from t order by a limit 3 offset 1", "OFFSET"),
+    ("select a from t order by a limit 3 offset a", "OFFSET"),
     ("select a from t order by a limit 10%", "PERCENT"),
     ("select a from t order by a fetch first 2 rows with ties", "WITH TIES"),
     ("select a, b from t order by +2", "unary plus"),
     ("select a from t order by 2", "ordinal"),
-    ("select distinct on (k) a from t", "ON in DISTINCT"),
     ("select distinct a from t order by b", "not selected"),
-    ("select * replace (1 as a) from t", "REPLACE"),
+    ("select * replace (1 as c) from t", "REPLACE"),
     ("select a from t using sample 3", "SAMPLE"),
     ("select a from other.t", "DB"),
     ("select a from missing", "not known"),
@@ -140,16 +162,19 @@ REFUSALS = [
     ("select a from t group by k", "neither grouped"),
     ("select k from t group by rollup (k)", "ROLLUP"),
     ("select a from t where sum(a) > 0", "aggregate in WHERE"),
-    ("select sum(a) over (order by k) from t", "ORDER in WINDOW"),
-    ("select max(a, 2) from t", "in MAX"),
-    ("select a::int from t", "CAST"),
-    ("select a // 2 from t", "INT DIV"),
+    ("select sum(a) over (order by k range 1 preceding) from t", "RANGE frame"),
+    ("select sum(a) over (rows 1 preceding exclude current row) from t", "EXCLUDE"),
+    ("select sum(rank() over ()) over () from t", "inside"),
+    ("select rank() from t", "without OVER"),
+    ("select regexp_replace(s, 'secret', '') from t", "option 'g'"),
+    ("select s ~ 'secret' from t", "REGEXP"),
+    ("select max(a, 2) from t", "MAX with 2"),
+    ("select s::date from t", "CAST"),
+    ("select s // 2 from t", "numbers"),
     ("select date '2020-02-30' from t", "ISO 8601"),
-    ("select d + interval 1 hour from t", "date part"),
+    ("select d + interval 1 century from t", "date part"),
     ("select a < b = true from t", "parentheses"),
-    ("select a from t except select x from u", "EXCEPT"),
-    ("select a from t union by name select x from u", "BY NAME"),
-    ("select a from t asof join u on a >= x", "ASOF"),
+    ("select a from t asof join u on a = x", "ASOF"),
     ("with recursive c as (select a from t) from c", "RECURSIVE"),
     ("with c as (from u), u as (from t) from c", "before its definition"),
     ("select (select x from u) from t", "scalar subquery"),
@@ -166,7 +191,10 @@ REFUSALS = [
 @pytest.fixture(scope="module")
 def database():
     rng = random.Random(1)
-    values = {"s": ["p", "q", None], "d": [None, *(date(2019, 12, 1) + timedelta(25 * i) for i in range(6))]}
+    values = {
+        "s": ["p", "q", " pp q", "12.5", "", None],
+        "d": [None, *(date(2019, 12, 1) + timedelta(25 * i) for i in range(6))],
+    }
     types = {"s": "varchar", "d": "date"}
     with duckdb.connect(config={"threads": 1}) as connection:
         for table, rows in {"t": 40, "u": 14, "v": 4, "e": 0}.items():
@@ -179,22 +207,26 @@ def database():
         yield connection
 
 
+def rounded(row):
+    return tuple(round(each, 9) if isinstance(each, float) else each for each in row)
+
+
 @pytest.mark.parametrize("query", QUERIES)
 def test_the_text_of_a_plan_gives_the_rows_of_its_query(database, query):
-    plan = plan_of(query, SCHEMAS)
+    plan = plan_of(query, SCHEMAS, KINDS)
     text = describe(plan, NAMES)
     expected = database.execute(query).fetchall()
     result = database.execute(text)
     assert tuple(column[0] for column in result.description) == names_of(plan, SCHEMAS), text
     arranged = list if "order by" in query.rpartition("from")[2].rpartition(")")[2] else Counter
-    assert arranged(result.fetchall()) == arranged(expected), text
+    assert arranged(map(rounded, result.fetchall())) == arranged(map(rounded, expected)), text
     assert TypeAdapter(Plan).validate_json(plan.model_dump_json()) == plan
 
 
 @pytest.mark.parametrize(("query", "reason"), REFUSALS)
 def test_a_refusal_names_the_construct_and_no_literal(query, reason):
     with pytest.raises(Unsupported, match=reason) as caught:
-        plan_of(query, SCHEMAS)
+        plan_of(query, SCHEMAS, KINDS)
     assert "secret" not in str(caught.value)
 
 
@@ -203,6 +235,46 @@ def test_formatting_and_case_do_not_change_the_plan():
     assert plain == plan_of(
         'SELECT K,\n SUM( "a" ) -- total\nFROM T WHERE (t.a>1) AND b != 2 GROUP BY 1;', SCHEMAS
     )
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "same"),
+    [
+        (
+            "select a + 1 from t where a > 0 and b > 0",
+            "select c + 1 x from (select a c, b from t) where b > 0 and c > 0",
+            True,
+        ),
+        (
+            "select sum(a) from t group by k",
+            "select m from (select max(b), sum(a) m from t group by k)",
+            True,
+        ),
+        (
+            "select x from t left join u on a = x",
+            "select c from t left join (select x c from u) on a = c",
+            True,
+        ),
+        (
+            "select 1 from t left join u on a = x",
+            "select c from t left join (select 1 c, x from u) on a = x",
+            False,
+        ),
+        ("select p.a from t p, t q where p.k = 1", "select q.a from t p, t q where p.k = 1", False),
+        (
+            "select sum(a) over () from t where a > 0",
+            "select m from (select a, sum(a) over () m from t) where a > 0",
+            False,
+        ),
+        ("select a from t order by a limit 2", "select a from t order by a limit 2 offset 1", False),
+        ("select lag(a) over (order by a) from t", "select lead(a) over (order by a) from t", False),
+        ("select a, b from t", "select b a, a b from t", False),
+        ("select a from t union all select x from u", "select a from t union all select y from u", False),
+    ],
+)
+def test_forms_ignore_only_names_and_projections(one, other, same):
+    forms = Forms(SCHEMAS)
+    assert (forms.of(plan_of(one, SCHEMAS)) == forms.of(plan_of(other, SCHEMAS))) == same
 
 
 def test_a_simple_query_reads_as_it_was_written():

@@ -44,7 +44,58 @@ _BINARY: Final = {
     **dict.fromkeys("+-", Level.SUM),
     **dict.fromkeys("*/%", Level.PRODUCT),
 }
-_FUNCTIONS: Final = ("abs", "round", "floor", "ceil", "coalesce", "year", "month", "day")
+
+SQL_FUNCTIONS: Final[Mapping[str, tuple[str, int]]] = {
+    **{
+        name: (name, 1)
+        for name in (
+            "abs", "floor", "ceil", "sign", "trunc", "sqrt", "ln", "log2", "log10", "exp", "length", "lower", "upper",
+            "year", "quarter", "month", "day", "hour", "minute", "second", "epoch",
+        )
+    },
+    **{
+        name: (name, 2)
+        for name in ("pow", "starts_with", "ends_with", "contains", "regexp_matches", "regexp_full_match")
+    },
+    "replace": ("replace", 3),
+    "make_date": ("make_date", 3),
+    "day_of_year": ("dayofyear", 1),
+    "is_finite": ("isfinite", 1),
+    "floor_div": ("fdiv", 2),
+    "floor_mod": ("fmod", 2),
+    "strptime": ("strptime", 2),
+}  # fmt: skip
+"""The functions that DuckDB has too, each with its name there and its number of arguments. Queries may call them."""
+
+_SAME_NAME: Final = (
+    "coalesce", "least", "greatest", "round", "round_even", "date_trunc", "substring", "trim", "ltrim", "rtrim",
+)  # fmt: skip
+
+_TEMPLATES: Final[Mapping[tuple[str, int], tuple[str, Level]]] = {
+    ("not", 1): ("NOT {:ATOM}", Level.NOT),
+    ("neg", 1): ("-{:ATOM}", Level.SIGN),
+    ("is_null", 1): ("{:SUM} IS NULL", Level.COMPARISON),
+    ("not_distinct", 2): ("{:SUM} IS NOT DISTINCT FROM {:SUM}", Level.COMPARISON),
+    ("like", 2): ("{:SUM} LIKE {:SUM}", Level.COMPARISON),
+    ("ilike", 2): ("{:SUM} ILIKE {:SUM}", Level.COMPARISON),
+    ("log1p", 1): ("ln(1 + {:PRODUCT})", Level.ATOM),
+    ("expm1", 1): ("exp({}) - 1", Level.SUM),
+    ("sigmoid", 1): ("1 / (1 + exp(-{:ATOM}))", Level.PRODUCT),
+    ("to_float32", 1): ("CAST({} AS FLOAT)", Level.ATOM),
+    ("to_number", 1): ("TRY_CAST({} AS DOUBLE)", Level.ATOM),
+    ("to_string", 1): ("CAST({} AS VARCHAR)", Level.ATOM),
+    ("strptime", 2): ("try_strptime({}, {})", Level.ATOM),
+    ("weekday", 1): ("isodow({}) - 1", Level.SUM),
+    ("seconds", 1): ("epoch({})", Level.ATOM),
+    ("add_seconds", 2): ("{:SUM} + to_seconds({})", Level.SUM),
+    ("add_days", 2): ("{:SUM} + INTERVAL ({}) DAY", Level.SUM),
+    ("add_months", 2): ("{:SUM} + INTERVAL ({}) MONTH", Level.SUM),
+    ("add_years", 2): ("{:SUM} + INTERVAL ({}) YEAR", Level.SUM),
+    ("split_part", 3): ("string_split({}, {})[{}]", Level.ATOM),
+    ("regexp_extract", 3): ("regexp_extract_all({}, {}, {})[1]", Level.ATOM),
+    ("regexp_replace", 3): ("regexp_replace({}, {}, {}, 'g')", Level.ATOM),
+}
+"""By function and number of arguments. Each argument occurs once, or the text could grow exponentially."""
 
 
 @dataclass(frozen=True)
@@ -64,6 +115,9 @@ class Sql:
     def at(self, level: int) -> str:
         """The text, in parentheses if it binds less tightly than this."""
         return self.text if self.level >= level else f"({self.text})"
+
+    def __format__(self, level: str) -> str:
+        return self.at(Level[level or "OR"])
 
 
 def identifier(name: str) -> str:
@@ -93,6 +147,8 @@ def _literal(literal: Literal) -> Sql:
         return Sql(_string(value))
     if literal.type == "number" and re.fullmatch(r"-?[0-9]+(\.[0-9]+)?", value):
         return Sql(value, Level.SIGN if value.startswith("-") else Level.ATOM)
+    if literal.type == "number" and value in ("inf", "-inf"):
+        return Sql(f"CAST('{value}' AS DOUBLE)")
     if literal.type == "bool" and value in ("true", "false"):
         return Sql(value.upper())
     return Sql("NULL" if literal == NULL else f"{literal.type.upper()} {_string(value)}")
@@ -116,17 +172,14 @@ def _call(expr: Call, args: Sequence[Sql]) -> Sql:
     match name, args:
         case "and" | "or", [_, *_]:
             return Sql(f" {name.upper()} ".join(each.at(Level.NOT) for each in args), Level[name.upper()])
-        case "not", [value]:
-            return Sql(f"NOT {value.at(Level.ATOM)}", Level.NOT)
-        case "neg", [value]:
-            return Sql(f"-{value.at(Level.ATOM)}", Level.SIGN)
-        case "is_null", [value]:
-            return Sql(f"{value.at(Level.SUM)} IS NULL", Level.COMPARISON)
+        case "concat", [_, *_]:
+            return Sql(f"({' || '.join(each.at(Level.ATOM) for each in args)})")
         case "in", [value, _, *_]:
             return Sql(f"{value.at(Level.SUM)} IN ({', '.join(texts[1:])})", Level.COMPARISON)
         case "case", [_, _, _, *_] if len(args) % 2:
-            branches = " ".join(f"WHEN {a} THEN {b}" for a, b in zip(texts[:-1:2], texts[1::2], strict=True))
-            return Sql(f"CASE {branches}{'' if texts[-1] == 'NULL' else f' ELSE {texts[-1]}'} END")
+            return Sql(f"CASE {_branches(texts)} END")
+        case "map", [value, _, _, _, *_] if not len(args) % 2:
+            return Sql(f"CASE {value.text} {_branches(texts[1:])} END")
         case "add_days" | "add_months" | "add_years", [start, count] if re.fullmatch("-?[0-9]+", count.text):
             sign = "-" if count.text.startswith("-") else "+"
             interval = f"INTERVAL '{count.text.lstrip('-')}' {name[4:-1].upper()}"
@@ -134,4 +187,15 @@ def _call(expr: Call, args: Sequence[Sql]) -> Sql:
         case _, [left, right] if name in _BINARY:
             level = _BINARY[name]
             return Sql(f"{left.at(max(level, Level.SUM))} {name} {right.at(level + 1)}", level)
-    return Sql(f"{name if name in _FUNCTIONS else _quoted(name)}({', '.join(texts)})")
+    if (name, len(args)) in _TEMPLATES:
+        template, level = _TEMPLATES[name, len(args)]
+        return Sql(template.format(*args), level)
+    spelling = (
+        SQL_FUNCTIONS[name][0] if name in SQL_FUNCTIONS else name if name in _SAME_NAME else _quoted(name)
+    )
+    return Sql(f"{spelling}({', '.join(texts)})")
+
+
+def _branches(texts: Sequence[str]) -> str:
+    branches = " ".join(f"WHEN {a} THEN {b}" for a, b in zip(texts[:-1:2], texts[1::2], strict=True))
+    return branches if texts[-1] == "NULL" else f"{branches} ELSE {texts[-1]}"

@@ -1,7 +1,7 @@
 """Confirms that a verified receipt proves a given SQL query.
 
-The query's plan must equal the statement's. Equivalent queries may have different plans, so a refusal means
-"cannot confirm", not "false".
+The query's plan must have the form of the statement's. Equivalent queries may have different forms, so a refusal
+means "cannot confirm", not "false".
 """
 
 from __future__ import annotations
@@ -13,7 +13,8 @@ from zkp_nb.frontends.sql import plan_of
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.plan import operators
-from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.plan.equivalence import Forms
+from zkp_nb.plan.expressions import Literal, Unsupported
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.statements.plans.statement import PlanStatement
 from zkp_nb.statements.statement import count_of, listed, name_of, names_of, parse, quoted
@@ -35,16 +36,21 @@ def confirm_query(
     statement = parse(document.entry.statement)
     if not isinstance(statement, PlanStatement):
         raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
-    schemas = {}
+    kinds: dict[str, dict[str, str]] = {}
     for table, dataset in zip(operators.tables_of(statement.plan), statement.inputs, strict=True):
         if table != records[dataset].name:
             raise _unconfirmed(f"Its table {table!r} was committed as {records[dataset].name!r}.")
-        schemas[table] = [each.name for each in records[dataset].columns]
+        kinds[table] = {each.name: str(each.type["kind"]) for each in records[dataset].columns}
+    schemas = {table: [*columns] for table, columns in kinds.items()}
     try:
-        plan = plan_of(query, schemas)
+        plan = plan_of(query, schemas, kinds)
     except Unsupported as error:
         raise _unconfirmed(str(error)) from None
-    if plan != statement.plan:
+    forms = Forms(schemas)
+    asked, proven = forms.of(plan), forms.of(statement.plan)
+    # One order may go on where the other ends.
+    same_order = all(a == b for a, b in zip(asked.order, proven.order, strict=False))
+    if (asked.rows, asked.columns) != (proven.rows, proven.columns) or not same_order:
         raise _unconfirmed(
             "The query differs from the one that it proves, which it shows when verified alone."
         )
@@ -58,10 +64,16 @@ def confirm_query(
         f"{quoted(it.name)} is the query's {quoted(name)}" for it, name in pairs if it.name != name
     ]:
         notes.append(f"Columns correspond by position: {listed(renamed)}.")
-    if (sort := top_sort(plan)) and statement.ordered_by < len(sort.keys):
-        keys = count_of(len(sort.keys), "sort key")
-        notes.append(f"Its order is proven for {statement.ordered_by} of {keys}.")
+    if (ordered := _proven_keys(statement)) < len(asked.order):
+        notes.append(f"Its order is proven for {ordered} of {count_of(len(asked.order), 'sort key')}.")
     return " ".join(notes)
+
+
+def _proven_keys(statement: PlanStatement) -> int:
+    """How many keys that are not constants the output is proven to be ordered by."""
+    sort = top_sort(statement.plan)
+    keys = sort.keys[: statement.ordered_by] if sort else ()
+    return sum(not isinstance(each.expr, Literal) for each in keys)
 
 
 def _unconfirmed(reason: str) -> ReceiptError:

@@ -7,7 +7,10 @@ that cannot be decorrelated, thus never captures another column, and `names_of` 
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from zkp_nb.errors import ColumnMissing
+from zkp_nb.frontends.sql import functions, measures
 from zkp_nb.frontends.sql.queries import Translator
 from zkp_nb.frontends.sql.scopes import Context
 from zkp_nb.frontends.sql.syntax import parse, unsupported
@@ -27,15 +30,28 @@ from zkp_nb.plan.operators import (
 __all__ = ["plan_of"]
 
 
-def plan_of(query: str, schemas: Schemas) -> Plan:
+def plan_of(
+    query: str,
+    schemas: Schemas,
+    kinds: Mapping[str, Mapping[str, str]] | None = None,
+    *,
+    polars: bool = False,
+    nulls_largest: bool = False,
+) -> Plan:
     """The plan of a query. It does not depend on data, formatting or the case of keywords.
+
+    Args:
+        kinds: for each table, the `ColumnType.kind` of its columns. Casts and `//` need them.
+        polars: the query rounds and subtracts dates as polars does.
+        nulls_largest: a descending order has nulls first unless the query says otherwise, as in polars.
 
     Raises:
         Unsupported: the query is invalid, or uses a construct that has no plan.
     """
-    translator = Translator(schemas)
+    translator = Translator(schemas, kinds or {}, polars=polars)
     try:
-        plan = translator.query(parse(query), Context(), "result").plan
+        syntax = parse(query, functions.NAMES | measures.NAMES, nulls_largest=nulls_largest)
+        plan = translator.query(syntax, Context(), "result").plan
         names_of(plan, schemas)
         used = columns_of(*(expr for each in operators_of(plan) for expr in expressions_of(each)))
         return _simplified(plan, translator, used)

@@ -2,28 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Literal
+from functools import partial
+from typing import TYPE_CHECKING, Literal
 
 from sqlglot import exp
 
-from zkp_nb.frontends.sql.scalars import ONE, ZERO, operand, scalar
+from zkp_nb.frontends.sql.functions import ZERO
+from zkp_nb.frontends.sql.measures import Over
+from zkp_nb.frontends.sql.scalars import operand, scalar
 from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, find
-from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, identifier, only, unsupported, unsupported_node
-from zkp_nb.plan.expressions import NULL, Call, Column, Expr, all_of, call, columns_of
+from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, identifier, only, unsupported
+from zkp_nb.frontends.sql.windows import is_measure, measured
+from zkp_nb.plan.expressions import Call, Column, Expr, all_of, call, columns_of
 from zkp_nb.plan.operators import Aggregate, Filter, Measure, Named, Plan, Project, Sort, names_of
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
-
-_AGGREGATES: Final[dict[type, Literal["count", "sum", "avg", "min", "max"]]] = {
-    exp.Count: "count",
-    exp.Sum: "sum",
-    exp.Avg: "avg",
-    exp.Min: "min",
-    exp.Max: "max",
-}
 
 
 @dataclass(frozen=True)
@@ -44,9 +40,12 @@ class Binder:
         group_keys: set while HAVING is translated, where an alias hides a column that is not grouped.
     """
 
-    def __init__(self, translator: Translator, context: Context) -> None:
+    def __init__(
+        self, translator: Translator, context: Context, named: Mapping[str, Syntax] | None = None
+    ) -> None:
         self._translator = translator
         self._context = context
+        self._named_windows = named or {}
         self.aliases: list[Field] = []
         self.measures: list[Measure] = []
         self.windows: list[tuple[tuple[Expr, ...], Measure]] = []
@@ -59,26 +58,18 @@ class Binder:
         kind = type(node)
         if kind is exp.Column:
             return self._column(node)
-        if kind in _AGGREGATES or kind is exp.Filter:
-            measure = self._measure(node)
-            for known in self.measures:
-                if known.model_copy(update={"name": measure.name}) == measure:
-                    return Column(name=known.name)
-            self.measures.append(self._named(measure, alias))
-            return Column(name=self.measures[-1].name)
-        if kind is exp.Window:
-            only(node, "this", "partition_by", "over")
-            partition = tuple(map(self.bind, node.args.get("partition_by") or ()))
-            measure = self._named(self._measure(node.this), alias)
-            self.windows.append((partition, measure))
-            return Column(name=measure.name)
+        if is_measure(node):
+            keys, self.group_keys = self.group_keys, None
+            found = measured(node, Over(partial(self.add, alias=alias)), self._argument, self._named_windows)
+            self.group_keys = keys
+            return found
         if kind is exp.Subquery:
             return self._scalar(node)
         if kind is exp.Exists:
             return self._exists(node)
         if kind is exp.In and node.args.get("query"):
             raise unsupported("IN with a subquery other than as a term of WHERE or HAVING")
-        return scalar(node, self.bind)
+        return scalar(node, self.bind, self._translator)
 
     def condition(self, node: Syntax) -> Expr | Subquery:
         """One term of WHERE or HAVING. EXISTS and IN become semi joins, or anti joins under NOT."""
@@ -115,32 +106,26 @@ class Binder:
             raise unsupported(f"the name {name!r} for both a column and an alias")
         return aliased
 
-    def _measure(self, node: Syntax) -> Measure:
-        keys, self.group_keys = self.group_keys, None
-        condition = None
-        if type(node) is exp.Filter:
-            only(node, "this", "expression")
-            node, condition = node.this, self.bind(expect(node.expression, exp.Where, "this").this)
-        if type(node) not in _AGGREGATES:
-            raise unsupported_node(node)
-        only(node, "this", "big_int")
-        function, inner = _AGGREGATES[type(node)], node.this
-        if distinct := type(inner) is exp.Distinct:
-            if len(expect(inner, exp.Distinct, "expressions").expressions) != 1:
-                raise unsupported("an aggregate of several DISTINCT expressions")
-            inner = inner.expressions[0]
-        if function == "count" and not distinct and (inner is None or type(inner) is exp.Star):
-            only(inner or exp.Star())
-            arg = None
-        else:
-            arg = self.bind(inner)
-        self.group_keys = keys
-        arg = call("case", condition, arg or ONE, NULL) if condition else arg
-        name = f"{function}_{arg.name}" if isinstance(arg, Column) else function
-        return Measure(name=name, function=function, arg=arg, distinct=distinct)
+    def _argument(self, node: Syntax) -> Expr:
+        expr = self.bind(node)
+        if columns_of(expr) & {each.name for _, each in self.windows}:
+            raise unsupported("a window function inside an aggregate or another window function")
+        return expr
 
-    def _named(self, measure: Measure, alias: str | None) -> Measure:
-        return measure.model_copy(update={"name": self._translator.names.fresh(alias or measure.name)})
+    def add(self, partition: tuple[Expr, ...] | None, measure: Measure, alias: str | None = None) -> Expr:
+        """The column of a measure without a name: of the group, or of a window with this partition."""
+        known = self.measures if partition is None else [it for by, it in self.windows if by == partition]
+        names, arg = self._translator.names, measure.arg
+        for each in known:
+            if each.model_copy(update={"name": ""}) == measure:
+                return names.typed(Column(name=each.name), names.kind(measure))
+        wanted = alias or (f"{measure.function}_{arg.name}" if isinstance(arg, Column) else measure.function)
+        named = measure.model_copy(update={"name": names.fresh(wanted, names.kind(measure))})
+        if partition is None:
+            self.measures.append(named)
+        else:
+            self.windows.append((partition, named))
+        return Column(name=named.name)
 
     def _scalar(self, node: Syntax) -> Expr:
         relation = self._translator.query(node, self._context, "scalar")
@@ -153,7 +138,8 @@ class Binder:
             self.scalars.append(Subquery("left", relation.plan, all_of(())))
         else:
             raise unsupported("a scalar subquery that has neither a single aggregate row nor LIMIT 1")
-        return _single(relation)
+        names, value = self._translator.names, _single(relation)
+        return names.typed(value, relation.fields[0].kind or names.kind(value))
 
     def _exists(self, node: Syntax) -> Expr:
         names = self._translator.names
@@ -161,7 +147,7 @@ class Binder:
         keys, on = correlation_keys(
             relation.correlation, names_of(relation.plan, self._translator.schemas), names
         )
-        count = Measure(name=names.fresh("matches"), function="count")
+        count = Measure(name=names.fresh("matches", "int"), function="count")
         plan = Aggregate(input=relation.plan, keys=keys, measures=(count,))
         self.scalars.append(Subquery("left" if on else "inner", plan, all_of(on)))
         return call(">", call("coalesce", Column(name=count.name), ZERO), ZERO)

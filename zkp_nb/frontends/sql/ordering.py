@@ -1,11 +1,13 @@
-"""DISTINCT, ORDER BY and LIMIT, and the names of the result's columns."""
+"""DISTINCT, ORDER BY, LIMIT and OFFSET, and the names of the result's columns."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from sqlglot import exp
 
+from zkp_nb.frontends.building import ANY_ORDER
 from zkp_nb.frontends.sql.scalars import Bind
 from zkp_nb.frontends.sql.scopes import Field, Names, Relation, Use, find
 from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, identifier, natural, only, unsupported
@@ -25,45 +27,69 @@ def key_of(node: Syntax, fields: Sequence[Field], bind: Bind) -> Expr:
     return expr
 
 
+def output_key(node: Syntax, fields: Sequence[Field], bind: Bind) -> Expr:
+    """A key of ORDER BY or DISTINCT ON. A name alone is first looked up among the output columns."""
+    column = bare(node)
+    if (
+        type(column) is exp.Column
+        and not column.args.get("table")
+        and (output := find(fields, identifier(column.this)))
+    ):
+        return output
+    return key_of(node, fields, bind)
+
+
 def sort_keys(query: Syntax, fields: Sequence[Field], bind: Bind) -> list[SortKey]:
-    """The keys of ORDER BY. A name alone is first looked up among the output columns."""
+    """The keys of ORDER BY."""
     order, keys = query.args.get("order"), []
     for each in expect(order, exp.Order, "expressions").expressions if order else ():
         node = bare(expect(each, exp.Ordered, "this", "desc", "nulls_first").this)
-        unqualified = type(node) is exp.Column and not node.args.get("table")
         if type(node) is exp.Var and node.name.upper() == "ALL":
             exprs = [field.expr for field in fields]
-        elif unqualified and (output := find(fields, identifier(node.this))):
-            exprs = [output]
         else:
-            exprs = [key_of(each.this, fields, bind)]
+            exprs = [output_key(each.this, fields, bind)]
         descending, nulls_first = bool(each.args.get("desc")), bool(each.args.get("nulls_first"))
         keys += [SortKey(expr=expr, descending=descending, nulls_first=nulls_first) for expr in exprs]
     return keys
 
 
-def limit_of(query: Syntax) -> int | None:
-    """The number in LIMIT or FETCH FIRST."""
+class Slice(NamedTuple):
+    """The rows that LIMIT and OFFSET keep."""
+
+    limit: int | None = None
+    offset: int = 0
+
+
+def slice_of(query: Syntax) -> Slice | None:
+    """LIMIT and OFFSET, unless they keep all rows."""
+    offset: int | None = 0
+    if node := query.args.get("offset"):
+        offset = natural(bare(expect(node, exp.Offset, "expression").expression))
+    if offset is None:
+        raise unsupported("an OFFSET that is not an integer literal")
+    found = Slice(_limit_of(query), offset)
+    return None if found == Slice() else found
+
+
+def _limit_of(query: Syntax) -> int | None:
     if (node := query.args.get("limit")) is None:
         return None
-    if not query.args.get("order"):
-        raise unsupported("LIMIT without ORDER BY")
     if options := node.args.get("limit_options"):
         only(options, "rows")
     if type(node) is exp.Fetch:
         count = expect(node, exp.Fetch, "direction", "count", "limit_options").args.get("count")
     else:
         count = expect(node, exp.Limit, "expression", "limit_options").expression
-    if not (limit := natural(count)):
+    if not (limit := natural(bare(count))):
         raise unsupported("a LIMIT that is not a positive integer literal")
     return limit
 
 
 def finished(
-    relation: Relation, keys: Sequence[SortKey], limit: int | None, *, distinct: bool, use: Use, names: Names
+    relation: Relation, keys: Sequence[SortKey], kept: Slice | None, *, distinct: bool, use: Use, names: Names
 ) -> Relation:
     """The relation without duplicates and in order, as far as that matters for its use."""
-    if limit is None and use != "result":
+    if kept is None and use != "result":
         keys, distinct = (), distinct and use != "exists"
         if not distinct:
             return relation
@@ -80,9 +106,9 @@ def finished(
     )
     if distinct:
         plan = Aggregate(input=plan, keys=columns)
-    if keys:
+    if keys or kept:
         moved = {old.expr: new.expr for old, new in zip(wide.fields, projected.fields, strict=True)}
-        plan = Sort(
-            input=plan, keys=tuple(k.model_copy(update={"expr": moved[k.expr]}) for k in keys), limit=limit
-        )
+        order = tuple(key.model_copy(update={"expr": moved[key.expr]}) for key in keys)
+        limit, offset = kept or Slice()
+        plan = Sort(input=plan, keys=order or ANY_ORDER, limit=limit, offset=offset)
     return Relation(Project(input=plan, columns=columns) if hidden else plan, fields)

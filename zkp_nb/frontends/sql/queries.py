@@ -1,26 +1,31 @@
-"""Whole queries: WITH, UNION and parentheses."""
+"""Whole queries: WITH, set operations and parentheses."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+
 from sqlglot import exp
 
-from zkp_nb.frontends.sql.ordering import finished, limit_of, sort_keys
-from zkp_nb.frontends.sql.scopes import Context, Names, Relation, Use
+from zkp_nb.frontends.building import ANY_ORDER
+from zkp_nb.frontends.sql.ordering import finished, slice_of, sort_keys
+from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, Use, find
 from zkp_nb.frontends.sql.selects import Select
 from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
-from zkp_nb.plan.expressions import Expr
-from zkp_nb.plan.operators import Project, Schemas, Union
+from zkp_nb.plan.expressions import NULL, Column, Expr, all_of, call
+from zkp_nb.plan.operators import Join, Measure, Plan, Project, Schemas, Union, Window
 
 
 class Translator:
     """The state of one translation.
 
     Attributes:
+        kinds: of the columns of each table, as far as they are known.
+        polars: rounding and date arithmetic are those of polars.
         renamings: the projections that only keep a table's column names from clashing with others.
     """
 
-    def __init__(self, schemas: Schemas) -> None:
-        self.schemas = schemas
+    def __init__(self, schemas: Schemas, kinds: Mapping[str, Mapping[str, str]], *, polars: bool) -> None:
+        self.schemas, self.kinds, self.polars = schemas, kinds, polars
         self.names = Names()
         self.renamings: list[Project] = []
 
@@ -31,21 +36,61 @@ class Translator:
             return self.query(node.this, context, use)
         if type(node) is exp.Select:
             return Select(self, node, _with(node, context)).relation(use)
-        expect(node, exp.Union, "with_", "this", "expression", "distinct", "order", "limit")
-        return self._union(node, _with(node, context), use)
+        kind = type(node) if type(node) in (exp.Except, exp.Intersect) else exp.Union
+        clauses = ("with_", "this", "expression", "distinct", "order", "limit", "offset")
+        expect(node, kind, *clauses, *["by_name"] * (kind is exp.Union))
+        return self._set_operation(node, _with(node, context), use)
 
-    def _union(self, node: Syntax, context: Context, use: Use) -> Relation:
+    def _set_operation(self, node: Syntax, context: Context, use: Use) -> Relation:
         sides = (node.this, node.expression)
-        if any(
-            type(side) is exp.Select and (side.args.get("order") or side.args.get("limit")) for side in sides
-        ):
-            raise unsupported("ORDER BY or LIMIT in a branch of UNION without parentheses")
+        for side in sides:
+            if type(side) is exp.Select and any(map(side.args.get, ("order", "limit", "offset"))):
+                raise unsupported("ORDER BY or LIMIT in a branch of UNION without parentheses")
+        # Some versions of sqlglot do not let INTERSECT bind more tightly.
+        if type(node) is exp.Intersect and type(node.this) in (exp.Union, exp.Except):
+            raise unsupported("INTERSECT after UNION or EXCEPT without parentheses")
         left, right = (self.query(side, context, "table").projected(self.names) for side in sides)
+        if node.args.get("by_name"):
+            left, right = self._aligned(left, right)
         if len(left.fields) != len(right.fields):
-            raise unsupported("a UNION of queries with different numbers of columns")
-        relation = Relation(Union(inputs=(left.plan, right.plan)), left.fields)
-        order, distinct = sort_keys(node, left.fields, _no_expression), bool(node.args.get("distinct"))
-        return finished(relation, order, limit_of(node), distinct=distinct, use=use, names=self.names)
+            raise unsupported(f"{node.key.upper()} of queries with different numbers of columns")
+        distinct = bool(node.args.get("distinct"))
+        if type(node) is exp.Union:
+            plan: Plan = Union(inputs=(left.plan, right.plan))
+        else:
+            (ours, a), (theirs, b) = (self._occurrences(each, distinct=distinct) for each in (left, right))
+            on = all_of(call("not_distinct", *pair) for pair in zip(a, b, strict=True))
+            plan = Join(how="anti" if type(node) is exp.Except else "semi", left=ours, right=theirs, on=on)
+        for one, other in zip(left.fields, right.fields, strict=True):
+            self.names.merge(one.expr, other.expr)
+        order = sort_keys(node, left.fields, _no_expression)
+        relation = Relation(plan, left.fields)
+        return finished(relation, order, slice_of(node), distinct=distinct, use=use, names=self.names)
+
+    def _aligned(self, left: Relation, right: Relation) -> Sequence[Relation]:
+        """Both with the columns of either, for UNION BY NAME."""
+        names: dict[str, str] = {}
+        for each in (*left.fields, *right.fields):
+            if each.name is None:
+                raise unsupported("UNION BY NAME of a column without a name")
+            names.setdefault(folded(each.name), each.name)
+        return [
+            Relation(
+                side.plan, [Field(name, find(side.fields, name) or NULL) for name in names.values()]
+            ).projected(self.names)
+            for side in (left, right)
+        ]
+
+    def _occurrences(self, relation: Relation, *, distinct: bool) -> tuple[Plan, Sequence[Expr]]:
+        """What identifies a row. With ALL, the copies of a row are numbered."""
+        values = tuple(each.expr for each in relation.fields)
+        if distinct:
+            return relation.plan, values
+        copy = Measure(name=self.names.fresh("copy"), function="row_number", order=ANY_ORDER)
+        return Window(input=relation.plan, partition=values, measures=(copy,)), (
+            *values,
+            Column(name=copy.name),
+        )
 
 
 def _no_expression(_: Syntax) -> Expr:

@@ -1,23 +1,35 @@
-"""Literals, operators and scalar functions."""
+"""Literals, operators, and the functions that have a syntax of their own."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from datetime import date, datetime
 from decimal import Decimal
-from typing import Final, TypeAlias
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from sqlglot import exp
 
-from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, only, terms, unsupported, unsupported_node
-from zkp_nb.plan.expressions import NULL, TRUE, Expr, Literal, call
+from zkp_nb.frontends.building import FALSE, MONTHS, SECONDS, number, of, string
+from zkp_nb.frontends.sql import functions
+from zkp_nb.frontends.sql.casts import cast, target_of
+from zkp_nb.frontends.sql.functions import unit_of
+from zkp_nb.frontends.sql.kinds import NUMBERS
+from zkp_nb.frontends.sql.syntax import (
+    Syntax,
+    bare,
+    expect,
+    function_name,
+    only,
+    terms,
+    unsupported,
+    unsupported_node,
+)
+from zkp_nb.plan.expressions import NULL, TRUE, Call, Expr, Literal, call
+
+if TYPE_CHECKING:
+    from zkp_nb.frontends.sql.queries import Translator
 
 Bind: TypeAlias = Callable[[Syntax], Expr]
-
-FALSE: Final = Literal(type="bool", value="false")
-ZERO: Final = Literal(type="number", value="0")
-ONE: Final = Literal(type="number", value="1")
 
 _BINARY: Final[dict[type, str]] = {
     exp.EQ: "=",
@@ -26,43 +38,58 @@ _BINARY: Final[dict[type, str]] = {
     exp.LTE: "<=",
     exp.GT: ">",
     exp.GTE: ">=",
-    exp.Add: "+",
-    exp.Sub: "-",
     exp.Mul: "*",
     exp.Div: "/",
     exp.Mod: "%",
+    exp.Pow: "pow",
+    exp.StartsWith: "starts_with",
 }
-_UNARY: Final[dict[type, str]] = {
-    exp.Not: "not",
-    exp.Abs: "abs",
-    exp.Floor: "floor",
-    exp.Ceil: "ceil",
-    exp.Year: "year",
-    exp.Month: "month",
-    exp.Day: "day",
-}
-_UNITS: Final = ("year", "month", "day")
-_DATE: Final = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
-_TIME: Final = r"([ T][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?"
+_TRIMS: Final = {"": "trim", "BOTH": "trim", "LEADING": "ltrim", "TRAILING": "rtrim"}
 
 
-def scalar(node: Syntax, bind: Bind) -> Expr:
+def scalar(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     """An expression whose operands `bind` translates."""
     kind = type(node)
-    if kind in (exp.Add, exp.Sub) and exp.Interval in (type(bare(node.this)), type(bare(node.expression))):
-        return _shifted(node, bind)
+    if kind in (exp.Add, exp.Sub):
+        return _sum(node, bind, translator)
     if kind in _BINARY:
         return call(_BINARY[kind], *operands(node, bind, "this", "expression"))
-    if kind in _UNARY:
-        return call(_UNARY[kind], bind(expect(node, kind, "this").this))
+    if kind is exp.Not:
+        return call("not", bind(expect(node, kind, "this").this))
+    if kind in (exp.Like, exp.ILike):
+        only(node, "this", "expression", "negate")
+        test = call(node.key, operand(node.this, bind), operand(node.expression, bind))
+        return call("not", test) if node.args.get("negate") else test
+    if kind is exp.DPipe:
+        only(node, "this", "expression", "safe")
+        a, b = (_as_text(operand(each, bind), translator) for each in (node.this, node.expression))
+        return call("concat", *(a.args if isinstance(a, Call) and a.function == "concat" else [a]), b)
+    if kind is exp.IntDiv:
+        a, b = operands(node, bind, "this", "expression")
+        kinds = {translator.names.kind(a), translator.names.kind(b)}
+        if not kinds <= {*NUMBERS}:
+            raise unsupported("// on values that are not known to be numbers")
+        return (
+            translator.names.typed(call("trunc", call("/", a, b)), "int")
+            if kinds == {"int"}
+            else call("/", a, b)
+        )
+    if kind in (exp.Cast, exp.TryCast):
+        value = bind(node.this)
+        found = cast(node, value, translator.names.kind(value), polars=translator.polars)
+        return translator.names.typed(found, target_of(node))
     if kind in (exp.And, exp.Or):
         return call(node.key, *map(bind, terms(node, kind)))
-    if kind in (exp.Literal, exp.Boolean, exp.Null, exp.Cast):
-        return _literal(node)
+    if kind in (exp.Literal, exp.Boolean, exp.Null):
+        literal = _literal(node)
+        if literal.type == "number" and not node.this.isdigit():
+            return translator.names.typed(literal, "float64" if "e" in node.this.lower() else "decimal")
+        return literal
     if kind is exp.Neg:
         (value,) = operands(node, bind, "this")
         if isinstance(value, Literal) and value.type == "number" and Decimal(value.value) > 0:
-            return Literal(type="number", value=f"-{value.value}")
+            negative = Literal(type="number", value=f"-{value.value}")
+            return translator.names.typed(negative, translator.names.kind(value))
         return call("neg", value)
     if kind is exp.Between:
         value, low, high = operands(node, bind, "this", "low", "high")
@@ -84,7 +111,7 @@ def scalar(node: Syntax, bind: Bind) -> Expr:
         a, b = operands(node, bind, "this", "expression")
         same = call("coalesce", call("=", a, b), call("and", call("is_null", a), call("is_null", b)))
         return same if kind is exp.NullSafeEQ else call("not", same)
-    return _function(node, bind)
+    return _function(node, bind, translator)
 
 
 def operand(node: Syntax, bind: Bind) -> Expr:
@@ -100,7 +127,7 @@ def operands(node: Syntax, bind: Bind, *names: str) -> list[Expr]:
     return [operand(node.args.get(name), bind) for name in names]
 
 
-def _function(node: Syntax, bind: Bind) -> Expr:
+def _function(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     def optional(name: str, default: Expr) -> Expr:
         return default if node.args.get(name) is None else bind(node.args[name])
 
@@ -116,50 +143,91 @@ def _function(node: Syntax, bind: Bind) -> Expr:
     if kind is exp.If:
         only(node, "this", "true", "false")
         return call("case", bind(node.this), bind(node.args["true"]), optional("false", NULL))
-    if kind is exp.Coalesce:
-        only(node, "this", "expressions")
-        values = [*map(bind, [node.this, *node.expressions])]
-        return call("coalesce", *values) if len(values) > 1 else values[0]
-    if kind is exp.Nullif:
-        only(node, "this", "expression")
-        value = bind(node.this)
-        return call("case", call("=", value, bind(node.expression)), NULL, value)
-    if kind is exp.Round:
-        only(node, "this", "decimals")
-        digits = optional("decimals", ZERO)
-        if not isinstance(digits, Literal) or digits.type != "number" or "." in digits.value:
-            raise unsupported("ROUND with digits that are not an integer literal")
-        return call("round", bind(node.this), digits)
     if kind is exp.Extract:
         only(node, "this", "expression")
-        return call(_unit(node.this), bind(node.expression))
-    if (
-        kind is exp.Anonymous
-        and node.name.lower() in ("date_part", "datepart")
-        and len(node.expressions) == 2
-    ):
-        only(node, "this", "expressions")
-        return call(_unit(node.expressions[0]), bind(node.expressions[1]))
-    raise unsupported_node(node)
+        if type(node.this) not in (exp.Var, exp.Literal):
+            raise unsupported_node(node.this)
+        return functions.apply("date_part", [string(node.this.name), bind(node.expression)])
+    if kind in (exp.DayOfWeek, exp.DayOfWeekIso):  # of EXTRACT
+        only(node, "this", "zero_based")
+        return functions.apply("dayofweek" if kind is exp.DayOfWeek else "isodow", [bind(node.this)])
+    if kind is exp.Substring:
+        return functions.apply("substring", _arguments(node, bind, "this", "start", "length"))
+    if kind is exp.Replace:
+        return functions.apply("replace", _arguments(node, bind, "this", "expression", "replacement"))
+    if kind is exp.Trim:
+        only(node, "this", "expression", "position")
+        given = [each for each in (node.this, node.expression) if each is not None]
+        return functions.apply(_TRIMS[node.text("position").upper()], [*map(bind, given)])
+    if kind is exp.Date:
+        only(node, "this")
+        return bind(exp.Cast(this=node.this.copy(), to=exp.DataType.build("DATE")))
+    if (name := function_name(node)) not in functions.NAMES:
+        raise unsupported_node(node)
+    args = [*map(bind, expect(node, exp.Anonymous, "this", "expressions").expressions)]
+    if name in ("concat", "concat_ws"):
+        args = [_as_text(each, translator) for each in args]
+    return functions.apply("round_even" if name == "round" and translator.polars else name, args)
 
 
-def _unit(node: Syntax) -> str:
-    unit = str(node.name).lower().removesuffix("s") if type(node) in (exp.Var, exp.Literal) else ""
-    if unit not in _UNITS:
-        raise unsupported("a date part other than YEAR, MONTH and DAY")
-    return unit
+def _arguments(node: Syntax, bind: Bind, *names: str) -> list[Expr]:
+    only(node, *names)
+    return [bind(node.args[name]) for name in names if node.args.get(name) is not None]
 
 
-def _shifted(node: Syntax, bind: Bind) -> Expr:
+def _as_text(value: Expr, translator: Translator) -> Expr:
+    return call("to_string", value) if translator.names.kind(value) == "int" else value
+
+
+def _sum(node: Syntax, bind: Bind, translator: Translator) -> Expr:
+    """A sum or difference. Between dates it counts days."""
     only(node, "this", "expression")
-    start, interval = node.this, bare(node.expression)
-    if type(node) is exp.Add and type(interval) is not exp.Interval:
-        start, interval = node.expression, bare(node.this)
-    count = expect(interval, exp.Interval, "this", "unit").this
-    if type(count) is not exp.Literal or not re.fullmatch("-?[0-9]{1,9}", count.this):
-        raise unsupported("an INTERVAL that is not an integer literal with one unit")
-    steps = Literal(type="number", value=str(int(count.this) * (1 if type(node) is exp.Add else -1)))
-    return call(f"add_{_unit(interval.args.get('unit'))}s", operand(start, bind), steps)
+    sign, sides = 1 if type(node) is exp.Add else -1, [node.this, node.expression]
+    for start, interval in (sides, sides[::-1])[: 1 + (sign > 0)]:
+        if type(bare(interval)) is exp.Interval:
+            return translator.names.typed(
+                _shifted(operand(start, bind), bare(interval), sign, bind), "timestamp"
+            )
+    a, b = (operand(each, bind) for each in sides)
+    match sign, translator.names.kind(a), translator.names.kind(b):
+        case _, "date", "int":
+            return call("add_days", a, _times(b, sign))
+        case 1, "int", "date":
+            return call("add_days", b, a)
+        case -1, "date", "date" if not translator.polars:
+            return functions.apply("date_diff", [string("day"), b, a])
+    return call("+" if sign > 0 else "-", a, b)
+
+
+def _times(count: Expr, factor: int) -> Expr:
+    if isinstance(count, Literal) and re.fullmatch("-?[0-9]+", count.value):
+        return number(int(count.value) * factor)
+    return count if factor == 1 else of("*", count, factor)
+
+
+def _shifted(time: Expr, interval: Syntax, sign: int, bind: Bind) -> Expr:
+    only(interval, "this", "unit")
+    if type(interval.this) is exp.Literal:
+        text = f"{interval.this.this} {interval.text('unit')}".strip()
+        if not re.fullmatch(r"(-?[0-9]{1,9} +[A-Za-z]+ *)+", text):
+            raise unsupported("an INTERVAL that is not made of integers and units")
+        words = text.split()
+        parts = [
+            (number(int(count)), unit_of(unit)) for count, unit in zip(words[::2], words[1::2], strict=False)
+        ]
+    else:
+        parts = [(call("trunc", bind(interval.this)), unit_of(interval.text("unit")))]
+    if sum(unit in MONTHS for _, unit in parts) > 1:
+        raise unsupported("an INTERVAL with both years and months")
+    for count, unit in sorted(parts, key=lambda part: part[1] not in MONTHS):
+        if unit in ("year", "month", "day"):
+            time = call(f"add_{unit}s", time, _times(count, sign))
+        elif unit in ("quarter", "week"):
+            function, factor = ("add_months", 3) if unit == "quarter" else ("add_days", 7)
+            time = call(function, time, _times(count, sign * factor))
+        else:
+            time = call("add_seconds", time, _times(count, sign * SECONDS[unit]))
+    return time
 
 
 def _literal(node: Syntax) -> Literal:
@@ -167,27 +235,9 @@ def _literal(node: Syntax) -> Literal:
         return NULL
     if type(node) is exp.Boolean:
         return TRUE if node.this else FALSE
-    if type(node) is exp.Cast:
-        return _typed_literal(node)
     only(node, "this", "is_string")
     if node.is_string:
         return Literal(type="string", value=node.this)
     if not re.fullmatch(r"[0-9]+\.?[0-9]*([eE][-+]?[0-9]{1,2})?", node.this):
         raise unsupported("a number in this notation")
     return Literal(type="number", value=format(Decimal(node.this), "f"))
-
-
-def _typed_literal(node: Syntax) -> Literal:
-    only(node, "this", "to")
-    target = expect(node.args["to"], exp.DataType, "this").this.name
-    if type(node.this) is not exp.Literal or target not in ("DATE", "DATETIME", "TIMESTAMP", "TIMESTAMPNTZ"):
-        raise unsupported("CAST")
-    text = node.this.this
-    try:
-        if target == "DATE" and re.fullmatch(_DATE, text):
-            return Literal(type="date", value=date.fromisoformat(text).isoformat())
-        if target != "DATE" and re.fullmatch(_DATE + _TIME, text):
-            return Literal(type="timestamp", value=datetime.fromisoformat(text).isoformat())
-    except ValueError:
-        pass
-    raise unsupported("a date or timestamp that is not valid ISO 8601 without a time zone")

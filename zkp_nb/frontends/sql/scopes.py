@@ -6,37 +6,63 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
+from zkp_nb.frontends.sql.kinds import kind_of
 from zkp_nb.frontends.sql.syntax import Syntax, folded, unsupported
-from zkp_nb.plan.expressions import Column, Expr, Unsupported
-from zkp_nb.plan.operators import Named, Plan, Project
+from zkp_nb.plan.expressions import Column, Expr, Unsupported, call
+from zkp_nb.plan.operators import Measure, Named, Plan, Project
 
 Use: TypeAlias = Literal["result", "table", "exists", "scalar"]
 """What a query is translated for. `exists` includes IN."""
 
 
 class Names:
-    """Hands out column names, none twice."""
+    """Hands out column names, none twice, and knows the kind of each column."""
 
     def __init__(self) -> None:
         self._taken: set[str] = set()
+        self._kinds: dict[str, str] = {}
+        self._typed: dict[int, tuple[Expr, str]] = {}
 
-    def fresh(self, wanted: str) -> str:
+    def fresh(self, wanted: str, kind: str = "") -> str:
         """This name if it is free, or else with a number."""
         name, number = wanted, 1
         while folded(name) in self._taken:
             number += 1
             name = f"{wanted}_{number}"
         self._taken.add(folded(name))
+        self._kinds[name] = kind
         return name
+
+    def kind(self, expr: Expr | Measure) -> str:
+        """The kind of the values; empty if it is not known."""
+        if id(expr) in self._typed:
+            return self._typed[id(expr)][1]
+        return self._kinds.get(expr.name, "") if isinstance(expr, Column) else kind_of(expr, self.kind)
+
+    def merge(self, column: Expr, other: Expr) -> None:
+        """Notes that a column of a set operation also holds the values of another."""
+        if isinstance(column, Column):
+            self._kinds[column.name] = self.kind(call("coalesce", column, other))
+
+    def typed(self, expr: Expr, kind: str) -> Expr:
+        """A copy that has this kind. A cast may change the kind of a value and nothing else."""
+        copy = expr.model_copy()
+        self._typed[id(copy)] = copy, kind
+        return copy
 
 
 @dataclass(frozen=True)
 class Field:
-    """A column as the query sees it. An expression without an alias has no name."""
+    """A column as the query sees it. An expression without an alias has no name.
+
+    Attributes:
+        kind: of its values, if `expr` does not tell.
+    """
 
     name: str | None
     expr: Expr
     table: str | None = None
+    kind: str = ""
 
 
 def find(fields: Iterable[Field], name: str) -> Expr | None:
@@ -64,11 +90,13 @@ class Relation:
         """The same relation, whose plan has exactly one column for each field."""
         columns: list[Named] = []
         for each in self.fields:
-            if isinstance(each.expr, Column) and not rename and all(each.expr != c.expr for c in columns):
-                name = each.expr.name
+            expr, kind = each.expr, each.kind or names.kind(each.expr)
+            is_free = not rename and all(expr != other.expr for other in columns)
+            if isinstance(expr, Column) and is_free and kind == names.kind(Column(name=expr.name)):
+                name = expr.name
             else:
-                name = names.fresh(each.name or "value")
-            columns.append(Named(name=name, expr=each.expr))
+                name = names.fresh(each.name or "value", kind)
+            columns.append(Named(name=name, expr=expr))
         fields = [Field(f.name, Column(name=c.name)) for f, c in zip(self.fields, columns, strict=True)]
         return Relation(Project(input=self.plan, columns=tuple(columns)), fields)
 

@@ -8,14 +8,15 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
+from zkp_nb.frontends.building import ANY_ORDER
 from zkp_nb.frontends.sql.binding import Binder, Subquery, correlation_keys
-from zkp_nb.frontends.sql.ordering import finished, key_of, limit_of, sort_keys
-from zkp_nb.frontends.sql.scalars import ZERO
+from zkp_nb.frontends.sql.functions import ONE, ZERO
+from zkp_nb.frontends.sql.ordering import finished, key_of, output_key, slice_of, sort_keys
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Use, find
 from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, terms, unsupported
 from zkp_nb.frontends.sql.tables import joined
 from zkp_nb.plan.expressions import NULL, Call, Column, Expr, Unsupported, all_of, call, columns_of
-from zkp_nb.plan.operators import Aggregate, Filter, Join, Measure, Named, Window, names_of
+from zkp_nb.plan.operators import Aggregate, Filter, Join, Measure, Named, SortKey, Window, names_of
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
@@ -37,16 +38,22 @@ class Select:
             "having",
             "order",
             "limit",
+            "offset",
+            "windows",
+            "qualify",
         )
         if not node.args.get("from_"):
             raise unsupported("SELECT without FROM")
         if node.args.get("distinct"):
-            expect(node.args["distinct"], exp.Distinct)
+            expect(node.args["distinct"], exp.Distinct, "on")
+        windows = {folded(identifier(each.this)): each for each in node.args.get("windows") or ()}
+        if len(windows) < len(node.args.get("windows") or ()):
+            raise unsupported("two windows of the same name")
         aliases = frozenset(folded(each.alias) for each in node.expressions if type(each) is exp.Alias)
         first = expect(node.args["from_"], exp.From, "this").this
         self._plan, scope = joined(translator, first, node.args.get("joins") or (), context)
         self._translator, self._node, self._scope = translator, node, replace(scope, aliases=aliases)
-        self._binder = Binder(translator, context.inside(self._scope))
+        self._binder = Binder(translator, context.inside(self._scope), windows)
         self._keys: dict[Expr, Expr] = {}
         self._ungrouped: set[str] = set()
 
@@ -60,25 +67,47 @@ class Select:
         keys = binder.group_keys = self._group_keys(fields)
         having = self._conditions("having", exp.Having)
         binder.group_keys = None
-        order, limit = sort_keys(node, fields, binder.bind), limit_of(node)
+        qualify = self._conditions("qualify", exp.Qualify)
+        order, limit = sort_keys(node, fields, binder.bind), slice_of(node)
+        first_of = self._distinct_on(fields, order)
         self._check_placement(where, keys, having)
 
         grouped = bool(keys or having or binder.measures)
         # Conditions on the enclosing query move into the join with it, where that gives the same rows.
-        movable = limit is None and not binder.windows
+        movable = limit is None and not (binder.windows or qualify or first_of)
         one_row = grouped and not keys
         correlation = self._filter(where, lift=movable and use == ("scalar" if one_row else "exists"))
         if grouped:
             correlation = self._aggregate(keys, fields, correlation)
-        fields = [replace(each, expr=self._grouped(each.expr)) for each in fields]
+        kind = self._translator.names.kind
+        fields = [replace(each, expr=self._grouped(each.expr), kind=kind(each.expr)) for each in fields]
         if correlation and one_row:
             return self._correlated_aggregate(fields, having, correlation)
         self._filter(having, lift=False)
-        self._windows()
+        self._windows(binder.windows)
+        self._filter(qualify, lift=False)
+        if first_of:
+            self._windows([first_of])
+            self._filter([call("=", Column(name=first_of[1].name), ONE)], lift=False)
         order = [each.model_copy(update={"expr": self._grouped(each.expr)}) for each in order]
         self._join_scalars([*(each.expr for each in fields), *(each.expr for each in order)])
-        relation, distinct = Relation(self._plan, fields, correlation), bool(node.args.get("distinct"))
+        relation, distinct = (
+            Relation(self._plan, fields, correlation),
+            bool(node.args.get("distinct")) and not first_of,
+        )
         return finished(relation, order, limit, distinct=distinct, use=use, names=self._translator.names)
+
+    def _distinct_on(
+        self, fields: Sequence[Field], order: Sequence[SortKey]
+    ) -> tuple[tuple[Expr, ...], Measure] | None:
+        """The window that numbers the rows of each key of DISTINCT ON."""
+        distinct = self._node.args.get("distinct")
+        if not (distinct and (on := distinct.args.get("on"))):
+            return None
+        listed = expect(on, exp.Tuple, "expressions").expressions
+        keys = tuple(output_key(each, fields, self._binder.bind) for each in listed)
+        name = self._translator.names.fresh("row_number")
+        return keys, Measure(name=name, function="row_number", order=tuple(order) or ANY_ORDER)
 
     def _fields(self, item: Syntax) -> Sequence[Field]:
         if type(item) is exp.Star:
@@ -103,11 +132,21 @@ class Select:
         ]
 
     def _star(self, star: Syntax, fields: Sequence[Field]) -> Sequence[Field]:
-        only(star, "except_")
+        only(star, "except_", "replace", "rename")
         names = [identifier(expect(each, exp.Column, "this").this) for each in star.args.get("except_") or ()]
-        if not all(find(fields, name) for name in names):
-            raise unsupported("EXCLUDE of a column that does not exist")
-        return [each for each in fields if not any(find([each], name) for name in names)]
+        changed: dict[str, Field] = {}
+        for clause in ("replace", "rename"):
+            for each in star.args.get(clause) or ():
+                alias = identifier(expect(each, exp.Alias, "this", "alias").args["alias"])
+                old = alias if clause == "replace" else identifier(expect(each.this, exp.Column, "this").this)
+                expr = self._binder.bind(each.this) if clause == "replace" else find(fields, old)
+                changed[folded(old)] = Field(alias, expr or NULL)
+                names.append(old)
+        if not all(find(fields, name) for name in names) or len({*map(folded, names)}) < len(names):
+            raise unsupported("EXCLUDE, REPLACE or RENAME of a column that does not exist, or of one twice")
+        excluded = {*map(folded, names)} - changed.keys()
+        kept = (each for each in fields if each.name is None or folded(each.name) not in excluded)
+        return [each if each.name is None else changed.get(folded(each.name), each) for each in kept]
 
     def _conditions(self, clause: str, kind: type) -> list[Expr | Subquery]:
         if not (node := self._node.args.get(clause)):
@@ -131,12 +170,12 @@ class Select:
         self, where: Sequence[Expr | Subquery], keys: Sequence[Expr], having: Sequence[Expr | Subquery]
     ) -> None:
         measures, windows = self._binder.measures, self._binder.windows
-        early = columns_of(*map(_predicate, where), *keys, *(each.arg for each in measures))
+        early = columns_of(*map(_predicate, where), *keys, *(it for each in measures for it in each.exprs))
         if early & {each.name for each in measures}:
             raise unsupported("an aggregate in WHERE, GROUP BY or another aggregate")
-        early |= columns_of(*map(_predicate, having), *(e for by, each in windows for e in (*by, each.arg)))
+        early |= columns_of(*map(_predicate, having))
         if early & {each.name for _, each in windows}:
-            raise unsupported("a window function outside the SELECT list and ORDER BY")
+            raise unsupported("a window function outside the SELECT list, QUALIFY and ORDER BY")
 
     def _columns(self) -> set[str]:
         return set(names_of(self._plan, self._translator.schemas))
@@ -173,7 +212,7 @@ class Select:
         self, keys: Sequence[Expr], fields: Sequence[Field], correlation: Sequence[Expr]
     ) -> list[Expr]:
         names, measures = self._translator.names, tuple(self._binder.measures)
-        self._join_scalars([*keys, *(each.arg for each in measures)])
+        self._join_scalars([*keys, *(it for each in measures for it in each.exprs)])
         aliases = {each.expr: each.name for each in fields}
         named = [
             Named(
@@ -211,13 +250,20 @@ class Select:
             fields = [replace(each, expr=call("case", test, each.expr, NULL)) for each in fields]
         return Relation(self._plan, [replace(f, expr=_replaced(f.expr, zeros)) for f in fields], correlation)
 
-    def _windows(self) -> None:
-        partitions: dict[tuple[Expr, ...], list[Measure]] = {}
-        for partition, measure in self._binder.windows:
-            grouped = measure.model_copy(update={"arg": measure.arg and self._grouped(measure.arg)})
-            partitions.setdefault(tuple(map(self._grouped, partition)), []).append(grouped)
-        for partition, measures in partitions.items():
-            self._join_scalars([*partition, *(each.arg for each in measures)])
+    def _windows(self, windows: Sequence[tuple[tuple[Expr, ...], Measure]]) -> None:
+        """One operator for each partition, and further ones for measures that read those before them."""
+        depths: dict[str, int] = {}
+        operators: dict[tuple[int, tuple[Expr, ...]], list[Measure]] = {}
+        for partition, measure in windows:
+            depth = max((depths.get(name, 0) for name in columns_of(*measure.exprs)), default=0)
+            depths[measure.name] = depth + 1
+            order = tuple(key.model_copy(update={"expr": self._grouped(key.expr)}) for key in measure.order)
+            grouped = measure.model_copy(
+                update={"arg": measure.arg and self._grouped(measure.arg), "order": order}
+            )
+            operators.setdefault((depth, tuple(map(self._grouped, partition))), []).append(grouped)
+        for (_, partition), measures in sorted(operators.items(), key=lambda item: item[0][0]):
+            self._join_scalars([*partition, *(it for each in measures for it in each.exprs)])
             self._plan = Window(input=self._plan, partition=partition, measures=tuple(measures))
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import string
+from collections.abc import Collection
 from itertools import pairwise
 from typing import Any, Final, TypeAlias
 
@@ -17,6 +18,11 @@ Syntax: TypeAlias = Any
 
 _STARTS: Final = (TokenType.SELECT, TokenType.WITH, TokenType.FROM, TokenType.L_PAREN)
 _BEFORE_KEY: Final = (TokenType.ORDER_BY, TokenType.GROUP_BY, TokenType.COMMA, TokenType.L_PAREN)
+_CALLED: Final = (TokenType.VAR, TokenType.LEFT, TokenType.RIGHT, TokenType.FIRST)
+_SPECIAL: Final = ("substring", "trim")
+"""Functions with keywords between their arguments, which are left to the parser."""
+
+_MARK: Final = "\0"
 _LOWER: Final = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
 
 
@@ -28,13 +34,22 @@ def unsupported(construct: str) -> Unsupported:
 def unsupported_node(node: Syntax) -> Unsupported:
     """The error for a node, which names its kind and none of its contents."""
     if isinstance(node, exp.Anonymous):
-        return unsupported(f"the function {node.name.upper()!r}")
+        return unsupported(f"the function {function_name(node).upper()!r}")
     return unsupported(re.sub("(?<=[a-z])(?=[A-Z])", " ", type(node).__name__).upper())
 
 
-def parse(query: str) -> Syntax:
-    """The syntax tree of a single query."""
+def parse(query: str, functions: Collection[str], *, nulls_largest: bool = False) -> Syntax:
+    """The syntax tree of a single query.
+
+    Args:
+        functions: their calls are parsed as `Anonymous`, since sqlglot would reorder, add and merge arguments.
+        nulls_largest: nulls come first in a descending order, as in polars.
+    """
     dialect = Dialect.get_or_raise("duckdb")
+    if nulls_largest:
+        dialect.NULL_ORDERING = "nulls_are_large"
+    if _MARK in query:
+        raise unsupported("a NUL character")
     try:
         tokens = dialect.tokenize(query)
         ends = [each.token_type == TokenType.SEMICOLON for each in tokens]
@@ -43,6 +58,11 @@ def parse(query: str) -> Syntax:
         # sqlglot drops a unary plus, but `ORDER BY +2` is not `ORDER BY 2`.
         if any(a.token_type in _BEFORE_KEY and b.token_type == TokenType.PLUS for a, b in pairwise(tokens)):
             raise unsupported("a unary plus")
+        for token, after in pairwise(tokens):
+            name = folded(token.text)
+            is_call = token.token_type in _CALLED and after.token_type == TokenType.L_PAREN
+            if is_call and name in functions and name not in _SPECIAL:
+                token.token_type, token.text = TokenType.VAR, token.text + _MARK
         return dialect.parser().parse(tokens, query)[0]
     except SqlglotError as error:  # its message quotes the query
         line = error.errors[0].get("line") if isinstance(error, ParseError) and error.errors else None
@@ -66,7 +86,12 @@ def expect(node: Syntax, kind: type, *handled: str) -> Syntax:
 
 def identifier(node: Syntax) -> str:
     """The name in an identifier."""
-    return str(expect(node, exp.Identifier, "this", "quoted").this)
+    return str(expect(node, exp.Identifier, "this", "quoted").this).removesuffix(_MARK)
+
+
+def function_name(node: Syntax) -> str:
+    """The name of the function that a node calls, in lower case; empty for other nodes."""
+    return folded(node.name).removesuffix(_MARK) if type(node) is exp.Anonymous else ""
 
 
 def folded(name: str) -> str:

@@ -8,11 +8,12 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from sqlglot import exp
 
+from zkp_nb.frontends.building import asof_join
 from zkp_nb.frontends.sql.binding import Binder
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, find
 from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
-from zkp_nb.plan.expressions import TRUE, Column, Expr, Unsupported, all_of, call
-from zkp_nb.plan.operators import Join, Named, Plan, Project, Scan
+from zkp_nb.plan.expressions import TRUE, Call, Column, Expr, Unsupported, all_of, call, columns_of, conjuncts
+from zkp_nb.plan.operators import Join, Named, Plan, Project, Scan, names_of
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator
@@ -55,15 +56,15 @@ def _join(
     translator: Translator, plan: Plan, left: Scope, join: Syntax, context: Context
 ) -> tuple[Plan, Scope]:
     words = f"{join.side} {join.kind}".strip()
-    if words not in _JOINS or join.method not in ("", "NATURAL"):
+    if words not in _JOINS or join.method not in ("", "NATURAL", "ASOF"):
         raise unsupported(f"{join.method or words} JOIN")
     how = _JOINS[words]
     other, right = _table(translator, join.this, context.inside(left))
     scope, on = left.beside(right), join.args.get("on")
     shared = [identifier(each) for each in join.args.get("using") or ()]
-    if sum(map(bool, (on, shared, join.method, words == "CROSS"))) != 1:
+    if sum(map(bool, (on, shared, join.method == "NATURAL", words == "CROSS"))) != 1:
         raise unsupported("a join without exactly one of ON, USING, NATURAL and CROSS")
-    if join.method:
+    if join.method == "NATURAL":
         shared = [each.name for each in left.visible if each.name and find(right.visible, each.name)]
         if not shared:
             raise unsupported("a NATURAL JOIN of tables without a common column")
@@ -82,8 +83,35 @@ def _join(
             visible = [replace(f, expr=merged) if f.expr == a else f for f in visible if f.expr != b]
         if len({*tests}) < len(tests):
             raise unsupported("a column twice in USING")
+        if join.method == "ASOF":
+            tests[-1] = call(">=", *tests[-1].args)
         condition, scope = all_of(tests), replace(scope, visible=visible)
+    if join.method == "ASOF":
+        return _asof(translator, plan, other, how, condition), scope
     return Join(how=how, left=plan, right=other, on=condition), left if how in ("semi", "anti") else scope
+
+
+def _asof(translator: Translator, left: Plan, right: Plan, how: str, condition: Expr) -> Plan:
+    ours, theirs = (names_of(each, translator.schemas) for each in (left, right))
+    keys, times = [], []
+    for term in conjuncts(condition):
+        if not (isinstance(term, Call) and term.function in ("=", "<", "<=", ">", ">=")):
+            raise unsupported("this condition in an ASOF JOIN")
+        swapped = not columns_of(term.args[0]) <= {*ours}
+        a, b = term.args[::-1] if swapped else term.args
+        if not (columns_of(a) and columns_of(a) <= {*ours} and columns_of(b) and columns_of(b) <= {*theirs}):
+            raise unsupported("this condition in an ASOF JOIN")
+        if term.function == "=":
+            keys.append((a, b))
+        else:
+            times.append(((a, b), term.function.startswith("<") != swapped, len(term.function) == 1))
+    if len(times) != 1 or how not in ("inner", "left"):
+        raise unsupported("an ASOF JOIN that is not inner or left, with one inequality")
+    pair, forward, strict = times[0]
+    fresh, outer = translator.names.fresh, how == "left"
+    return asof_join(
+        (left, ours), right, pair, keys, forward=forward, strict=strict, keep_unmatched=outer, fresh=fresh
+    )
 
 
 def _table(translator: Translator, node: Syntax, context: Context) -> tuple[Plan, Scope]:
@@ -135,7 +163,8 @@ def _scan(translator: Translator, name: str) -> Relation:
             f"The query reads a table {name!r} that is {'ambiguous' if tables else 'not known'}."
         )
     scan, columns = Scan(table=tables[0]), translator.schemas[tables[0]]
-    names = {column: translator.names.fresh(column) for column in columns}
+    kinds = translator.kinds.get(tables[0], {})
+    names = {column: translator.names.fresh(column, kinds.get(column, "")) for column in columns}
     fields = [Field(old, Column(name=new)) for old, new in names.items()]
     if all(old == new for old, new in names.items()):
         return Relation(scan, fields)

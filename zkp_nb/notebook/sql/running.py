@@ -5,6 +5,7 @@ from __future__ import annotations
 import weakref
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import pyarrow as pa
@@ -12,6 +13,7 @@ import pyarrow as pa
 from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.notebook.shell import variables
 from zkp_nb.table.frames import at_hand, is_frame, is_pandas
+from zkp_nb.util.suggestions import did_you_mean
 
 if TYPE_CHECKING:
     import polars as pl
@@ -41,7 +43,7 @@ def sql(query: str, /, **tables: object) -> Any:
     The result remembers its query, so `prove()` can prove how it was derived.
 
     Args:
-        query: a read-only query in the SQL dialect of polars.
+        query: a read-only query in the SQL dialect of polars. If polars cannot run it, DuckDB does, if installed.
         tables: the pandas, polars or Arrow frames that it names. Global variables are found automatically.
 
     Raises:
@@ -64,10 +66,19 @@ def sql(query: str, /, **tables: object) -> Any:
     try:
         result = overflow.execute(scopes.without_shadowing(query, parsed), frames)
     except pl.exceptions.PolarsError as error:
-        _explain(error, found)
+        other = _in_duckdb(query, frames)
+        result = _explain(error, found) if other is None else other
     made = _like(next(iter(found.values()), None), result)
     _remember(made, query, found)
     return made
+
+
+def _in_duckdb(query: str, frames: Mapping[str, pl.DataFrame]) -> pl.DataFrame | None:
+    if find_spec("duckdb") is None:
+        return None
+    from zkp_nb.notebook.sql import fallback
+
+    return fallback.execute(query, frames)
 
 
 def queried(frame: object) -> Queried | None:
@@ -177,7 +188,10 @@ def _explain(error: pl.exceptions.PolarsError, tables: Mapping[str, Any]) -> NoR
             f"{name} has {', '.join(map(str, _columns(frame)))}" for name, frame in tables.items()
         )
         name = next(iter(said.replace("'", '"').split('"')[1:2]), "")
-        raise ColumnMissing(f"No table of the query has a column {name!r}.", why=f"{columns}.") from None
+        advice = did_you_mean(name, (str(each) for frame in tables.values() for each in _columns(frame)))
+        raise ColumnMissing(
+            f"No table of the query has a column {name!r}.", why=f"{columns}.", todo=advice
+        ) from None
     if isinstance(
         error,
         (pl.exceptions.SQLInterfaceError, pl.exceptions.SQLSyntaxError, pl.exceptions.DuplicateError),
@@ -185,7 +199,9 @@ def _explain(error: pl.exceptions.PolarsError, tables: Mapping[str, Any]) -> NoR
         raise StatementError(
             "The query cannot be run.",
             why=f"The SQL of polars says: {said.partition('. ')[0]}.",
-            todo="Write it in another way; the result of another database can be proven, too.",
+            todo="Write it in another way."
+            if find_spec("duckdb")
+            else "Write it in another way, or install DuckDB, which runs more: pip install duckdb",
         ) from None
     raise StatementError(
         "The query cannot be run.",

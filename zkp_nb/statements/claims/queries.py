@@ -29,7 +29,8 @@ def query(sql: str, /, **tables: object) -> Claim:
 
         known = {each.name: each for each in reversed(subject.parents)}
         known |= {name: resolved(subject, frame) for name, frame in tables.items()}
-        plan = plan_of(sql, {name: each.table.names for name, each in known.items()})
+        kinds = {name: {it.name: it.type.kind for it in each.table.columns} for name, each in known.items()}
+        plan = plan_of(sql, {name: each.table.names for name, each in known.items()}, kinds)
         return state_plan(plan, {name: known[name] for name in tables_of(plan)}, subject)
 
     return Claim(call("query", sql), state, others=tuple(tables.values()))

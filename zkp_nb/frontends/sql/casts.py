@@ -1,0 +1,100 @@
+"""CAST, and typed literals."""
+
+from __future__ import annotations
+
+import re
+from datetime import date, datetime
+from typing import Final
+
+from sqlglot import exp
+
+from zkp_nb.frontends.building import as_integer, of, string
+from zkp_nb.frontends.sql.kinds import NUMBERS
+from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupported
+from zkp_nb.plan.expressions import NULL, Expr, Literal, call
+
+_DATE: Final = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
+_TIME: Final = r"([ T][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?"
+_TARGETS: Final = {
+    **{
+        sign + name: "int"
+        for sign in ("", "U")
+        for name in ("TINYINT", "SMALLINT", "INT", "BIGINT", "INT128")
+    },
+    **dict.fromkeys(("DATETIME", "TIMESTAMP", "TIMESTAMPNTZ"), "timestamp"),
+    **dict.fromkeys(("TEXT", "VARCHAR"), "text"),
+    "DATE": "date",
+    "DECIMAL": "decimal",
+    "DOUBLE": "float64",
+    "FLOAT": "float32",
+    "BOOLEAN": "bool",
+}
+
+
+def cast(node: Syntax, value: Expr, kind: str, *, polars: bool) -> Expr:
+    """A value of a kind in the type that the node names. Where DuckDB raises an error, any result is allowed."""
+    only(node, "this", "to", "safe")
+    type_ = expect(node.args["to"], exp.DataType, "this", "expressions")
+    target, sizes = _TARGETS.get(type_.this.name), [natural(each.this) for each in type_.expressions]
+    lenient = type(node) is exp.TryCast
+    if (
+        target is None
+        or (sizes and target != "decimal")
+        or (lenient and target in ("int", "decimal", "float32"))
+    ):
+        raise unsupported(f"{'TRY_' * lenient}CAST to {type_.this.name}")
+    if value == NULL or (kind == target and target != "decimal"):
+        return value
+    if kind == "text" and target in ("date", "timestamp"):
+        if isinstance(value, Literal):
+            return _time_literal(value.value, target)
+        # DuckDB reads further formats, which must not pass for null.
+        raise unsupported("CAST of a string to a date in place of STRPTIME")
+    if target in (*NUMBERS, "float32") and kind in (*NUMBERS, "bool", "text"):
+        return _number(value, kind, target, sizes, polars=polars)
+    match kind, target:
+        case "timestamp", "date":
+            return call("date_trunc", string("day"), value)
+        case "date", "timestamp":
+            return value
+        case "int", "text":
+            return call("to_string", value)
+        case "int" | "decimal" | "float64", "bool":
+            return of("!=", value, 0)
+    raise unsupported(f"CAST to {type_.this.name} of {kind or 'such'} values")
+
+
+def _number(value: Expr, kind: str, target: str, sizes: list[int | None], *, polars: bool) -> Expr:
+    if isinstance(value, Literal) and value.value.lower() in ("inf", "-inf", "infinity", "-infinity"):
+        return Literal(type="number", value=value.value.lower().removesuffix("inity"))
+    value = as_integer(value) if kind == "bool" else call("to_number", value) if kind == "text" else value
+    if target == "float32":
+        return call("to_float32", value)
+    if target == "float64":
+        return value
+    if target == "decimal":
+        scale = sizes[1] if len(sizes) == 2 else 0 if sizes else 3
+        if scale is None:
+            raise unsupported("this DECIMAL type")
+        return value if kind in ("int", "bool") else of("round", value, scale)
+    if kind == "bool":
+        return value
+    if kind == "float64":
+        return call("trunc", value) if polars else of("round_even", value, 0)
+    return of("round", value, 0)
+
+
+def _time_literal(text: str, target: str) -> Literal:
+    try:
+        if target == "date" and re.fullmatch(_DATE, text):
+            return Literal(type="date", value=date.fromisoformat(text).isoformat())
+        if target != "date" and re.fullmatch(_DATE + _TIME, text):
+            return Literal(type="timestamp", value=datetime.fromisoformat(text).isoformat())
+    except ValueError:
+        pass
+    raise unsupported("a date or timestamp that is not valid ISO 8601 without a time zone")
+
+
+def target_of(node: Syntax) -> str:
+    """The kind of a cast's result."""
+    return _TARGETS[node.args["to"].this.name].replace("float32", "float64")
