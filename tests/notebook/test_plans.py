@@ -63,7 +63,7 @@ def test_a_cell_value_in_the_text_of_a_query_stays_private(shop):
     shop.run(f"out = duckdb.sql(f\"{NEARER} AND owner = '{{who}}'\").df()")
     receipt = shop.run("%zkp_prove out")
     assert receipt.exact
-    assert "`out: constants`" in receipt.sentence
+    assert "out: constants" in receipt.sentence
     assert b"Lindqvist" not in receipt.to_bytes()
 
 

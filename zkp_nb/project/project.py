@@ -14,6 +14,7 @@ import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
+from functools import partial
 from importlib.metadata import version
 from itertools import chain
 from pathlib import Path
@@ -37,6 +38,7 @@ from zkp_nb.errors import (
     reporting_memory,
 )
 from zkp_nb.ledger import Ledger, LoggedEntry
+from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry
@@ -131,6 +133,7 @@ class Project:
         variable_of: returns the variable that holds a frame, or None. It names frames committed without a name.
         written_of: returns the literals that the user wrote in the code that produced a variable.
         parentage: finds the tables that a frame may be derived from.
+        endorser: signs the user's entries, and keeps signatures and stamps.
         published: the models that claims have disclosed since the project was opened.
 
     Raises:
@@ -157,6 +160,7 @@ class Project:
         self._ledger = ledger or Ledger.open(folder / "ledger.sqlite")
         self._logs = KnownLogs.open()
         self._logs.observe(self._ledger)
+        self.endorser = Endorser(folder, self._ledger)
         self._prover: Prover = prover or LocalProver()
         self._types = TypeProver(self._prover, self._ledger.find)
         self._tables = CommittedTables(self._vault, self._ledger, self._prover, self._append)
@@ -268,7 +272,7 @@ class Project:
             >>> project.log()
             []
         """
-        for part in (self._prover, self._ledger, self._vault, self._logs):
+        for part in (self._prover, self._ledger, self._vault, self._logs, self.endorser):
             part.close()
 
     # -- committing ---------------------------------------------------------------------------
@@ -831,7 +835,8 @@ class Project:
         if not isinstance(last := entries[-1], DatasetEntry):
             self._tables.check_receipt_size(chain(*last.named().values()), last)
         self._gate.admit(entries)
-        *_, index = self._ledger.extend(entries, verifier=self._verify)
+        extend = partial(self._ledger.extend, entries, verifier=self._verify)
+        *_, index = extend() if self._dry else self.endorser.signing(entries, extend)
         if not self._dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
             self._logs.observe(self._ledger)
         return index
@@ -902,6 +907,24 @@ class Project:
         """
         return self._receipt(index)
 
+    def stamp(self, *, timestamp: str | None = None, witness: str | None = None) -> int:
+        """Has third parties date all entries so far, and returns their number. Receipts then carry the stamps.
+
+        Args:
+            timestamp: the URL of an RFC 3161 timestamp authority.
+            witness: the URL of a C2SP witness that knows the ledger's key.
+
+        Raises:
+            LedgerError: no service is named, or one is unreachable or refuses.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.stamp(timestamp="https://tsa.example.org")  # doctest: +SKIP
+            1
+        """
+        return self.endorser.stamp(timestamp, witness)
+
     def reveal(self, receipt: AnyReceipt) -> RevealedSource:
         """Returns the source code of an asserted step, with the salt that lets a reader check it against the
         receipt.
@@ -948,6 +971,8 @@ class Project:
         file = self._ledger.receipt(index)
         if file.verification_key is None and len(file.setups) == 1 and (key := self._key_of(*file.setups)):
             file = file.with_key(key)
+        if not self._dry:
+            file = self.endorser.attach(file)
         return Receipt.of(file, Timings(**seconds), self._gate.notes(file))
 
 
