@@ -70,6 +70,7 @@ nav:
       - Trusted setup: ceremony.md
   - What a receipt discloses: disclosure.md
   - For auditors:
+      - Auditing receipts: audit.md
       - Receipts: receipt.md
       - The ledger: ledger.md
       - Security: security.md

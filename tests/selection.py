@@ -39,6 +39,7 @@ RULES: dict[str, dict[str, int]] = {
         "server/test_sequencer.py": NONE,
         "ledger/test_processes.py": NONE,
     },
+    "witness": {"auditing/test_witnesses.py": NONE},
     "circuits": {
         "compatibility/test_receipts.py::test_a_released_receipt": 12,
         "soundness/test_search.py": 12,

@@ -10,6 +10,7 @@ import re
 import pytest
 
 EXPECTED = (
+    r"set ZKP_NB_TEST_PTAU to a genuine file",
     r"takes minutes: set ZKP_NB_DEEP=1",
     # The verifier page embeds Pyodide and some wheels, which it downloads.
     r".*, a part of the page, cannot be fetched\.",

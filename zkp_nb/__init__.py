@@ -20,6 +20,7 @@ from zkp_nb._moved import keep_old_paths
 from zkp_nb.notebook.accessors import of, register_accessors
 
 if TYPE_CHECKING:
+    from zkp_nb.auditing import Audit, audit
     from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.disclosure.source import RevealedSource
     from zkp_nb.errors import ZkpError
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
     from zkp_nb.verification.verdict import Verdict, verify
 
 _HOMES = {
+    "Audit": "zkp_nb.auditing",
     "Dataset": "zkp_nb.receipt",
     "Disclosure": "zkp_nb.disclosure.report",
     "Project": "zkp_nb.project",
@@ -45,6 +47,7 @@ _HOMES = {
     "Trace": "zkp_nb.provenance",
     "Verdict": "zkp_nb.verification.verdict",
     "ZkpError": "zkp_nb.errors",
+    "audit": "zkp_nb.auditing",
     "col": "zkp_nb.statements",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
@@ -57,6 +60,7 @@ _HOMES = {
 }
 
 __all__ = [
+    "Audit",
     "Dataset",
     "Disclosure",
     "Project",
@@ -66,6 +70,7 @@ __all__ = [
     "Trace",
     "Verdict",
     "ZkpError",
+    "audit",
     "col",
     "connect",
     "load_ipython_extension",

@@ -112,7 +112,8 @@ def chosen() -> str | None:
     if not (setups_folder() / wanted / "vk").exists():
         raise SetupError(
             f"The setup {wanted[:16]} is in use, but not installed.",
-            todo="Install it again with `zkp ceremony use FILE`, or go back with `zkp ceremony use dev`.",
+            todo="Install it again with `zkp setup public` or `zkp ceremony use FILE`, "
+            "or go back with `zkp ceremony use dev`.",
         )
     return wanted
 
@@ -166,7 +167,8 @@ def current_srs(
         if depth not in depths or lanes > most:
             raise SetupError(
                 f"The setup in use holds tables of {most_rows(most, depths):,} rows at most.",
-                todo="Begin a larger ceremony, go back with `zkp ceremony use dev`, or commit the table in parts.",
+                todo="Get a larger one with `zkp setup public --rows N` or a new ceremony, "
+                "or commit the table in parts.",
             )
         srs.prepare(depth, lanes, progress)
         return srs

@@ -13,6 +13,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb import srs
+from zkp_nb.auditing import audit
 from zkp_nb.cli import run
 from zkp_nb.errors import SetupError
 from zkp_nb.ledger.receipt import ReceiptFile
@@ -210,3 +211,46 @@ def test_what_cannot_be_done_is_said(
     monkeypatch.setenv("ZKP_NB_SETUP", "0" * 64)
     with pytest.raises(SetupError, match="not installed"):
         srs.chosen()
+
+
+def test_an_audit_passes_for_whoever_trusts_a_contributor(world: World) -> None:
+    def passes(**trust: str) -> bool:
+        return audit(world.receipt.to_bytes(), {"trust": trust}).ok
+
+    assert [passes(), passes(contributions=world.bo.id), passes(setups=world.srs_id)] == [False, True, True]
+    world.be("bo")
+    assert world.receipt.verify().trusted
+    assert [passes(), passes(setups="public"), passes(contributions="0" * 64)] == [True, False, False]
+
+
+def test_receipts_are_redone_after_a_change_of_setup(
+    world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    world.be("ada")
+    monkeypatch.chdir(tmp_path)
+    loans = pd.DataFrame({"id": range(30), "age": range(10, 40), "rate": [each / 7 for each in range(30)]})
+    loans.to_csv("loans.csv", index=False)
+    loans[loans.age >= 18].to_csv("adults.csv", index=False)
+    loans[loans.age < 18].to_csv("minors.csv", index=False)
+    assert run(["ceremony", "use", "dev"]) == 0
+    assert run(["commit", "loans.csv", "--scale", "rate=2"]) == 0
+    assert run(["prove", "adults.csv", "--from", "loans.csv", "--where", "age >= 18"]) == 0
+    assert run(["prove", "adults.csv", "--claim", 'mean("rate")', "--claim", 'unique("id")']) == 0
+    assert run(["prove", "minors.csv", "--from", "loans.csv", "--where", "age < 18"]) == 0
+    assert run(["audit", "."]) == 1
+    capsys.readouterr()
+
+    assert run(["ceremony", "use", str(world.file)]) == 0
+    assert "`loans`, `adults` and `minors` are under another setup" in capsys.readouterr().out
+    assert run(["setup", "redo", "adults.csv", "loans.csv"]) == 1
+    said = capsys.readouterr()
+    assert "Left, entry 5: `minors` is exactly" in said.out
+    assert run(["setup", "redo", "adults.csv", "loans.csv", "minors.csv"]) == 0
+    old = {verify(each).sentence for each in Path().glob("*.zkp") if each.is_file()}
+    assert {verify(each).sentence for each in Path("redone").iterdir()} == old
+    assert run(["audit", "redone"]) == 0
+    capsys.readouterr()
+    assert run(["setup", "show"]) == 0
+    shown = capsys.readouterr().out
+    assert world.srs_id in shown
+    assert "another setup" not in shown

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import click
 
-from zkp_nb.cli.output import quiet_option, say
+from zkp_nb.cli.output import project_option, quiet_option, say
+from zkp_nb.cli.setup import say_what_changes
 
 _file = click.argument("file", type=click.Path(path_type=Path))
 _name = click.option(
@@ -46,6 +47,8 @@ def begin(file: Path, name: str, rows: int, ptau: Path | None, quiet: bool) -> N
 
     with progress_bar(quiet) as progress:
         made = ceremony.begin(file, name, rows, ptau, stage(progress, "contribute"))
+    if ptau is not None:
+        _say_start(ceremony.public_start(file))
     _say_made(made.id)
     say(f"Send {file} to the next one, who runs: zkp ceremony contribute {file} --name ...")
 
@@ -68,22 +71,33 @@ def contribute(file: Path, name: str, quiet: bool) -> None:
 @ceremony.command()
 @_file
 def show(file: Path) -> None:
-    """Verify the ceremony in FILE and list its contributions."""
-    from zkp_nb.proving import ceremony
+    """Verify the ceremony in FILE and list its contributions.
+
+    For a .ptau file, say whether it is from a public ceremony.
+    """
+    from zkp_nb.proving import ceremony, ptau
     from zkp_nb.verification import trust
 
+    if file.suffix.lower() == ".ptau":
+        if public := ptau.ceremony_of(file):
+            say(f"Recognised by its first power: {public}. `zkp setup public --from FILE` checks the others.")
+        else:
+            say("Not recognised: it is from no public ceremony that verifiers know. Its makers could forge.")
+        return
     rows, contributions = ceremony.contributions(file)
     known = trust.known_contributions()
     say(f"A setup for tables of up to {rows:,} rows. Its contributions hold:")
     for number, each in enumerate(contributions, 1):
         called = f"  ({known[each.id]})" if each.id in known else ""
         say(f"{number:>3}  {each.id}  {each.name}{called}")
+    _say_start(ceremony.public_start(file))
 
 
 @ceremony.command()
 @click.argument("file", metavar="FILE|dev", type=click.Path(path_type=Path))
+@project_option
 @quiet_option
-def use(file: Path, quiet: bool) -> None:
+def use(file: Path, folder: Path, quiet: bool) -> None:
     """Use the trusted setup in FILE from now on.
 
     Pass dev as FILE to return to the development setup. A committed table stays bound to its setup: commit it
@@ -96,10 +110,13 @@ def use(file: Path, quiet: bool) -> None:
     if str(file) == srs.DEVELOPMENT:
         srs.choose(None)
         say("Your development setup is in use. Its proofs convince nobody else.")
+        say_what_changes(None, folder)
         return
     with progress_bar(quiet) as progress:
         srs_id = ceremony.use(file, stage(progress, "set-up"))
-    say(f"The setup {srs_id[:16]} is in use. Its proofs convince everybody who took part.")
+    whom = "everybody" if ceremony.public_start(file) else "everybody who took part"
+    say(f"The setup {srs_id[:16]} is in use. Its proofs convince {whom}.")
+    say_what_changes(srs_id, folder)
 
 
 @ceremony.command()
@@ -115,6 +132,13 @@ def trust(contribution: str, name: str) -> None:
 
     know(contribution, name)
     say(f"Proofs under setups that {name} contributed to convince you from now on.")
+
+
+def _say_start(public: str) -> None:
+    if public:
+        say(f"Recognised: it continues {public}, so every verifier trusts it.")
+    else:
+        say("It continues no recognised public ceremony, so it convinces only those who trust a contributor.")
 
 
 def _say_made(contribution: str) -> None:

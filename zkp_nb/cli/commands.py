@@ -9,13 +9,16 @@ from typing import Final
 
 import click
 
+from zkp_nb.cli.audit import audit
 from zkp_nb.cli.ceremony import ceremony
 from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.common import open_project
+from zkp_nb.cli.endorse import key, sign, stamp
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say
 from zkp_nb.cli.prove import prove
 from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
+from zkp_nb.cli.setup import setup
 from zkp_nb.cli.verify import page, trace, verify
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.views.words import SHAPES, grade_of_line, origin_words
@@ -64,8 +67,8 @@ def log(limit: int, as_json: bool, folder: Path) -> None:
 def srs(rows: int | None, quiet: bool) -> None:
     """Show or prepare the trusted setup (SRS).
 
-    A development setup is generated on first use. Its owner can forge proofs, so use `zkp ceremony` to create a
-    setup that convinces others.
+    A development setup is generated on first use. Its owner can forge proofs, so use `zkp setup public` or
+    `zkp ceremony` for a setup that convinces others.
     """
     from zkp_nb.progress import progress_bar, stage
     from zkp_nb.srs import cache_folder, chosen, current_srs, table_depth
@@ -143,12 +146,17 @@ commands: Final[list[click.Command]] = [
     commit,
     prove,
     reveal,
+    audit,
     verify,
     trace,
     page,
     open_,
     log,
+    setup,
     srs,
     ceremony,
+    key,
+    sign,
+    stamp,
     bench,
 ]

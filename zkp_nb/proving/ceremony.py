@@ -26,6 +26,7 @@ from zkp_nb.srs import (
     most_rows,
     setups_folder,
 )
+from zkp_nb.verification.public_ceremonies import start_of_file
 from zkp_nb.verification.trust import YOU, Contribution, know
 
 if TYPE_CHECKING:
@@ -63,7 +64,7 @@ def begin(
     """
     from zkp_nb import _core
 
-    target, (lanes, depths) = Path(path), _grids(rows)
+    target, (lanes, depths) = Path(path), grids_for(rows)
     if (before := _state(target)) is not None:
         raise SetupError(f"{target} is there already.", todo="To add to it, run `zkp ceremony contribute`.")
     with _translated():
@@ -103,6 +104,12 @@ def contributions(path: str | PathLike[str]) -> tuple[int, tuple[Contribution, .
     return most_rows(*powers.grids), tuple(found)
 
 
+def public_start(path: str | PathLike[str]) -> str:
+    """The public ceremony that the one in a file continues from; "" if none. Check the file with `contributions`."""
+    with Path(path).open("rb") as file:
+        return start_of_file(file.read(128))
+
+
 def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
     """Checks the trusted setup in a file, and uses it for everything that this user commits from now on.
 
@@ -122,7 +129,7 @@ def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
     return srs_id
 
 
-def _grids(rows: int) -> tuple[int, list[int]]:
+def grids_for(rows: int) -> tuple[int, list[int]]:
     """The lanes and depths of the smallest setup for tables of that many rows."""
     if not 0 < rows <= MAX_ROWS:
         raise SetupError(f"No setup holds tables of {rows:,} rows.", why=f"The largest have {MAX_ROWS:,}.")

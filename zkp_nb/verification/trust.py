@@ -16,6 +16,7 @@ from typing import Final, Literal
 from zkp_nb.errors import SetupError, ZkpError
 from zkp_nb.statements.naming import printable
 from zkp_nb.util.files import data_folder
+from zkp_nb.verification.public_ceremonies import start_of_key
 from zkp_nb.verifiers import Verifier, ceremony_members
 
 Origin = Literal["dev", "strangers", "ceremony", "ptau"]
@@ -97,7 +98,7 @@ def trust_in(verification_key: bytes, verifier: Verifier = "auto") -> Trust:
     if found is None:
         return Trust("dev")
     start, contributions = found
-    if start == "perpetual":
+    if start == "perpetual" or (start == "elsewhere" and start_of_key(verification_key)):
         return Trust("ptau", contributions)
     try:
         names = known_contributions()

@@ -1,0 +1,115 @@
+"""RFC 3161 timestamps from `openssl ts`, and the rules that need them."""
+
+from __future__ import annotations
+
+import base64
+import subprocess
+from datetime import UTC, datetime, timedelta
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.auditing.services import answering, program, timestamp_authority, witness_vkey
+from zkp_nb.cli import run
+from zkp_nb.errors import LedgerError
+from zkp_nb.ledger.endorsements import WitnessKey, cosignatures
+
+FRAME = pd.DataFrame({"age": [17, 40, 65]})
+TOMORROW = datetime.now(UTC) + timedelta(days=1)
+
+
+def failed(receipts, root, **sections):
+    policy = {"allow": {"untrusted_setup": True}, "trust": {"timestamp_authorities": root}} | sections
+    return [each.rule for each in zkp.audit(receipts, policy).failures]
+
+
+def test_a_later_receipt_dates_the_tables_that_were_stamped(project, authority):
+    test = project.commit(FRAME, "test")
+    assert project.stamp(timestamp=authority.url) == 1
+    project.commit(FRAME.head(2), "late")
+    receipts = [project.prove(each, [zkp.sum("age")]).to_bytes() for each in (FRAME, FRAME.head(2))]
+    policy = {"trust": {"timestamp_authorities": authority.root}}
+    (stamp,) = zkp.audit(receipts, policy).table_endorsements[test.id]
+    assert (stamp.kind, stamp.name, stamp.trusted) == ("timestamp", "Test TSA", True)
+
+    def before(name, deadline):
+        return failed(receipts, authority.root, tables={name: {"committed_before": deadline}})
+
+    assert before("test", stamp.time + timedelta(seconds=1)) == []
+    assert before("test", stamp.time) == ["timestamp"]
+    assert before("late", TOMORROW) == ["timestamp"]
+    # The stamp is older than the proofs.
+    assert failed(receipts, authority.root, require={"timestamp": True}) == ["timestamp"]
+    assert failed(receipts, authority.root, require={"logged_before": TOMORROW}) == ["timestamp"]
+
+
+def test_saved_receipts_are_updated_and_openssl_accepts_the_stamp(project, authority, tmp_path):
+    project.commit(FRAME, "test")
+    project.stamp(timestamp=authority.url)
+    path = project.prove(FRAME, [zkp.sum("age")]).save(tmp_path / "sum")
+    project.commit(FRAME.head(2), "late")
+    for _ in range(2):
+        assert run(["stamp", str(path), "--timestamp", authority.url, "--project", str(project.folder)]) == 0
+    assert failed(path, authority.root, require={"timestamp": True, "logged_before": TOMORROW}) == []
+    stamps = zkp.trace(path).receipts[0].file.stamps
+    assert sorted(each.head.size for each in stamps) == [1, 3]
+    (tmp_path / "data").write_bytes(stamps[0].head.text().encode())
+    (tmp_path / "tsr").write_bytes(stamps[0].responses()[0])
+    verify = [program("openssl"), "ts", "-verify", "-data", "data", "-in", "tsr", "-CAfile", authority.root]
+    subprocess.run(verify, cwd=tmp_path, check=True, capture_output=True)
+
+
+def test_another_authority_or_checkpoint_dates_nothing(project, authority, tmp_path):
+    required = {"timestamp": True}
+    first = project.commit(FRAME, "test")
+    project.stamp(timestamp=authority.url)
+    (early,) = project.receipt(first.index).file.stamps
+    with timestamp_authority(tmp_path) as other:
+        assert failed(project.receipt(first.index), other.root, require=required) == ["timestamp"]
+
+    late = project.commit(FRAME.head(2), "late").receipt.file
+    moved = early.model_copy(update={"checkpoint": late.checkpoint})
+    garbled = moved.model_copy(update={"timestamps": (base64.b64encode(b"0\x03\x02\x01\x00").decode(),)})
+    for stamp in (moved, garbled):
+        assert failed(late.endorsed((), [stamp]), authority.root, require=required) == ["timestamp"]
+    # Without its consistency proof, the early checkpoint could be of another history.
+    assert "stamp in the receipt is invalid" in zkp.verify(late.endorsed((), [early])).failure
+
+
+def test_a_service_that_misbehaves_leaves_no_stamp(project, authority):
+    with pytest.raises(LedgerError, match="ledger is empty"):
+        project.stamp(timestamp=authority.url)
+    index, replies = project.commit(FRAME, "test").index, []
+
+    def replay(query):
+        replies.append(authority.reply(query))
+        return 200, replies[-2] if len(replies) > 1 else b""
+
+    with answering(replay) as url:
+        for message in ("gave no timestamp", "answered another request"):
+            with pytest.raises(LedgerError, match=message):
+                project.stamp(timestamp=url)
+    for answer, message in (((500, b""), "status 500"), ((200, b"<html>"), "Check the address")):
+        with answering(lambda _, answer=answer: answer) as url:
+            for service in ("timestamp", "witness"):
+                with pytest.raises(LedgerError, match=message):
+                    project.stamp(**{service: url})
+    with pytest.raises(LedgerError, match="is not a URL"):
+        project.stamp(witness="witness")
+    assert project.receipt(index).file.stamps == ()
+
+
+def test_a_cosignature_that_litewitness_made():
+    note = (
+        "zkp-nb.local/ce4d71a9bd24ac0f\n1\njsV1aUrGkLIFteBzYTrAAbNbpZ+2XShk8ROrsQDRxN4=\n\n"
+        "\u2014 zkp-nb.local/ce4d71a9bd24ac0f "
+        "S0y8Z+yzElr4+f/DvV4+4GmB99J3fSY5kOHF1sntZ7rTM9EYbjErxXLnJHjOWtJGU/wIDrC8/0e9FMVitqoc1kE8kwc=\n"
+        "\u2014 witness.example "
+        "Y4qkAwAAAABrLzOKuwxXuhwGcbP/ntQwJVp+0cl+/rsk5Q0l+fZ00Bqh3J2Tq+HL54WjR6/evyMO5YXZKsscQ4ay0dlo3WxG+bxEBg==\n"
+    ).encode()
+    key = WitnessKey.parse("witness.example+638aa403+BIO1weQcZUdXsqRPjDZp54ZgtuIfhKtUwSS0nJmMEraC")
+    other = WitnessKey.parse(witness_vkey(key.key.name, bytes(range(32))))
+    assert [each.witness for each in cosignatures(note, [other, key])] == [key]
+    assert [each.witness for each in cosignatures(note, [other])] == [None]
+    assert [each.witness for each in cosignatures(note.replace(b"\n1\n", b"\n2\n"), [key])] == [None]

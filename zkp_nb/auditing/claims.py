@@ -1,0 +1,225 @@
+"""Checks the claims that a policy requires, and the thresholds on their results."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from datetime import date, datetime
+from decimal import Decimal
+from fractions import Fraction
+from typing import Any, Final, NamedTuple
+
+from zkp_nb.auditing.findings import Finding
+from zkp_nb.auditing.policy import ClaimRule, Threshold
+from zkp_nb.errors import ZkpError
+from zkp_nb.provenance import Table, Trace
+from zkp_nb.results import Result, Results
+from zkp_nb.results.readers import results_of
+from zkp_nb.statements.naming import fenced
+from zkp_nb.statements.statement import Statement, listed, name_of, quoted, value_text
+from zkp_nb.verification.edges import ProvenanceEdge
+
+_SYMMETRIC: Final = ("disjoint-keys", "class-balance")
+"""Facts that say the same of each of their tables."""
+
+_KEYS: Final = {"disjoint-keys": ("on", "other_on"), "in-key": ("columns", "key")}
+"""The parameters that name the key in each of two tables. Unless the policy says otherwise they must be equal, or a
+prover could compare with any column."""
+
+_ROWS_SCORED: Final = {
+    "confusion": ("count",),
+    "prediction-errors": ("count",),
+    "auc": ("positives", "negatives"),
+}
+"""Results that add up to the rows of a model's score. The others have nulls, and could be the wrong predictions."""
+
+_LONGEST_SENTENCE: Final = 240
+
+
+class _Match(NamedTuple):
+    """A proven statement that fits a rule, and those of its results that do."""
+
+    edge: ProvenanceEdge
+    results: Results
+
+
+def check_claim(
+    rule: ClaimRule, trace: Trace, table_called: Callable[[str], Table], *, allow_weak: bool
+) -> Iterator[Finding]:
+    """Yields a finding on a required claim, or one for each of its thresholds."""
+    title = f"{rule.name.rstrip('.')}: " if rule.name else ""
+    try:
+        tables = [table_called(each).id for each in rule.tables]
+    except ZkpError as error:
+        yield Finding("claim", False, f"{title}{error}")
+        return
+    edges = [*trace.order.facts, *trace.order.changes]
+    fitting = [found for each in edges if each.proven and (found := _match(rule, tables, each, trace))]
+    matches = [each for each in fitting if allow_weak or each.edge.exact]
+    if fitting and not matches:
+        yield Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")
+    elif missing := _missing(rule, matches):
+        yield Finding("claim", False, f"{title}No receipt proves {_wanted(rule, missing, tables, trace)}.")
+    elif not rule.results:
+        yield Finding("claim", True, title + _shortened(matches[0].edge.sentence))
+    else:
+        for metric, threshold in rule.results.items():
+            ok, detail = _check_threshold(rule, metric, threshold, matches, trace)
+            yield Finding("threshold", ok, title + detail)
+
+
+def _match(rule: ClaimRule, tables: Sequence[str], edge: ProvenanceEdge, trace: Trace) -> _Match | None:
+    statement = edge.statement
+    if statement is None or rule.kind not in (None, edge.kind) or not _is_about(statement, tables):
+        return None
+    wanted = dict(rule.parameters)
+    parameters = statement.document()["parameters"]
+    if edge.kind in _KEYS:
+        own, other = _KEYS[edge.kind]
+        wanted.setdefault(other, parameters[own])
+    if not all(name in parameters and _same(value, parameters[name]) for name, value in wanted.items()):
+        return None
+    results = Results(
+        each
+        for each in results_of(statement, trace.records, trace.names)
+        if (each.dataset == tables[0] or (edge.kind in _SYMMETRIC and not rule.results))
+        and rule.condition in (None, each.condition)
+        and (not rule.columns or _columns(each) == rule.columns or _one_of(_columns(each), rule.columns))
+    )
+    narrowed = rule.columns or rule.condition
+    return _Match(edge, results) if len(results) or not narrowed else None
+
+
+def _is_about(statement: Statement, tables: Sequence[str]) -> bool:
+    """Whether the first table is the statement's subject, and it names the others."""
+    subjects = statement.outputs or (
+        statement.inputs if statement.kind in _SYMMETRIC else statement.inputs[:1]
+    )
+    named = [*statement.inputs, *statement.outputs]
+    return tables[0] in subjects and all(tables.count(each) <= named.count(each) for each in tables)
+
+
+def _columns(result: Result) -> tuple[str, ...]:
+    """The columns that a result is about; for the size of a group, those that form the groups."""
+    return result.columns or tuple(dimension for dimension, _ in result.group)
+
+
+def _one_of(columns: Sequence[str], wanted: Sequence[str]) -> bool:
+    return len(columns) == 1 and columns[0] in wanted
+
+
+def _same(wanted: Any, found: Any) -> bool:
+    """Compares a TOML value with one of a statement document, which holds decimals and times as strings."""
+    if isinstance(wanted, Mapping):
+        return (
+            isinstance(found, Mapping)
+            and wanted.keys() == {name for name in found if found[name] is not None}
+            and all(_same(wanted[name], found[name]) for name in wanted)
+        )
+    if isinstance(wanted, (list, tuple)):
+        return isinstance(found, list) and len(wanted) == len(found) and all(map(_same, wanted, found))
+    if isinstance(wanted, date):
+        return bool(wanted.isoformat() == found)
+    if isinstance(wanted, (Decimal, float, int)) and not isinstance(wanted, bool):
+        try:
+            return not isinstance(found, bool) and Decimal(str(found)) == Decimal(str(wanted))
+        except ArithmeticError:
+            return False
+    return type(wanted) is type(found) and wanted == found
+
+
+def _covers(rule: ClaimRule, results: Sequence[Result]) -> bool:
+    """Whether results are about the rule's columns: all together, or each by itself."""
+    about = {_columns(each) for each in results}
+    return not rule.columns or rule.columns in about or all((each,) in about for each in rule.columns)
+
+
+def _selected(rule: ClaimRule, metric: str, matches: Sequence[_Match]) -> list[Result]:
+    """The values of a metric: in the rule's group, else of the whole table, else in every group."""
+    found = Results(each for match in matches for each in match.results if each.metric == metric)
+    if rule.group:
+        group = {name: float(key) if isinstance(key, Decimal) else key for name, key in rule.group.items()}
+        return [*found.select(group=group)]
+    return [*found.select(group={})] or [*found]
+
+
+def _missing(rule: ClaimRule, matches: Sequence[_Match]) -> str:
+    """What the matches lack, in words; "" if nothing."""
+    if not matches or not _covers(rule, [each for match in matches for each in match.results]):
+        return f"a statement of kind {rule.kind}" if rule.kind else listed(rule.results)
+    for metric in rule.results:
+        if not (selected := _selected(rule, metric, matches)) or not _covers(rule, selected):
+            others = dict.fromkeys(each.metric for match in matches for each in match.results)
+            return metric if metric in others or not others else f"{metric} (only {listed(others)})"
+    return ""
+
+
+def _wanted(rule: ClaimRule, what: str, tables: Sequence[str], trace: Trace) -> str:
+    words = [what, "about", listed(name_of(trace.names, each) for each in tables)]
+    if rule.columns:
+        words += ["on", listed(map(quoted, rule.columns))]
+    if rule.condition:
+        words += ["where", rule.condition]
+    if rule.group:
+        words += ["for", listed(f"{name} = {value_text(key)}" for name, key in rule.group.items())]
+    return " ".join([*words, "with the policy's parameters"] if rule.parameters else words)
+
+
+def _check_threshold(
+    rule: ClaimRule, metric: str, threshold: Threshold, matches: Sequence[_Match], trace: Trace
+) -> tuple[bool, str]:
+    """Every value that fits the rule must meet it, so that a good one cannot hide a bad one."""
+    selected = _selected(rule, metric, matches)
+    missed = [each for each in selected if not _meets(each, threshold)]
+    first, demanded = (missed or selected)[0], _demanded(threshold)
+    value = f"{fenced(first.name)} is {'undefined' if first.value is None else value_text(first.value)}"
+    if missed:
+        more = f" {len(missed):,} of {len(selected):,} values miss it." if len(missed) > 1 else ""
+        return False, f"{value}, which is not {demanded}.{more}"
+    for edge, results in matches:
+        counts = _ROWS_SCORED.get(edge.kind, ())
+        if counts and metric in results and rule.results.keys().isdisjoint({*counts, "nulls"}):
+            scored = sum(
+                each.value for each in results if each.metric in counts and isinstance(each.value, int)
+            )
+            if scored < (rows := trace.records[edge.inputs[0]].n_rows):
+                return False, (
+                    f"{value}, but only on {scored:,} of {rows:,} rows: the others have nulls. "
+                    f"To accept that, set a threshold on results.{counts[0]}."
+                )
+    if len(selected) > 1:
+        return True, f"All {len(selected):,} values of {metric} are {demanded}."
+    return True, f"{value}, which is {demanded}."
+
+
+def _meets(result: Result, threshold: Threshold) -> bool:
+    if isinstance(threshold.equals, (str, bool)):
+        if type(result.value) is not type(threshold.equals) or result.value != threshold.equals:
+            return False
+    elif threshold.equals is not None and _order(result, threshold.equals) != 0:
+        return False
+    return (threshold.min is None or _order(result, threshold.min) in (0, 1)) and (
+        threshold.max is None or _order(result, threshold.max) in (-1, 0)
+    )
+
+
+def _order(result: Result, limit: Decimal | date) -> int | None:
+    """The sign of the result minus the limit; None if they cannot be compared."""
+    value: Any = result.number if isinstance(limit, Decimal) else result.value
+    bound: Any = Fraction(limit) if isinstance(limit, Decimal) else limit
+    if isinstance(value, float):
+        bound = float(limit) if isinstance(limit, Decimal) else bound
+    elif isinstance(value, datetime) and not isinstance(bound, datetime):
+        value = value.date()
+    try:
+        return 0 if value == bound else 1 if value > bound else -1 if value < bound else None
+    except TypeError:
+        return None
+
+
+def _demanded(threshold: Threshold) -> str:
+    limits = (("at least", threshold.min), ("at most", threshold.max), ("equal to", threshold.equals))
+    return " and ".join(f"{words} {value_text(limit)}" for words, limit in limits if limit is not None)
+
+
+def _shortened(sentence: str) -> str:
+    return sentence if len(sentence) <= _LONGEST_SENTENCE else f"{sentence[:_LONGEST_SENTENCE]}…"

@@ -1,0 +1,311 @@
+"""The rules of an audit. Each yields findings; one that the policy does not use yields none."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime
+from typing import Final
+
+from zkp_nb.auditing.claims import check_claim
+from zkp_nb.auditing.endorsements import Endorsement, Endorsements, time_text, witnessed
+from zkp_nb.auditing.findings import Audit, Finding, Rule
+from zkp_nb.auditing.policy import PUBLIC, AnyPolicy, AuditPolicy, TableRule
+from zkp_nb.errors import ReceiptError, ZkpError
+from zkp_nb.ledger.receipt import ReceiptFile
+from zkp_nb.ledger.records import DatasetEntry
+from zkp_nb.provenance import Answer, Table, Trace, trace
+from zkp_nb.provenance.words import complaint
+from zkp_nb.statements.naming import fenced
+from zkp_nb.statements.statement import count_of, listed, name_of
+from zkp_nb.verification.trust import TRUSTED, trust_in
+from zkp_nb.verification.verdict import AnyReceipt, Verifier
+
+_SHOWN: Final = 4
+"""Names that a finding lists."""
+
+
+def audit(
+    receipts: AnyReceipt | Iterable[AnyReceipt] | Mapping[str, AnyReceipt],
+    policy: AnyPolicy | None = None,
+    *,
+    verifier: Verifier = "auto",
+) -> Audit:
+    """Returns whether you should believe a set of receipts. It works offline and without the data.
+
+    The audit passes only if every receipt verifies under a setup that you trust, no column type is assumed, and every
+    step is proven exactly. A policy can demand more, or allow less.
+
+    Args:
+        receipts: as in `zkp_nb.trace`.
+        policy: the path of a TOML file, or a dict of the same shape.
+        verifier: as in `zkp_nb.verify`.
+
+    Raises:
+        PolicyError: the policy is unreadable or invalid.
+        ReceiptError: there are no receipts.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 63]})
+        >>> receipt = loans.zkp.prove(zkp.mean("age"))
+        >>> zkp.audit(receipt).ok  # the maker of a development setup could forge
+        False
+        >>> claim = {"tables": ["loans"], "columns": ["age"], "results": {"mean": {"min": 18}}}
+        >>> zkp.audit(receipt, {"allow": {"untrusted_setup": True}, "claims": [claim]}).ok
+        True
+    """
+    read = AuditPolicy() if policy is None else AuditPolicy.read(policy)
+    found = trace(receipts, verifier=verifier)
+    if not found.receipts:
+        raise ReceiptError("There are no receipts to audit.")
+    return _Auditor(found, read, verifier).audit()
+
+
+class _Auditor:
+    def __init__(self, trace: Trace, policy: AuditPolicy, verifier: Verifier) -> None:
+        self._trace, self._policy, self._verifier = trace, policy, verifier
+        self._files = {each.name: each.file for each in trace.receipts if each.file}
+        self._endorsements = Endorsements(policy)
+        self._of_receipt = {
+            name: self._endorsements.of(file, file.inclusion.index) for name, file in self._files.items()
+        }
+        self._of_table: dict[str, tuple[Endorsement, ...]] = {}
+        for file in self._files.values():
+            for index, entry in file.leaves().items() if file.signatures or file.stamps else ():
+                if isinstance(entry, DatasetEntry):
+                    found = (*self._of_table.get(entry.record.id, ()), *self._endorsements.of(file, index))
+                    self._of_table[entry.record.id] = tuple(dict.fromkeys(found))
+
+    def audit(self) -> Audit:
+        findings = [*self._receipts()]
+        if self._files:
+            for rule in (self._setups, self._types, self._lineage, self._who_and_when, self._sources):
+                findings += rule()
+        for name, table in self._policy.tables.items():
+            findings += self._table(name, table)
+        for claim in self._policy.claims:
+            findings += check_claim(claim, self._trace, self._called, allow_weak=self._policy.allow.weak)
+        return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
+
+    def _receipts(self) -> Iterator[Finding]:
+        for each in self._trace.receipts:
+            if not each.verdict.ok:
+                yield Finding("receipt", False, f"{each.name}: {each.verdict.failure}")
+        if valid := len(self._files):
+            yield Finding(
+                "receipt", True, f"{count_of(valid, 'receipt')} {_verb(valid, 'verifies', 'verify')}."
+            )
+
+    def _setups(self) -> Iterator[Finding]:
+        keys: dict[str, str | None] = {}
+        for file in self._files.values():
+            for setup in file.setups:
+                keys[setup] = keys.get(setup) or file.verification_key
+        for setup, key in keys.items():
+            ok, why = self._trust_in(setup, key)
+            yield _waivable("setup", ok, f"{why} Its id is {setup}.", self._policy.allow.untrusted_setup)
+
+    def _trust_in(self, setup: str, key: str | None) -> tuple[bool, str]:
+        """A policy that names setups or contributions replaces the reader's own list, so all readers agree."""
+        named = self._policy.trust
+        if setup in named.setups:
+            return True, "The policy trusts this setup."
+        if key is None:
+            return False, "No receipt carries the setup's verification key, so its makers are unknown."
+        try:
+            trust = trust_in(base64.b64decode(key), self._verifier)
+        except ZkpError as error:
+            return False, f"The setup is invalid. {error}"
+        if any(each.id in named.contributions for each in trust.contributions):
+            return True, "The setup includes a contribution that the policy trusts."
+        if trust.origin == "dev":
+            return False, (
+                "This is a development setup: its maker could forge every proof. "
+                "Ask for receipts made after `zkp setup public`, or after a ceremony with you."
+            )
+        if (named.setups or named.contributions) and not (trust.origin == "ptau" and PUBLIC in named.setups):
+            return False, "The policy trusts neither this setup nor any contribution to it."
+        return trust.origin in TRUSTED, str(trust)
+
+    def _types(self) -> Iterator[Finding]:
+        assuming = [each for each in self._trace.receipts if each.verdict.assumptions]
+        for each in assuming:
+            first, *others = each.verdict.assumptions
+            more = f" It has {count_of(len(others), 'more assumption')}." if others else ""
+            detail = f"{each.name} assumes, and does not prove: {first}{more}"
+            yield _waivable("types", False, detail, self._policy.allow.assumed_types)
+        if not assuming:
+            yield Finding("types", True, "No column type is assumed.")
+
+    def _lineage(self) -> Iterator[Finding]:
+        findings = [self._derivation("lineage", each.id) for each in self._trace.results]
+        yield from findings
+        # A statement that is on no table's derivation can still be asserted, or in doubt.
+        edges = [*self._trace.order.changes, *self._trace.order.facts]
+        on_the_way = {id(step) for table in self._trace.tables for step in table.steps}
+        others = [each for each in edges if not each.proven and id(each) not in on_the_way]
+        for each in others:
+            allowed = self._policy.allow.asserted and not each.doubt
+            yield _waivable("lineage", False, f"{each.sentence} {each.doubt}".strip(), allowed)
+        if others or not all(each.ok for each in findings) or len(self._files) < len(self._trace.receipts):
+            return
+        if trouble := complaint(self._trace, allow_asserted=self._policy.allow.asserted):
+            yield Finding("lineage", False, trouble)
+        elif not findings:
+            yield Finding("lineage", True, "No step is asserted. No receipt says where a table came from.")
+
+    def _derivation(self, rule: Rule, table: str, *sources: str) -> Finding:
+        strict, allow = self._trace.came_from(table, *sources), self._policy.allow
+        if strict.ok and strict.exact:
+            return Finding(rule, True, strict.sentence)
+        lenient = self._trace.came_from(table, *sources, allow_asserted=allow.asserted)
+        return _waivable(
+            rule, False, strict.sentence, lenient.ok and (allow.weak or not _is_weak(lenient, strict))
+        )
+
+    def _who_and_when(self) -> Iterator[Finding]:
+        trust, require, quorum = self._policy.trust, self._policy.require, self._policy.quorum
+        if trust.logs:
+            yield self._of_all(
+                "log", "in a log that the policy trusts", lambda _, it: it.ledger_key in trust.logs
+            )
+        if trust.signers:
+            yield self._of_all(
+                "signer",
+                f"signed by {_any_of(trust.signers)}",
+                lambda found, _: _is_signed(found, trust.signers),
+                _other_signers(
+                    [each for found in self._of_receipt.values() for each in found], trust.signers
+                ),
+            )
+        if quorum:
+            wanted = f"cosigned by {quorum} of the policy's witnesses"
+            yield self._of_all("witness", wanted, lambda found, _: len(witnessed(found)) >= quorum)
+        if require.timestamp:
+            yield self._of_all(
+                "timestamp",
+                "timestamped by an authority that the policy trusts",
+                lambda found, _: any(each.kind == "timestamp" and each.trusted for each in found),
+            )
+        if deadline := require.logged_before:
+            yield self._of_all(
+                "timestamp",
+                f"shown to be logged before {time_text(deadline)}",
+                lambda found, _: (self._endorsements.earliest(found) or deadline) < deadline,
+            )
+
+    def _of_all(
+        self,
+        rule: Rule,
+        quality: str,
+        has: Callable[[Sequence[Endorsement], ReceiptFile], bool],
+        hint: str = "",
+    ) -> Finding:
+        lacking = [name for name, file in self._files.items() if not has(self._of_receipt[name], file)]
+        if not lacking:
+            return Finding(rule, True, f"Every receipt is {quality}.")
+        return Finding(
+            rule, False, f"{_some(lacking)} {_verb(len(lacking), 'is', 'are')} not {quality}.{hint}"
+        )
+
+    def _sources(self) -> Iterator[Finding]:
+        if not (known := self._policy.trust.sources):
+            return
+        parents = {parent for each in self._trace.tables for parent in each.parents}
+        last = (each.id for each in self._trace.tables if each.id not in parents)
+        roots = dict.fromkeys(root for each in last for root in self._trace.roots(each, *known))
+        unknown = [each for each in roots if each not in known]
+        for each in unknown:
+            name = name_of(self._trace.names, each)
+            yield Finding(
+                "source", False, f"{name} is not a source that the policy trusts: its id is {each}."
+            )
+        if not unknown:
+            yield Finding("source", True, "Every table goes back to sources that the policy trusts.")
+
+    def _called(self, name: str) -> Table:
+        """The table of a name in the policy: the one with the id that the policy gives, else the only one so named."""
+        rule = self._policy.tables.get(name)
+        if rule is None or rule.id is None:
+            return self._trace.table(name)
+        found = next((each for each in self._trace.tables if each.id == rule.id), None)
+        if found is None:
+            others = [each.id for each in self._trace.tables if each.record.name == name]
+            raise ZkpError(
+                f"No valid receipt mentions the table with the id that the policy gives for {fenced(name)}.",
+                why=f"A table of that name has the id {others[0]}." if others else "",
+            )
+        return found
+
+    def _table(self, name: str, rule: TableRule) -> Iterator[Finding]:
+        try:
+            table, sources = self._called(name), [self._called(each).id for each in rule.sources]
+        except ZkpError as error:
+            yield Finding("table", False, str(error))
+            return
+        called, found = fenced(name), self._of_table.get(table.id, ())
+        ok = table.rows >= (rule.min_rows or 0)
+        pinned = "the id that the policy gives, and " if rule.id else ""
+        fewer = "" if ok else f", fewer than {rule.min_rows:,}"
+        yield Finding("table", ok, f"{called} has {pinned}{count_of(table.rows, 'row')}{fewer}.")
+        if sources:
+            yield self._derivation("table", table.id, *sources)
+        if rule.signed_by:
+            ok = _is_signed(found, rule.signed_by)
+            detail = (
+                f"The commitment of {called} is {'' if ok else 'not '}signed by {_any_of(rule.signed_by)}."
+            )
+            yield Finding("signer", ok, detail + ("" if ok else _other_signers(found, rule.signed_by)))
+        if rule.committed_before:
+            yield self._committed_before(called, found, rule.committed_before)
+
+    def _committed_before(self, called: str, found: Collection[Endorsement], deadline: datetime) -> Finding:
+        time = self._endorsements.earliest(found)
+        if time is None:
+            return Finding("timestamp", False, f"No trusted timestamp or cosignature dates {called}.")
+        if time < deadline:
+            detail = f"{called} was committed by {time_text(time)}, which is before {time_text(deadline)}."
+        else:
+            detail = (
+                f"{called} was first seen at {time_text(time)}, which is not before {time_text(deadline)}."
+            )
+        return Finding("timestamp", time < deadline, detail)
+
+
+def _waivable(rule: Rule, ok: bool, detail: str, allowed: bool) -> Finding:
+    return Finding(rule, ok or allowed, detail, waived=allowed and not ok)
+
+
+def _is_weak(lenient: Answer, strict: Answer) -> bool:
+    """Whether a proven step is weak. Appended rows count as asserted instead."""
+    if strict.ok:
+        return not strict.exact
+    steps = (step for table in lenient.tables if table.id not in lenient.begins for step in table.steps)
+    return any(each.proven and each.weakness and not each.grows for each in steps)
+
+
+def _is_signed(found: Iterable[Endorsement], signers: Collection[str]) -> bool:
+    return any(each.kind == "signature" and each.key in signers for each in found)
+
+
+def _other_signers(found: Iterable[Endorsement], signers: Collection[str]) -> str:
+    keys = dict.fromkeys(each.key for each in found if each.kind == "signature" and each.key not in signers)
+    return f" Other keys have signed: {_some([*map(_key_name, keys)])}." if keys else ""
+
+
+def _key_name(vkey: str) -> str:
+    """With the key id, because two keys can have one name."""
+    return fenced("+".join(vkey.split("+")[:2]))
+
+
+def _any_of(signers: Sequence[str]) -> str:
+    return listed(map(_key_name, signers), "or") if len(signers) <= _SHOWN else "a key that the policy trusts"
+
+
+def _some(names: Sequence[str]) -> str:
+    more = len(names) - _SHOWN
+    return listed([*names[:_SHOWN], f"{more:,} more"] if more > 0 else names)
+
+
+def _verb(count: int, one: str, many: str) -> str:
+    return one if count == 1 else many

@@ -1,0 +1,51 @@
+"""`zkp audit`. It needs no data libraries."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from zkp_nb.cli.output import data_file, say
+from zkp_nb.cli.verify import verifier_option
+from zkp_nb.util.lazy_imports import defer_data_libraries
+
+if TYPE_CHECKING:
+    from zkp_nb.verification.verdict import Verifier
+
+
+@click.command()
+@click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
+@click.option(
+    "--policy",
+    type=data_file,
+    metavar="FILE",
+    help="A TOML file with the setups and keys that you trust, and the claims that you require.",
+)
+@verifier_option
+@click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
+def audit(paths: Sequence[Path], policy: Path | None, verifier: Verifier, as_json: bool) -> int:
+    """Decide whether to believe a set of receipts.
+
+    PATH is a receipt or a folder of receipts. The exit code is 0 only if every receipt verifies under a setup that
+    you trust, no column type is assumed, every step is proven exactly, and the policy is met.
+    """
+    defer_data_libraries()
+    from zkp_nb import auditing
+
+    try:
+        result = auditing.audit(paths, policy, verifier=verifier)
+    except auditing.PolicyError as error:
+        say(f"Error: {error}", err=True)
+        return click.UsageError.exit_code
+    if as_json:
+        click.echo(json.dumps(result.to_json(), indent=2))
+    else:
+        for finding in result.findings:
+            say(str(finding))
+    if not result or not as_json:
+        say(result.summary if result else f"Error: {result.summary}", err=not result)
+    return 0 if result else 1

@@ -1,0 +1,145 @@
+"""`zkp key`, `zkp sign` and `zkp stamp`: who logged an entry, and when."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from zkp_nb.cli.common import open_project
+from zkp_nb.cli.output import data_file, project_option, say
+from zkp_nb.errors import LedgerError, ReceiptError, ZkpError
+from zkp_nb.util.lazy_imports import defer_data_libraries
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.receipt import ReceiptFile
+
+
+@click.group()
+def key() -> None:
+    """Create or show your signing key."""
+
+
+@key.command()
+@click.argument("name")
+def create(name: str) -> None:
+    """Create your key, and sign your entries from now on.
+
+    NAME, such as your email address, appears in every receipt that you sign.
+    """
+    from zkp_nb.ledger.keys import create_key, key_path
+
+    say(create_key(name))
+    say(f"That is your public key: give it to your auditors. Keep {key_path()} secret.", err=True)
+
+
+@key.command()
+def show() -> None:
+    """Print your public key."""
+    from zkp_nb.ledger.keys import required_signer
+
+    say(str(required_signer().key))
+
+
+@click.command()
+@click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
+def sign(paths: Sequence[Path]) -> None:
+    """Add your signature to saved receipts.
+
+    Use it for receipts from before you had a key, or to vouch for somebody else's. PATH is a receipt or a folder.
+    """
+    defer_data_libraries()
+    from zkp_nb.ledger.endorsements import Signature
+    from zkp_nb.ledger.keys import required_signer
+
+    signer = required_signer()
+    for path, file in _valid_receipts(paths).items():
+        signature = Signature.of(signer, file.ledger_id, file.inclusion.index, file.entry.leaf())
+        _replace(path, file.endorsed([signature]))
+        say(f"{path} is signed by {signer.name}.")
+
+
+@click.command()
+@click.argument("paths", nargs=-1, metavar="[PATH]...", type=data_file)
+@click.option(
+    "--timestamp",
+    "authorities",
+    multiple=True,
+    metavar="URL",
+    envvar="ZKP_NB_TIMESTAMP",
+    help="An RFC 3161 timestamp authority. May be repeated.",
+)
+@click.option(
+    "--witness",
+    "witnesses",
+    multiple=True,
+    metavar="URL",
+    envvar="ZKP_NB_WITNESS",
+    help="A C2SP witness that knows this ledger's key. May be repeated.",
+)
+@project_option
+def stamp(paths: Sequence[Path], authorities: Sequence[str], witnesses: Sequence[str], folder: Path) -> int:
+    """Have third parties date everything in the ledger so far.
+
+    Receipts made from now on carry the stamps, and the saved receipts in PATH are updated. Only the ledger's name,
+    size and root hash are sent.
+    """
+    defer_data_libraries()
+    from zkp_nb.project import is_project
+
+    if not (paths or authorities or witnesses):
+        raise click.UsageError("Name a service with --timestamp or --witness.")
+    if not is_project(folder):
+        raise ZkpError(f"There is no project in {folder}.", todo="Name one with --project.")
+    project, files, failed = open_project(folder), _valid_receipts(paths), False
+    for path, file in files.items():
+        if (
+            file.ledger_key != project.ledger.key
+            or project.ledger.index_of(file.entry) != file.inclusion.index
+        ):
+            raise ReceiptError(f"{path} is from another ledger.", todo="Name its project with --project.")
+    services = [("timestamp", each) for each in authorities] + [("witness", each) for each in witnesses]
+    for service, url in services:
+        try:
+            size = project.stamp(**{service: url})
+        except LedgerError as error:  # the other services may still answer
+            say(f"Error: {error}", err=True)
+            failed = True
+        else:
+            say(f"The first {size:,} entries are {'cosigned' if service == 'witness' else 'timestamped'}.")
+    for path, file in files.items():
+        _replace(path, project.endorser.refresh(file, project.receipt(file.inclusion.index).file))
+        say(f"{path} is updated.")
+    return int(failed)
+
+
+def _valid_receipts(paths: Sequence[Path]) -> dict[Path, ReceiptFile]:
+    """All are read and verified before any is changed."""
+    from zkp_nb.ledger.receipt import SUFFIX
+    from zkp_nb.provenance.reading import receipt_files
+    from zkp_nb.verification.verdict import read_receipt, verify
+
+    files = {}
+    for path in (file for each in paths for file in receipt_files(each)):
+        if path.suffix.lower() in (".html", ".htm"):
+            raise ReceiptError(
+                f"{path} is a page.", todo=f"Name the {SUFFIX} files, then write the page again."
+            )
+        try:
+            files[path] = read_receipt(path)
+        except ReceiptError as error:
+            raise ReceiptError(f"{path}: {error.what}", why=error.why, todo=error.todo) from None
+        if not (verdict := verify(files[path])):
+            raise ReceiptError(f"{path} does not verify.", why=verdict.failure)
+    return files
+
+
+def _replace(path: Path, file: ReceiptFile) -> None:
+    from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES
+    from zkp_nb.util.files import save
+
+    if len(data := file.to_bytes()) > MAX_RECEIPT_BYTES:
+        raise ReceiptError(f"{path} would become too large for a verifier, and is unchanged.")
+    save(path, "", data, "The receipt")

@@ -1,0 +1,144 @@
+"""`zkp setup`: switching to the public trusted setup, and what to do about earlier receipts."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from contextlib import closing, suppress
+from pathlib import Path
+from typing import Final
+
+import click
+
+from zkp_nb.cli.common import open_project
+from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
+from zkp_nb.cli.reading import FileOptions, file_options
+from zkp_nb.errors import ZkpError
+
+_SHOWN: Final = 8
+
+
+@click.group()
+def setup() -> None:
+    """Switch to the public trusted setup, which convinces everybody."""
+
+
+@setup.command()
+@click.option(
+    "--rows",
+    type=click.IntRange(min=1),
+    default=1_000_000,
+    show_default=True,
+    help="Rows of the largest table to support.",
+)
+@click.option(
+    "--from",
+    "source",
+    metavar="URL|PATH",
+    help="A .ptau file, or a folder of ppot_0080 files. Default: $ZKP_NB_PTAU_MIRROR, or the ceremony's own site.",
+)
+@click.option("--save", type=data_file, metavar="FILE", help="Also write it as a file for zkp ceremony use.")
+@project_option
+@quiet_option
+def public(rows: int, source: str | None, save: Path | None, folder: Path, quiet: bool) -> None:
+    """Use the Perpetual Powers of Tau from now on.
+
+    It downloads 201 MB for a million rows, or 13 MB for up to 31,231. An interrupted download is resumed.
+    """
+    from zkp_nb.progress import progress_bar
+    from zkp_nb.proving.public_setup import use_public
+
+    with progress_bar(quiet) as progress:
+        made = use_public(rows, source, save=save, progress=progress)
+    say(f"Recognised and checked: {made.ceremony}.")
+    say(f"The setup {made.srs_id} is in use, for tables of up to {made.rows:,} rows.")
+    say("Its proofs convince everybody.")
+    say_what_changes(made.srs_id, folder)
+
+
+@setup.command()
+@project_option
+def show(folder: Path) -> None:
+    """Show the setup in use, and who trusts it."""
+    from zkp_nb.srs import current_srs, most_rows
+    from zkp_nb.verification.trust import trust_in
+
+    current = current_srs()
+    say(f"id     {current.srs_id.hex()}")
+    say(f"rows   up to {most_rows(*current.grids):,}")
+    say(f"trust  {trust_in(current.verification_key)}")
+    _offer_redo(current.srs_id.hex(), folder)
+
+
+@setup.command()
+@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=data_file)
+@click.option(
+    "--out",
+    type=data_file,
+    default=Path("redone"),
+    show_default=True,
+    help="The folder for the new receipts.",
+)
+@file_options
+@project_option
+@quiet_option
+def redo(files: Sequence[Path], out: Path, reading: FileOptions, folder: Path, quiet: bool) -> int:
+    """Prove earlier statements again under the setup in use.
+
+    Name the files of all the tables that they are about. The exit code is 1 if a statement is left.
+    """
+    from zkp_nb.progress import progress_bar
+    from zkp_nb.project import is_project, setup_change
+    from zkp_nb.srs import current_srs
+    from zkp_nb.statements.statement import count_of
+
+    if not is_project(folder):
+        raise ZkpError(f"There is no project in {folder}.", todo="Name one with --project.")
+    frames = [reading.read(each, files) for each in files]
+    out.mkdir(parents=True, exist_ok=True)
+    with closing(open_project(folder)) as project, progress_bar(quiet) as progress:
+        done = setup_change.redo(project, frames, current_srs().srs_id.hex(), progress)
+    for receipt in done.receipts:
+        tell(f"{receipt.save(out / f'entry-{receipt.index}.zkp')}:", receipt.sentence)
+    for at in done.unknown:
+        say(f"Error: The table in {files[at]} was not committed here under another setup.", err=True)
+    for receipt in done.left:
+        tell(f"Left, entry {receipt.index}:", receipt.sentence)
+    if done.left:
+        say(
+            f"Error: {count_of(len(done.left), 'statement')} could not be redone, for lack of a table or of the "
+            "helper tables that joins and chains of steps use. Run the command or code that proved them again.",
+            err=True,
+        )
+    return 1 if done.left or done.unknown else 0
+
+
+def say_what_changes(srs_id: str | None, folder: Path) -> None:
+    """Tells a user who has chosen a setup what else to do. `srs_id` is None for the development setup."""
+    from zkp_nb.project import is_project
+    from zkp_nb.srs import DEVELOPMENT, current_srs
+
+    if os.environ.get("ZKP_NB_SETUP", "") not in ("", srs_id or DEVELOPMENT):
+        say("ZKP_NB_SETUP overrides this choice: unset it.")
+        return
+    say(
+        "Restart running notebook kernels. Tables are committed again, with new ids, when they are next used."
+    )
+    if is_project(folder):
+        _offer_redo(srs_id or current_srs().srs_id.hex(), folder)
+
+
+def _offer_redo(srs_id: str, folder: Path) -> None:
+    from zkp_nb.project import is_project
+    from zkp_nb.project.setup_change import under_other_setups
+    from zkp_nb.statements.naming import fenced
+    from zkp_nb.statements.statement import listed
+
+    names: list[str] = []
+    if is_project(folder):
+        with suppress(ZkpError), closing(open_project(folder)) as project:  # this is only advice
+            names = [*map(fenced, under_other_setups(project, srs_id))]
+    if names:
+        more = [f"{len(names) - _SHOWN:,} more"] if len(names) > _SHOWN else []
+        say(f"In {folder}, the receipts about {listed([*names[:_SHOWN], *more])} are under another setup.")
+        say("To redo them, run your notebook or script again. For tables in files: zkp setup redo FILE...")

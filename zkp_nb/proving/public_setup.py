@@ -1,0 +1,167 @@
+"""The public setup: the Perpetual Powers of Tau without a contribution of ours, so that everybody gets the same id."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from collections.abc import Sequence
+from contextlib import closing, suppress
+from dataclasses import dataclass
+from os import PathLike
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+from urllib.parse import urlsplit, urlunsplit
+
+from zkp_nb.errors import ProvingInterrupted, SetupError
+from zkp_nb.progress import Progress, stage
+from zkp_nb.proving.ceremony import ROWS, grids_for
+from zkp_nb.proving.ptau import Ptau, is_url, open_source
+from zkp_nb.srs import cache_folder, choose, most_rows, setups_folder
+from zkp_nb.verification.public_ceremonies import PSE, start_of_key
+
+if TYPE_CHECKING:
+    from zkp_nb._core import Ceremony
+
+MIRROR: Final = "https://pse-trusted-setup-ppot.s3.eu-central-1.amazonaws.com/pot28_0080"
+"""Where the ceremony's organisers publish the files `ppot_0080_NN.ptau`."""
+
+
+@dataclass(frozen=True)
+class PublicSetup:
+    """An installed public setup.
+
+    Attributes:
+        srs_id: the same for everybody who chose this ceremony and size.
+        ceremony: the result that was recognised.
+        rows: of the largest table that it holds.
+    """
+
+    srs_id: str
+    ceremony: str
+    rows: int
+
+
+def use_public(
+    rows: int = ROWS,
+    source: str | PathLike[str] | None = None,
+    *,
+    save: str | PathLike[str] | None = None,
+    progress: Progress | None = None,
+) -> PublicSetup:
+    """Installs the public setup, and uses it for everything that this user commits from now on.
+
+    Args:
+        rows: of the largest table.
+        source: the URL or path of a `.ptau` file, or of a folder of `ppot_0080` files. By default
+            `$ZKP_NB_PTAU_MIRROR`, else `MIRROR`.
+        save: also write it as a ceremony file, which other machines can use or contribute to.
+
+    Raises:
+        SetupError: the file is unavailable, too small, damaged, or of no known ceremony. The setup in use stays.
+        ProvingInterrupted: it was stopped; what was downloaded is kept.
+    """
+    lanes, depths = grids_for(rows)
+    if save is not None and os.path.lexists(save):
+        raise SetupError(f"{save} is there already.", todo="Choose another name.")
+    named = os.fspath(source or "") or os.environ.get("ZKP_NB_PTAU_MIRROR")
+    ceremony, srs_id = PSE, None if named or save else _installed(PSE, lanes, depths)
+    if srs_id is None:
+        count = lanes * max(depths)
+        with closing(open_source(_file_in(named or MIRROR, count))) as opened:
+            file = Ptau(opened)
+            if not (ceremony := file.ceremony):
+                raise SetupError(
+                    f"{opened} is not from a public ceremony that verifiers recognise.",
+                    why="Whoever made it could forge proofs.",
+                    todo="Use a file named ppot_0080_NN.ptau or powersOfTau28_hez_final_NN.ptau.",
+                )
+            srs_id = None if save else _installed(ceremony, lanes, depths)
+            srs_id = srs_id or _install(file, ceremony, lanes, depths, save, progress)
+    choose(srs_id)
+    return PublicSetup(srs_id, ceremony, most_rows(lanes, depths))
+
+
+def _file_in(location: str, count: int) -> str:
+    name = f"ppot_0080_{count.bit_length() - 1:02}.ptau"
+    if not is_url(location):
+        return str(Path(location, name)) if Path(location).is_dir() else location
+    try:
+        url = urlsplit(location)
+    except ValueError:
+        raise SetupError("The mirror's address is not a valid URL.") from None
+    return (
+        location
+        if url.path.endswith(".ptau")
+        else urlunsplit(url._replace(path=f"{url.path.rstrip('/')}/{name}"))
+    )
+
+
+def _installed(ceremony: str, lanes: int, depths: Sequence[int]) -> str | None:
+    """The id of this setup, if it is installed and intact."""
+    from zkp_nb import _core
+
+    for key in setups_folder().glob("*/vk"):
+        with suppress(_core.CoreError, _core.Rejected):
+            found = _core.Srs.installed(key.parent)
+            members = (
+                _core.ceremony_members(found.verification_key) if found.grids == (lanes, depths) else None
+            )
+            if members and not members[1] and start_of_key(found.verification_key) == ceremony:
+                for depth in depths:
+                    found.prepare(depth, lanes, None)
+                return found.srs_id.hex()
+    return None
+
+
+def _install(
+    file: Ptau,
+    ceremony: str,
+    lanes: int,
+    depths: Sequence[int],
+    save: str | PathLike[str] | None,
+    progress: Progress | None,
+) -> str:
+    from zkp_nb import _core
+
+    # All files of one ceremony begin with the same powers, so a download can be resumed from another mirror.
+    count, tag = lanes * max(depths), hashlib.sha256(ceremony.encode()).hexdigest()[:8]
+    part = cache_folder() / f"download-{tag}-{count}.ptau"
+    try:
+        cache_folder().mkdir(parents=True, exist_ok=True)
+        file.extract(count, part, stage(progress, "download"))
+        if progress:
+            progress("check", 0, 0)
+        powers = _checked(part, lanes, depths)
+        installed = powers.install(setups_folder(), stage(progress, "set-up"))
+        if save is not None:
+            powers.write(save)
+    except (_core.Interrupted, KeyboardInterrupt) as error:
+        raise ProvingInterrupted("Making the setup was stopped.", todo="Run it again to go on.") from error
+    except (_core.CoreError, OSError) as error:
+        raise SetupError(
+            "The setup cannot be stored.",
+            why=str(error),
+            todo="Free some disk space, or name another folder in ZKP_NB_CACHE.",
+        ) from None
+    part.unlink(missing_ok=True)
+    # The server could have answered the request for `Ptau.ceremony` from one file, and the others from another.
+    if start_of_key(installed.verification_key) != ceremony:
+        raise SetupError("The file changed while it was read.", todo="Name another mirror with --from.")
+    return installed.srs_id.hex()
+
+
+def _checked(part: Path, lanes: int, depths: Sequence[int]) -> Ceremony:
+    """The powers, after pairings have shown that they are consecutive powers of the secret of their `[tau]1`."""
+    from zkp_nb import _core
+
+    try:
+        powers = _core.Ceremony.read_ptau(part, lanes, depths)
+        powers.check()
+    except (_core.CoreError, _core.Rejected):
+        part.unlink(missing_ok=True)
+        raise SetupError(
+            "The powers of tau are damaged or forged.",
+            why="They are not the powers of the public ceremony's secret, and were discarded.",
+            todo="Try again, or name another mirror or file with --from.",
+        ) from None
+    return powers
