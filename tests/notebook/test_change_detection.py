@@ -128,7 +128,7 @@ def test_what_a_numpy_array_writes_is_looked_for() -> None:
 def test_tracking_sees_an_edit_in_place(
     notebook: Notebook, monkeypatch: pytest.MonkeyPatch, make: str, edit: str
 ) -> None:
-    monkeypatch.setattr(tracking.Tracker, "_put", lambda self, job: None)  # nothing needs to be proven
+    monkeypatch.setattr(tracking.Worker, "put", lambda self, job: None)  # nothing needs to be proven
     notebook.set(np=np, pd=pd, pl=pl)
     notebook.set(base=pd.DataFrame({"k": ["x", "y", "z"], "i": pd.array([1, 2, 3]), "pay": [4, 5, 6]}))
     notebook.run("%zkp_track on")
@@ -183,7 +183,7 @@ def test_frames_that_nobody_wrote_to_are_not_read_again(
     honest = tracking.from_frame
     monkeypatch.setattr(tracking, "from_frame", lambda frame: read.append(id(frame)) or honest(frame))
     for _ in range(5):
-        notebook.run("d0.a.sum()")
+        notebook.run("total = d0.a.sum()")
     assert read == []
     notebook.run("d3.loc[0, 'a'] = 7")
     assert read == [id(notebook.shell.user_ns["d3"])]

@@ -80,13 +80,13 @@ def test_a_frame_is_shown_once_while_its_proof_is_made(
 ) -> None:
     tracker = current()
     assert tracker is not None
-    seen, go_on = [], tracker._progress
+    seen, go_on = [], tracker._worker._progress
 
     def look(stage: str, done: int, total: int) -> None:
         seen.append([node.name for node in session.graph().read().nodes])
         go_on(stage, done, total)
 
-    monkeypatch.setattr(tracker, "_progress", look)
+    monkeypatch.setattr(tracker._worker, "_progress", look)
     followed.run("newer = base[base.x > 20]")
     followed.run("%zkp_track wait")
     assert seen

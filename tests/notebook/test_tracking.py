@@ -8,7 +8,8 @@ import pytest
 
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import read_cell, written_about
-from zkp_nb.notebook.tracking import Tracker, Version, current
+from zkp_nb.notebook.tracking import Tracker, current
+from zkp_nb.notebook.versions import Version
 from zkp_nb.project.committed_tables import VariableAt
 
 if TYPE_CHECKING:

@@ -33,6 +33,7 @@ class Written:
         words: identifiers, and the words in strings.
         known: there is code. Without it nothing is known about where a constant came from.
         closed: the code calculates its numbers from literals alone.
+        outside: it uses variables that hold data, such as the list that a frame was built from.
         picks: it takes single cells out of a frame.
         extremes: columns whose minimum or maximum it takes; "" if it does not name them.
         quantiles: it takes a median or another quantile, or fits a scaler or an imputer to some rows.
@@ -44,6 +45,7 @@ class Written:
     words: frozenset[str] = field(default=frozenset(), repr=False)
     known: bool = False
     closed: bool = False
+    outside: bool = False
     picks: bool = False
     extremes: frozenset[str] = frozenset()
     quantiles: bool = False

@@ -32,6 +32,7 @@ class Source:
         numbered: its index is 0, 1, 2, ...
         nullable: the committed columns that have nulls.
         distinct: the values of a committed column in the order of their first rows; None if there are many.
+        first: its first value that is not null; None if that is not known.
     """
 
     table: str
@@ -41,6 +42,7 @@ class Source:
     numbered: bool = True
     nullable: frozenset[str] = frozenset()
     distinct: Callable[[str], Sequence[object] | None] = field(default=lambda _: None, repr=False)
+    first: Callable[[str], object] = field(default=lambda _: None, repr=False)
 
 
 @dataclass(frozen=True)

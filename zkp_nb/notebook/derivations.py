@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
+from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.table import Table
@@ -95,10 +96,10 @@ class FromCode:
         for site, layout, each in self.captured:
             captured.setdefault(site, []).append(committed(each, layout))
         code = Code(self.cells, Moment(*self.until), self.variables, anchors, captured)
-        return [
-            Reading(each.result, each.computed)
-            for each in translate(code, self.expression, self.labels, added)
-        ]
+        # A followed script writes values from run time into its cells, where they look like literals.
+        run_time = any(RUN_TIME in cell for cell in self.cells)
+        found = translate(code, self.expression, self.labels, added)
+        return [Reading(each.result, each.computed or run_time) for each in found]
 
 
 def from_code(
@@ -115,8 +116,14 @@ def _source(name: str, table: Table, layout: Layout) -> Source:
     from zkp_nb.frontends.symbolic import Source
 
     nullable = frozenset(each.name for each in table.columns if each.null is not None and each.null.any())
-    distinct = partial(_distinct, table)
-    return Source(name, table.names, layout.header, table.n_rows, layout.numbered, nullable, distinct)
+    distinct, first = partial(_distinct, table), partial(_first, table)
+    return Source(name, table.names, layout.header, table.n_rows, layout.numbered, nullable, distinct, first)
+
+
+def _first(table: Table, name: str) -> object:
+    null = table.column(name).null
+    row = 0 if null is None else int(null.argmin())
+    return (_distinct(table.select([name]).take([row]), name) or [None])[0] if table.n_rows else None
 
 
 def _distinct(table: Table, name: str) -> list[object] | None:

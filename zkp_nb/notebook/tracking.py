@@ -12,8 +12,6 @@ statement about older content is never applied to newer content.
 from __future__ import annotations
 
 import atexit
-import queue
-import threading
 import weakref
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
@@ -24,29 +22,21 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.disclosure.written import Written
-from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
-from zkp_nb.ledger.records import AssertedEntry, ProofEntry
-from zkp_nb.notebook import session
+from zkp_nb.errors import ZkpError
+from zkp_nb.notebook import reads, session
+from zkp_nb.notebook.background import Job, Worker, committed
 from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
-from zkp_nb.notebook.code.lineage import Made, Ref, globals_read, read_cell
-from zkp_nb.notebook.derivations import FromCode, from_code, remember_layout
+from zkp_nb.notebook.code.lineage import Made, globals_read, read_cell
+from zkp_nb.notebook.derivations import Layout, from_code, remember_layout
+from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.shell import cells, is_cell, shell_of
-from zkp_nb.notebook.versions import State, Version, is_followed
+from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
+from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.progress import Progress
-from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.project.parent_resolution import Tracked
-from zkp_nb.project.queries import Query
-from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.naming import printable
 from zkp_nb.table import from_frame
-from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame, is_labelled_series
-from zkp_nb.verification.verdict import made_by
-
-_MOST_PARTS: Final = 5
-"""Beside a frame, of one that was split."""
 
 
 @dataclass(frozen=True, repr=False)
@@ -76,16 +66,30 @@ class _Seen:
     frame: weakref.ref[Any]
 
 
-@dataclass(frozen=True)
-class _Job:
-    version: Version
-    variable: VariableAt
-    frame: object
-    hints: tuple[Claim, ...]
-    written: Written
-    query: Query | None
-    code: FromCode | None
-    parents: Mapping[VariableAt, Version]
+_NONE: Final = frozenset[Version]()
+
+
+class _Look:
+    """What the variables stand for before and after one cell.
+
+    Attributes:
+        read_as: a placeholder for each file that the cell read, which is committed only if a frame is made from it.
+        committed: the version that took the place of each.
+    """
+
+    def __init__(self, before: dict[str, frozenset[Version]], files: Mapping[str, Read]) -> None:
+        self.read_as = {Version(name): read for name, read in files.items()}
+        self.before = before | {each.name: frozenset({each}) for each in self.read_as}
+        self.now: dict[str, frozenset[Version]] = {}
+        self.committed: dict[Version, Version] = {}
+        self.placeholders = frozenset(self.read_as)
+
+    def sources(self, made: Made) -> frozenset[Version]:
+        """The versions that some code read."""
+        found = (
+            (self.before if when == "before" else self.now).get(name, _NONE) for name, when in made.sources
+        )
+        return _NONE.union(*found)
 
 
 class Tracker:
@@ -100,10 +104,8 @@ class Tracker:
         self._exposed: set[Span] = set()
         self._bare = False  # some code writes to memory directly, so that nothing is known without a look
         self._troubles: dict[str, str] = {}
-        self._jobs: queue.Queue[_Job] = queue.Queue()
-        self._unwritten: list[_Job] = []  # as the disk was full, or the server out of reach
-        self._stop = threading.Event()
-        self._worker: threading.Thread | None = None
+        self._worker = Worker(self._versions, self._tell)
+        self._watcher = reads.Watcher()
         self._silent = False
         self._unread = ""
         self.on = False
@@ -119,6 +121,8 @@ class Tracker:
         self._bare = any(map(writes_past, cells()))
         for event, hook in self._hooks():
             self._shell.events.register(event, hook)
+        # A script has none: it is followed statement by statement, in its functions too.
+        getattr(self._shell, "ast_transformers", []).append(self._watcher)
         atexit.register(self.stop)
         self._look({}, self._digests())
 
@@ -130,12 +134,9 @@ class Tracker:
         for event, hook in self._hooks():
             self._shell.events.unregister(event, hook)
         atexit.unregister(self.stop)
-        self._stop.set()
-        self._drop_waiting()
-        if self._worker is not None:
-            self._worker.join()
-            self._worker = None
-        self._stop.clear()
+        with suppress(AttributeError, ValueError):
+            self._shell.ast_transformers.remove(self._watcher)
+        self._worker.stop()
         self._seen.clear()
         self._values.clear()
         self._held.clear()
@@ -145,17 +146,7 @@ class Tracker:
 
         Ctrl-C ends the waiting alone.
         """
-        for _ in range(len(self._unwritten)):
-            job = self._unwritten.pop(0)
-            job.version.state, job.version.trouble = "pending", ""
-            self._put(job)
-        finished = self._jobs.all_tasks_done
-        with finished:
-            steps = self._jobs.unfinished_tasks
-            while left := self._jobs.unfinished_tasks:
-                if progress is not None:
-                    progress("Proving steps", steps - left, steps)
-                finished.wait(0.1)
+        self._worker.wait(progress)
 
     def versions(self) -> list[Version]:
         """Every content seen, oldest first."""
@@ -176,7 +167,7 @@ class Tracker:
         """What is known of a dataset's content."""
         for each in self.versions():
             if each.dataset is not None and each.dataset.id == dataset_id:
-                return Tracked(each.variables, [parent.id for parent in _committed(each.parents)])
+                return Tracked(each.variables, [parent.id for parent in committed(each.parents)])
         return Tracked()
 
     def status(self) -> TrackingStatus:
@@ -185,10 +176,12 @@ class Tracker:
         failed = [f"{each.name}: {each.trouble}" for each in self.versions() if each.state == "failed"]
         skipped = [f"{name}: {why}" for name, why in self._troubles.items()]
         unread = (self._unread,) if self._unread else ()
-        again = ("%zkp_track wait tries again what could not be written.",) if self._unwritten else ()
+        again = ("%zkp_track wait tries again what could not be written.",) if self._worker.unwritten else ()
         proven = (each.receipt for each in self.versions() if each.state == "proven" and each.receipt)
         weak = sum(not each.exact for each in proven)
-        return TrackingStatus(self.on, counts, (*failed, *again, *skipped, *unread), weak)
+        return TrackingStatus(
+            self.on, counts, (*failed, *again, *skipped, *self._worker.unlogged, *unread), weak
+        )
 
     def _hooks(self) -> tuple[tuple[str, Callable[..., None]], ...]:
         return (
@@ -206,6 +199,7 @@ class Tracker:
 
     def _before(self, info: Any) -> None:
         self._silent = False
+        reads.begin()
 
     def _look_if_silent(self) -> None:
         if self._silent:
@@ -215,7 +209,8 @@ class Tracker:
         info = getattr(result, "info", None)
         code = getattr(info, "transformed_cell", None) or getattr(info, "raw_cell", None) or ""
         self._bare = self._bare or writes_past(code)
-        digests = self._digests()
+        digests, shown = self._digests(), None
+        files = {f"read {number}": each for number, each in enumerate(reads.end(), 1)}
         try:
             failed_at = _failed_line(result, self._shell.user_ns)
             cell = self._shell.transform_cell(code)
@@ -224,6 +219,7 @@ class Tracker:
                 globals_of=partial(globals_read, self._shell.user_ns),
                 touched=self._touched(digests),
                 failed_at=failed_at,
+                reads={name: each.line for name, each in files.items()},
             )
             made = read(cell)
             if (without_sql := session.code([*cells()[:-1], cell])[-1]) != cell:
@@ -232,10 +228,16 @@ class Tracker:
                     name: replace(each, code=made[name].code if name in made else code)
                     for name, each in read(without_sql).items()
                 }
+            if failed_at is None and (last := last_expression(cell)):
+                shown = last, read(last.assigned).get(SHOWN)
         except Exception as error:  # noqa: BLE001 - the user's cell must not suffer
             made = {}
             self._unread = f"The code of a cell could not be read ({type(error).__name__})."
-        self._look(made, digests)
+        look = self._look(made, digests, files)
+        with suppress(Exception):  # as above; what is only shown is logged only if all goes well
+            self._take_others(look, made, digests)
+            if shown is not None and shown[1] is not None:
+                self._take_shown(look, getattr(result, "result", None), *shown)
 
     def _touched(self, digests: Mapping[str, bytes | None]) -> list[str]:
         """Variables that hold the same object with content that was never seen."""
@@ -246,41 +248,64 @@ class Tracker:
             if seen.frame() is frames.get(name) and digests.get(name) not in self._versions
         ]
 
-    def _look(self, made: Mapping[str, Made], digests: Mapping[str, bytes | None]) -> None:
+    def _look(
+        self,
+        made: Mapping[str, Made],
+        digests: Mapping[str, bytes | None],
+        files: Mapping[str, Read] | None = None,
+    ) -> _Look:
         """Takes in what the frames hold now."""
-        before, frames = dict(self._values), self._frames()
-        now: dict[str, frozenset[Version]] = {}
+        look, frames = _Look(dict(self._values), files or {}), self._frames()
         self._troubles = {name: why for name, why in self._troubles.items() if name in frames}
         # Who held a frame that was edited says better than any other name of it what it was.
         edited = [name for name in frames if name not in made and self._is_same(name, frames[name])]
         for name in dict.fromkeys([*edited, *made, *frames]):
             try:
-                sources = self._sources(name, made.get(name), frames.get(name), before, now)
+                if name in made:
+                    sources = look.sources(made[name])
+                else:
+                    # The same object with other content was edited; any other came from where nobody can see.
+                    sources = look.before.get(name, _NONE) if self._is_same(name, frames.get(name)) else _NONE
                 if name in frames:
-                    digest = digests.get(name)
-                    sources = self._take(name, frames[name], digest, sources, made.get(name))
-                now[name] = sources
+                    sources = self._take(look, name, frames[name], digests.get(name), sources, made.get(name))
+                look.now[name] = sources
             except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
                 self._troubles[name] = f"not tracked ({type(error).__name__})."
         user_ns = self._shell.user_ns
-        self._values = {name: each for name, each in (before | now).items() if name in user_ns}
+        values = (look.before | look.now).items()
+        self._values = {name: each - look.placeholders for name, each in values if name in user_ns}
         self._seen = {name: seen for name, seen in self._seen.items() if name in frames}
+        return look
 
-    def _sources(
+    def _take_others(self, look: _Look, made: Mapping[str, Made], digests: Collection[str]) -> None:
+        """Series that are plain columns. What is made of them is proven from the frames behind them."""
+        for name, each in made.items():
+            value = self._shell.user_ns.get(name)
+            if name not in digests and not name.startswith("_") and is_plain_column(value):
+                self._offer(look, name, value, look.now.get(name, _NONE), each)
+
+    def _take_shown(self, look: _Look, value: object, last: LastExpression, made: Made) -> None:
+        if (frame := as_table(value)) is not None:
+            self._offer(look, f"output {len(cells())}", frame, look.sources(made), made, last)
+
+    def _offer(
         self,
+        look: _Look,
         name: str,
-        made: Made | None,
-        frame: object | None,
-        before: Mapping[str, frozenset[Version]],
-        now: Mapping[str, frozenset[Version]],
-    ) -> frozenset[Version]:
-        def of(ref: Ref) -> frozenset[Version]:
-            return (before if ref[1] == "before" else now).get(ref[0], frozenset())
-
-        if made is not None:
-            return frozenset().union(*map(of, made.sources)) if made.sources else frozenset()
-        # The same object with other content was edited; any other object came from where nobody can see.
-        return before.get(name, frozenset()) if self._is_same(name, frame) else frozenset()
+        frame: object,
+        sources: frozenset[Version],
+        made: Made,
+        last: LastExpression | None = None,
+    ) -> None:
+        """A result that nothing else depends on. It is logged only if it is proven exactly."""
+        digest, sources = _digest(frame)[0], sources - look.placeholders
+        if digest is not None and sources and digest not in self._versions:
+            version = self._versions[digest] = Version(
+                name if last or session.is_written_name(name) else "data", digest
+            )
+            self._worker.put(
+                replace(self._job(look, version, name, frame, sources, made, last), optional=True)
+            )
 
     def _is_same(self, name: str, frame: object | None) -> bool:
         """Whether a variable holds the very frame that it held before."""
@@ -288,6 +313,7 @@ class Tracker:
 
     def _take(
         self,
+        look: _Look,
         name: str,
         frame: Any,
         digest: bytes | None,
@@ -298,12 +324,13 @@ class Tracker:
         if digest is None:
             self._seen[name] = _Seen(weakref.ref(frame))
             return sources
+        sources = self._with_files(look, name, digest, sources)
         version = self._versions.get(digest)
         if version is None or _says_more(made, sources, version):
             version = self._versions.setdefault(
                 digest, Version(name if session.is_written_name(name) else "data", digest)
             )
-            self._ask(version, name, frame, sources, made)
+            self._worker.put(self._job(look, version, name, frame, sources, made))
         self._seen[name] = _Seen(weakref.ref(frame))
         # Code that reads a Series or an empty frame is proven from the frames behind it.
         passes_on = (is_labelled_series(frame) and bool(sources)) or not len(frame)
@@ -313,10 +340,41 @@ class Tracker:
             remember_layout(version.variables[-1], frame)
         return content
 
-    def _ask(
-        self, version: Version, name: str, frame: object, sources: Collection[Version], made: Made | None
-    ) -> None:
-        """Has it looked for how a variable's code made a content."""
+    def _with_files(
+        self, look: _Look, name: str, digest: bytes, sources: frozenset[Version]
+    ) -> frozenset[Version]:
+        """The sources, with the files among them committed. A frame that is a file as it was read has none."""
+        files = {
+            each: look.read_as[each] for each in sorted(sources & look.placeholders, key=lambda it: it.name)
+        }
+        for each, read in files.items():
+            each.digest = each.digest or _digest(read.frame)[0] or b""
+        if any(each.digest == digest for each in files) or (files and digest in self._versions):
+            return _NONE
+        for each, read in files.items():
+            known = self._versions.get(each.digest)
+            if known is None and each.digest:
+                known = self._versions[each.digest] = Version(
+                    f"{name}, as read" if session.is_written_name(name) else "data", each.digest
+                )
+                self._worker.put(self._job(look, known, "", read.frame, _NONE, None))
+            if known is not None:
+                look.committed[each] = known
+        return sources - look.placeholders | {
+            look.committed[each] for each in files if each in look.committed
+        }
+
+    def _job(
+        self,
+        look: _Look,
+        version: Version,
+        name: str,
+        frame: object,
+        sources: Collection[Version],
+        made: Made | None,
+        last: LastExpression | None = None,
+    ) -> Job:
+        """The work of finding how some code made a content."""
         version.parents = tuple(sorted(sources, key=self.versions().index, reverse=True))
         version.code = made.code if made is not None else ""
         version.state = "pending"
@@ -326,12 +384,21 @@ class Tracker:
             found = (parent for each, parent in held.items() if session.plain_name(each.name) == frame)
             return _values_of(next(found, None), column)
 
-        hints = tuple(session.hints_for(name, held, before)) if sources else ()
-        version.frame = _copy(as_frame(frame))
-        written, query = session.written_for(name, held), session.query_for(name) if sources else None
-        at = session.at_this_moment(name)
-        code = from_code(name, at, {}, frame) if sources else None
-        self._put(_Job(version, at, version.frame, hints, written, query, code, held))
+        version.frame, at = copy_of(as_frame(frame)), session.at_this_moment(name)
+        job = Job(version, at, version.frame, session.written_for(None if last else name, held), held)
+        if not sources:
+            return job
+        files = [
+            (read.site, Layout.of(read.frame), look.committed[each])
+            for each, read in look.read_as.items()
+            if each in look.committed
+        ]
+        if last:
+            return replace(
+                job, code=from_code(last.code, at._replace(line=last.line), {}, frame), files=files
+            )
+        hints, code = tuple(session.hints_for(name, held, before)), from_code(name, at, {}, frame)
+        return replace(job, hints=hints, query=session.query_for(name), code=code, files=files)
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""
@@ -357,99 +424,6 @@ class Tracker:
         followed = (pair for pair in found if is_followed(pair[1]) or is_labelled_series(pair[1]))
         return {name: each for name, each in followed if not name.startswith("_")}
 
-    # -- proving ------------------------------------------------------------------------------
-
-    def _put(self, job: _Job) -> None:
-        self._jobs.put(job)
-        if self._worker is None or not self._worker.is_alive():
-            self._worker = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
-            self._worker.start()
-        self._tell()
-
-    def _work(self) -> None:
-        while not self._stop.is_set():
-            try:
-                job = self._jobs.get(timeout=0.2)
-            except queue.Empty:
-                continue
-            try:
-                self._prove(job)
-            except (VaultError, LedgerError) as error:
-                job.version.state, job.version.trouble = "failed", f"{error.what} {error.why}"
-                self._unwritten.append(job)
-            except ZkpError as error:
-                job.version.state, job.version.trouble = "failed", error.what
-            except Exception as error:  # noqa: BLE001 - the thread outlives one odd frame
-                job.version.state, job.version.trouble = "failed", f"{type(error).__name__}."
-            finally:
-                job.version.frame = None
-                self._tell()
-                self._jobs.task_done()
-
-    def _prove(self, job: _Job) -> None:
-        version = job.version
-        with session.lock:
-            project = session.project()
-            known = project.dataset(job.frame)
-            name = known.name if known is not None else version.name
-            parents = _committed(version.parents)
-            receipt, parts = None, self._parts_beside(version, job.frame)
-            if known is not None:
-                told = (each for each in project.history(known) if _tells(each, known.id, version.code))
-                receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
-            if receipt is None and parents:
-                ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
-                query = job.query and job.query.resolved({at.name: each for at, each in ids.items()})
-                receipt = project.prove(
-                    job.frame,
-                    name=name,
-                    parents=parents,
-                    chosen=project.parentage.chosen(job.variable),
-                    hints=(*job.hints, *([claims.split(*(each.dataset for each in parts))] if parts else [])),
-                    code=version.code,
-                    written=job.written,
-                    derivation=query or (job.code and replace(job.code, parents=ids)),
-                    progress=self._progress,
-                )
-            elif receipt is None:
-                receipt = project.commit(
-                    job.frame, name, written=job.written, progress=self._progress
-                ).receipt
-            version.dataset = project.dataset(job.frame)
-            version.receipt, version.state = receipt, receipt.status
-            for part in parts:
-                _tell_of_split(part, receipt)
-
-    def _parts_beside(self, version: Version, frame: Any) -> list[Version]:
-        """What the same cell made of the same frames, with the same columns: `a, b = train_test_split(loans)`."""
-        columns = frame.column_names if is_of(frame, "datasets", "Dataset") else frame.columns
-        names = [*map(str, columns)]
-        beside = [
-            each
-            for each in self.versions()
-            if each is not version
-            and each.parents
-            and each.parents == version.parents
-            and _cell(each) == _cell(version)
-        ]
-        found = [each for each in beside if each.dataset is not None and [*each.dataset.columns] == names]
-        return found if len(found) <= _MOST_PARTS else []
-
-    def _progress(self, stage: str, done: int, total: int) -> None:
-        if self._stop.is_set():
-            raise ProvingInterrupted("Tracking was switched off.")
-
-    def _drop_waiting(self) -> None:
-        self._unwritten.clear()
-        while True:
-            try:
-                job = self._jobs.get_nowait()
-            except queue.Empty:
-                return
-            job.version.state, job.version.trouble = "failed", "Tracking was switched off."
-            job.version.frame = None
-            self._jobs.task_done()
-
     def _tell(self) -> None:
         for listener in list(self.listeners):
             listener()
@@ -464,22 +438,6 @@ def _digest(frame: object) -> tuple[bytes | None, str]:
         return None, f"not tracked. {error.what} {error.todo}".strip()
     except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
         return None, f"not tracked ({type(error).__name__})."
-
-
-def _committed(parents: Collection[Version]) -> list[Dataset]:
-    """The parents' datasets; of a parent that could not be committed, those of its own parents."""
-    found: dict[str, Dataset] = {}
-    waiting, seen = list(parents), set()
-    while waiting:
-        version = waiting.pop(0)
-        if id(version) in seen:
-            continue
-        seen.add(id(version))
-        if version.dataset is not None:
-            found.setdefault(version.dataset.id, version.dataset)
-        else:
-            waiting += version.parents
-    return list(found.values())
 
 
 def _says_more(made: Made | None, sources: Collection[Version], version: Version) -> bool:
@@ -500,28 +458,6 @@ def _with_ancestors(versions: Collection[Version]) -> set[Version]:
     return found
 
 
-def _tells(receipt: Receipt, dataset_id: str, code: str) -> bool:
-    """Whether a receipt proves where a dataset came from, or says what this very code says."""
-    entry = receipt.file.entry
-    return dataset_id in made_by(entry) and (
-        not isinstance(entry, AssertedEntry) or session.project().source_of(receipt) == code
-    )
-
-
-def _cell(version: Version) -> int | None:
-    """The number of the cell that made a content."""
-    return version.variables[0].cell if version.variables else None
-
-
-def _tell_of_split(part: Version, receipt: Receipt) -> None:
-    """Gives a part the receipt of a split: it says more than what was found before the last part was known."""
-    before, entry = (each and each.file.entry for each in (part.receipt, receipt))
-    if isinstance(before, ProofEntry) and isinstance(entry, ProofEntry):
-        is_part = part.dataset is not None and part.dataset.id in entry.named().get("outputs", ())
-        if is_part and before.statement["kind"] == "rows-of":
-            part.receipt = receipt
-
-
 def _values_of(version: Version | None, column: str) -> Any:
     """A column as a content had it, before code put other values there; None where nobody knows."""
     frame = None if version is None else version.frame
@@ -531,13 +467,6 @@ def _values_of(version: Version | None, column: str) -> Any:
             return np.asarray(values, np.float64) if values.dtype.kind in "biuf" else frame[column].to_list()
     dataset = None if version is None else version.dataset
     return None if dataset is None else session.project().values(dataset.id, column)
-
-
-def _copy(frame: object) -> object:
-    if is_of(frame, "datasets", "Dataset"):
-        return frame  # nobody can write to it
-    clone = getattr(frame, "clone", None)
-    return clone() if clone is not None else frame.copy(deep=True)  # type: ignore[attr-defined]
 
 
 def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:

@@ -64,3 +64,10 @@ class Tracking(Protocol):
 def is_followed(value: object) -> bool:
     """Whether it is a frame whose changes are seen. A query may find other rows each time, and a stream none."""
     return is_pandas(value) or is_of(value, "polars", "DataFrame") or is_of(value, "datasets", "Dataset")
+
+
+def copy_of(frame: Any) -> Any:
+    """A copy that later edits of the frame do not change."""
+    if is_of(frame, "datasets", "Dataset") or is_of(frame, "pyarrow", "Table"):
+        return frame  # nobody can write to it
+    return frame.copy(deep=True) if is_of(frame, "pandas", "DataFrame", "Series") else frame.clone()

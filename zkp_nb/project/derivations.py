@@ -118,6 +118,8 @@ class Planning:
                 self.why = "Its rows are not those that the code gives from the committed tables."
             except (StatementError, TableError) as error:
                 self.why = error.what
+            except RecursionError:
+                self.why = "The step has too many operations for one plan. Assign a part of it to a variable."
         return None
 
     def statement(
@@ -150,7 +152,8 @@ class Planning:
         """The fit, with its private constants in a table of their own."""
         if self._gate.names_private_values(fit.planned, self._written):
             raise Unsupported("Some columns are named after private cell values, which a plan would publish.")
-        private = self._gate.private_literals(fit.planned, self._written, computed=reading.computed)
+        computed = reading.computed or self._written.outside or not self._written.known
+        private = self._gate.private_literals(fit.planned, self._written, computed=computed)
         if not private:
             return fit
         if not partial or len(private) > MAX_CONSTANTS:

@@ -56,6 +56,7 @@ from zkp_nb.statements.bound_table import records_of, uncommitted
 from zkp_nb.statements.claims import conforms
 from zkp_nb.statements.exactness import Chain, weaknesses
 from zkp_nb.statements.inference.empty import check_provable, with_rows
+from zkp_nb.statements.inference.paths import NO_STATEMENT
 from zkp_nb.statements.inference.precision import rounded_where_said
 from zkp_nb.statements.sentences import stated
 from zkp_nb.storage.sqlite import make_private_folder
@@ -645,7 +646,9 @@ class Project:
                 and (receipt := self._prove_fit(planning, fit, subject, progress))
             ):
                 return receipt
-            found.why = planning.why or found.why
+            if planning.why:
+                generic = found.why.startswith(NO_STATEMENT)
+                found.why = planning.why if generic else f"{planning.why} {found.why}".strip()
         receipt = self._prove_steps(found.steps, progress) if found.steps else None
         if receipt is None and unchanged:
             receipt = self._origin_logged(record.id, AssertedEntry)

@@ -32,4 +32,7 @@ class Query:
         from zkp_nb.project.derivations import Reading
 
         schemas = {name: inputs.committed(each, name)[1].table.names for name, each in self.tables.items()}
-        return [Reading(plan_of(self.text, schemas))]
+        kinds = {
+            name: {it.name: it.type.kind for it in inputs.tables[name].table.columns} for name in schemas
+        }
+        return [Reading(plan_of(self.text, schemas, kinds))]

@@ -66,6 +66,7 @@ def read_cell(
     globals_of: Callable[[str], Collection[str]] = lambda name: (),
     touched: Collection[str] = (),
     failed_at: int | None = None,
+    reads: Mapping[str, int] | None = None,
 ) -> Mapping[str, Made]:
     """What each variable that a cell assigns or edits was made from.
 
@@ -75,11 +76,12 @@ def read_cell(
         touched: variables whose content is known to have changed although no statement names them as a
             target, such as arguments that a function edits; they count as edited where they are mentioned.
         failed_at: line at which the cell raised; what stands below did not run.
+        reads: names for the tables that the cell read from files, each with its line. They count as variables.
     """
     body = statements_of(code)
     if failed_at is not None:
         body = [statement for statement in body if statement.lineno <= failed_at]
-    return _Walk(body, globals_of, touched).made()
+    return _Walk(body, globals_of, touched, reads).made()
 
 
 def read_statements(
@@ -156,8 +158,13 @@ def statements_of(code: str) -> list[ast.stmt]:
 
 class _Walk:
     def __init__(
-        self, body: Sequence[ast.stmt], globals_of: Callable[[str], Collection[str]], touched: Collection[str]
+        self,
+        body: Sequence[ast.stmt],
+        globals_of: Callable[[str], Collection[str]],
+        touched: Collection[str],
+        reads: Mapping[str, int] | None = None,
     ) -> None:
+        self._reads = reads or {}
         self._body = body
         self._globals_of = globals_of
         self._state: dict[str, frozenset[Ref]] = {}
@@ -189,6 +196,18 @@ class _Walk:
 
     def _read(self, *nodes: ast.AST | None) -> frozenset[Ref]:
         names = [name for node in nodes if node is not None for name in _loaded(node)]
+        calls = [
+            each
+            for node in nodes
+            if node and self._reads
+            for each in ast.walk(node)
+            if isinstance(each, ast.Call)
+        ]
+        names += (
+            name
+            for name, line in self._reads.items()
+            if any(it.lineno <= line <= (it.end_lineno or 0) for it in calls)
+        )
         seen: set[str] = set()
         while names:
             name = names.pop()

@@ -348,6 +348,7 @@ class _Reader:
             words=found.words | identifiers,
             known=True,
             closed=not (computed or extremes or reads_data),
+            outside=any(name in self._outside for name in computed),
             picks=any(map(self._is_picked, computed)),
             extremes=extremes,
             quantiles=bool(used & _QUANTILES) or bool(used & {"SimpleImputer", "StandardScaler"}),

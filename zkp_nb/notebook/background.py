@@ -1,0 +1,251 @@
+"""Commits and proves, in a thread, what tracking has found."""
+
+from __future__ import annotations
+
+import queue
+import threading
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+from zkp_nb.disclosure.written import Written
+from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
+from zkp_nb.ledger.records import AssertedEntry, ProofEntry
+from zkp_nb.notebook import session
+from zkp_nb.notebook.derivations import FromCode, Layout
+from zkp_nb.notebook.versions import Version
+from zkp_nb.progress import Progress
+from zkp_nb.project import Project
+from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.project.queries import Query
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.statements import Claim, claims
+from zkp_nb.table.exports import is_of
+from zkp_nb.verification.verdict import made_by
+
+_MOST_PARTS: Final = 5
+"""Beside a frame, of one that was split."""
+
+_MOST_NOTES: Final = 5
+
+
+@dataclass(frozen=True)
+class Job:
+    """A content, and what its code says of it.
+
+    Attributes:
+        files: what the cell read from files: the code of each call, and its frame's layout and version.
+        optional: it is logged only if it is proven exactly.
+    """
+
+    version: Version
+    variable: VariableAt
+    frame: Any
+    written: Written
+    parents: Mapping[VariableAt, Version]
+    hints: tuple[Claim, ...] = ()
+    query: Query | None = None
+    code: FromCode | None = None
+    files: Sequence[tuple[str, Layout, Version]] = ()
+    optional: bool = False
+
+
+class Worker:
+    """The queue of one tracker, and its thread.
+
+    Args:
+        versions: the tracker's, by digest.
+        tell: called after each change of a state.
+
+    Attributes:
+        unwritten: jobs that failed as the disk was full, or the server out of reach.
+        unlogged: why the latest optional results were not logged, a line each.
+    """
+
+    def __init__(self, versions: dict[bytes, Version], tell: Callable[[], None]) -> None:
+        self._versions, self._tell = versions, tell
+        self._jobs: queue.Queue[Job] = queue.Queue()
+        self._stop = threading.Event()
+        self._thread: threading.Thread | None = None
+        self.unwritten: list[Job] = []
+        self.unlogged: list[str] = []
+
+    def put(self, job: Job) -> None:
+        """Adds a job."""
+        self._jobs.put(job)
+        if self._thread is None or not self._thread.is_alive():
+            self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
+            self._thread.start()
+        self._tell()
+
+    def wait(self, progress: Progress | None) -> None:
+        """Waits for all jobs; what could not be written is tried again."""
+        for _ in range(len(self.unwritten)):
+            job = self.unwritten.pop(0)
+            job.version.state, job.version.trouble = "pending", ""
+            self.put(job)
+        finished = self._jobs.all_tasks_done
+        with finished:
+            steps = self._jobs.unfinished_tasks
+            while left := self._jobs.unfinished_tasks:
+                if progress is not None:
+                    progress("Proving steps", steps - left, steps)
+                finished.wait(0.1)
+
+    def stop(self) -> None:
+        """Stops the proof that is being made, drops those that wait, and ends the thread."""
+        self._stop.set()
+        self.unwritten.clear()
+        while True:
+            try:
+                job = self._jobs.get_nowait()
+            except queue.Empty:
+                break
+            self._fail(job, "Tracking was switched off.")
+            job.version.frame = None
+            self._jobs.task_done()
+        if self._thread is not None:
+            self._thread.join()
+            self._thread = None
+        self._stop.clear()
+
+    def _work(self) -> None:
+        while not self._stop.is_set():
+            try:
+                job = self._jobs.get(timeout=0.2)
+            except queue.Empty:
+                continue
+            try:
+                with session.lock:
+                    self._prove(job, session.project())
+            except (VaultError, LedgerError) as error:
+                job.version.state, job.version.trouble = "failed", f"{error.what} {error.why}"
+                self.unwritten.append(job)
+            except ZkpError as error:
+                self._fail(job, error.what)
+            except Exception as error:  # noqa: BLE001 - the thread outlives one odd frame
+                self._fail(job, _bug(error))
+            finally:
+                job.version.frame = None
+                self._tell()
+                self._jobs.task_done()
+
+    def _fail(self, job: Job, why: str) -> None:
+        version = job.version
+        version.state, version.trouble = "failed", why
+        if job.optional:
+            self._versions.pop(version.digest, None)
+            self.unlogged = [*self.unlogged, f"{version.name}: not logged. {why}"][-_MOST_NOTES:]
+
+    def _prove(self, job: Job, project: Project) -> None:
+        version = job.version
+        known = project.dataset(job.frame)
+        name = known.name if known is not None else version.name
+        receipt, parts = None, [] if job.optional else self._parts_beside(version, job.frame)
+        if known is not None:
+            told = (each for each in project.history(known) if _tells(each, known.id, version.code))
+            receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
+        if receipt is None and job.optional and (why := self._inexact(job, project, name)):
+            self._fail(job, why)
+            return
+        if receipt is None and committed(version.parents):
+            receipt = self._derive(job, project, name, parts)
+        elif receipt is None:
+            receipt = project.commit(job.frame, name, written=job.written, progress=self._progress).receipt
+        version.dataset = project.dataset(job.frame)
+        version.receipt, version.state = receipt, receipt.status
+        for part in parts:
+            _tell_of_split(part, receipt)
+
+    def _inexact(self, job: Job, project: Project, name: str) -> str:
+        """Why a job would not be proven exactly; "" if it would."""
+        with project.dry_run() as dry:
+            receipt = self._derive(job, dry, name, ())
+        if isinstance(receipt.file.entry, AssertedEntry):
+            return receipt.file.entry.reason or "No statement proves it."
+        return "" if receipt.exact else " ".join([*receipt.weaknesses, *receipt.disclosed.withheld])
+
+    def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:
+        ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
+        files = [(site, layout, each.dataset.id) for site, layout, each in job.files if each.dataset]
+        query = job.query and job.query.resolved({at.name: each for at, each in ids.items()})
+        return project.prove(
+            job.frame,
+            name=name,
+            parents=committed(job.version.parents),
+            chosen=project.parentage.chosen(job.variable),
+            hints=(*job.hints, *([claims.split(*(each.dataset for each in parts))] if parts else [])),
+            code=job.version.code,
+            written=job.written,
+            derivation=query or (job.code and replace(job.code, parents=ids, captured=files)),
+            progress=self._progress,
+        )
+
+    def _parts_beside(self, version: Version, frame: Any) -> list[Version]:
+        """What the same cell made of the same frames, with the same columns: `a, b = train_test_split(loans)`."""
+        columns = frame.column_names if is_of(frame, "datasets", "Dataset") else frame.columns
+        names = [*map(str, columns)]
+        beside = [
+            each
+            for each in [*self._versions.values()]
+            if each is not version
+            and each.parents
+            and each.parents == version.parents
+            and _cell(each) == _cell(version)
+        ]
+        found = [each for each in beside if each.dataset is not None and [*each.dataset.columns] == names]
+        return found if len(found) <= _MOST_PARTS else []
+
+    def _progress(self, stage: str, done: int, total: int) -> None:
+        if self._stop.is_set():
+            raise ProvingInterrupted("Tracking was switched off.")
+
+
+def _bug(error: Exception) -> str:
+    """What the user is told of an exception that is not ours. Its message may hold a cell value."""
+    trace = error.__traceback__
+    while trace is not None and trace.tb_next is not None:
+        trace = trace.tb_next
+    where = f" in {trace.tb_frame.f_globals.get('__name__')}, line {trace.tb_lineno}" if trace else ""
+    return (
+        f"A bug in zkp-nb stopped this proof ({type(error).__name__}{where}). Your frame is unchanged. "
+        "Report it, and state the step as an explicit claim meanwhile."
+    )
+
+
+def committed(parents: Collection[Version]) -> list[Dataset]:
+    """The parents' datasets; of a parent that could not be committed, those of its own parents."""
+    found: dict[str, Dataset] = {}
+    waiting, seen = list(parents), set()
+    while waiting:
+        version = waiting.pop(0)
+        if id(version) in seen:
+            continue
+        seen.add(id(version))
+        if version.dataset is not None:
+            found.setdefault(version.dataset.id, version.dataset)
+        else:
+            waiting += version.parents
+    return list(found.values())
+
+
+def _tells(receipt: Receipt, dataset_id: str, code: str) -> bool:
+    """Whether a receipt proves where a dataset came from, or says what this very code says."""
+    entry = receipt.file.entry
+    return dataset_id in made_by(entry) and (
+        not isinstance(entry, AssertedEntry) or session.project().source_of(receipt) == code
+    )
+
+
+def _cell(version: Version) -> int | None:
+    """The number of the cell that made a content."""
+    return version.variables[0].cell if version.variables else None
+
+
+def _tell_of_split(part: Version, receipt: Receipt) -> None:
+    """Gives a part the receipt of a split: it says more than what was found before the last part was known."""
+    before, entry = (each and each.file.entry for each in (part.receipt, receipt))
+    if isinstance(before, ProofEntry) and isinstance(entry, ProofEntry):
+        is_part = part.dataset is not None and part.dataset.id in entry.named().get("outputs", ())
+        if is_part and before.statement["kind"] == "rows-of":
+            part.receipt = receipt
