@@ -27,6 +27,7 @@ from zkp_nb.ledger.records import (
 )
 from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
+from zkp_nb.project.setup_change import note_recommit
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.srs import srs_id_of, table_depth
 from zkp_nb.table import ColumnType, Table, from_frame, vectors
@@ -232,6 +233,7 @@ class CommittedTables:
             # Not before: what is at hand counts as logged, and the log may be out of reach.
             self._hold(content, made)
             seconds = time.perf_counter() - started
+            note_recommit(self._ledger, found, self._vault.datasets_of(content.digest))
         if variable is not None:
             self._variables.setdefault(found.id, set()).add(variable)
         return found, seconds
