@@ -66,6 +66,7 @@ nav:
       - Scripts: scripts.md
       - SQL: sql.md
       - Models: models.md
+      - Integrations: integrations.md
       - JupyterLab: jupyterlab.md
       - Trusted setup: ceremony.md
   - What a receipt discloses: disclosure.md

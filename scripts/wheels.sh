@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes what a release uploads, for all platforms on one Linux machine: the source distribution, and wheels in which the
-# native module and the JupyterLab extension are built.
+# native module and the JupyterLab extension are built. Each wheel is also repacked as zkp-nb-verifier.
 #
 #   scripts/wheels.sh                                  everything, into dist/
 #   scripts/wheels.sh aarch64-unknown-linux-gnu        the source distribution and the wheel of this target
@@ -30,4 +30,5 @@ for target in "$@"; do
     esac
     maturin build --release --target "$target" "${linked[@]}" --out "$out"
 done
+python scripts/verifier_wheel.py "$out"/zkp_nb-*.whl
 ls -l "$out"

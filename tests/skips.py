@@ -10,6 +10,8 @@ import re
 import pytest
 
 EXPECTED = (
+    # No package ships the JSON schemas of OpenLineage.
+    r"ZKP_NB_OPENLINEAGE_SPEC does not name",
     r"set ZKP_NB_TEST_PTAU to a genuine file",
     r"takes minutes: set ZKP_NB_DEEP=1",
     # The verifier page embeds Pyodide and some wheels, which it downloads.

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from zkp_nb._moved import keep_old_paths
 from zkp_nb.notebook.accessors import of, register_accessors
+from zkp_nb.util.lazy_imports import defer_missing_libraries
 
 if TYPE_CHECKING:
     from zkp_nb.auditing import Audit, audit
@@ -104,6 +105,7 @@ def _claims() -> ModuleType:
 
 
 keep_old_paths()
+defer_missing_libraries()
 
 # `df.zkp` is there as soon as the package is, for whichever of pandas and polars is loaded.
 register_accessors()

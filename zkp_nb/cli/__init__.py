@@ -19,6 +19,7 @@ from zkp_nb.deploy.local.command import cluster
 from zkp_nb.errors import ProvingInterrupted, ZkpError, reporting_memory
 from zkp_nb.server.command import commands as server_commands
 from zkp_nb.server.tokens import token
+from zkp_nb.util.version import install_advice, package_version
 
 STOPPED = 130
 """Exit code after Ctrl-C: 128 and the number of SIGINT."""
@@ -29,7 +30,7 @@ STOPPED = 130
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 110},
     commands={command.name or "": command for command in (*commands, *server_commands, token, cluster)},
 )
-@click.version_option(package_name="zkp-nb", message="zkp %(version)s")
+@click.version_option(package_version(), message="zkp %(version)s")
 def cli() -> None:
     """Commit tables, prove statements about them in zero knowledge, and verify receipts offline."""
 
@@ -59,7 +60,8 @@ def run(arguments: Sequence[str] | None = None) -> int:
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 1
     except ImportError as error:
-        say(f"Error: {error.name or 'A module'} is not installed here, and this needs it.", err=True)
+        missing = f"Error: {error.name or 'A module'} is not installed here, and this needs it."
+        say(f"{missing} {install_advice(error.name)}".rstrip(), err=True)
         return 1
     except OSError as error:
         where = f" {error.filename}" if error.filename else ""

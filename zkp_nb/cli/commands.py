@@ -14,6 +14,7 @@ from zkp_nb.cli.ceremony import ceremony
 from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.endorse import key, sign, stamp
+from zkp_nb.cli.export import export
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say
 from zkp_nb.cli.prove import prove
 from zkp_nb.cli.reveal import reveal
@@ -150,6 +151,7 @@ commands: Final[list[click.Command]] = [
     verify,
     trace,
     page,
+    export,
     open_,
     log,
     setup,

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from importlib import import_module
 from importlib.abc import Loader, MetaPathFinder
 from importlib.machinery import ModuleSpec
+from importlib.util import find_spec
 from types import ModuleType
 from typing import Any, Final
 
@@ -22,7 +23,11 @@ class _Deferred(ModuleType):
 
     def __getattr__(self, name: str) -> Any:
         _end()
-        real = import_module(self.__name__)
+        try:
+            real = import_module(self.__name__)
+        except ImportError:
+            defer_data_libraries()  # they are not installed, and verifying must still work
+            raise
         vars(self).update(vars(real))
         return getattr(real, name)
 
@@ -47,8 +52,14 @@ _FINDER: Final = _Finder()
 
 def defer_data_libraries() -> None:
     """Has them read when they are first used, where that is still to come."""
-    if sys.modules.keys().isdisjoint(_LIBRARIES):
+    if sys.modules.keys().isdisjoint(_LIBRARIES) and _FINDER not in sys.meta_path:
         sys.meta_path.insert(0, _FINDER)
+
+
+def defer_missing_libraries() -> None:
+    """Lets this package be imported where they are not installed, as in `zkp-nb-verifier`."""
+    if sys.modules.keys().isdisjoint(_LIBRARIES) and not any(map(find_spec, _LIBRARIES)):
+        defer_data_libraries()
 
 
 def _end() -> None:

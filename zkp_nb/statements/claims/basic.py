@@ -9,6 +9,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.statements.claims.auditing import of_parts
+from zkp_nb.statements.claims.pandera_schemas import PanderaSchema, state_schema
 from zkp_nb.statements.columns import derive as derived
 from zkp_nb.statements.expressions import formula as trees
 from zkp_nb.statements.expressions import parser as reading
@@ -348,19 +349,22 @@ def not_null(*columns: str) -> Claim:
     return Claim(call("not_null", *columns), lambda subject: schema.state_not_null(subject, columns))
 
 
-def conforms(rules: Mapping[str, object] | None = None) -> Claim:
+def conforms(rules: Mapping[str, object] | PanderaSchema | None = None, *, partial: bool = False) -> Claim:
     """Claims that the values of columns fit their types and the given rules.
 
     Args:
         rules: for each column, a pair of bounds, a list or set of allowed values, None to check only the type, or a
             mapping with any of `low`, `high`, `allowed` and `nullable`. By default all columns are checked against
-            their types.
+            their types. It may also be a pandera `DataFrameSchema` or `DataFrameModel`.
+        partial: leave out the checks of a pandera schema that cannot be proven, instead of refusing it.
 
     Examples:
         >>> df = pd.DataFrame({"age": [18, 40, 65]})
         >>> print(df.zkp.prove(zkp.conforms({"age": (0, 120)})))
         In `df`, this column is as declared: age int64, at least 0, at most 120, never null. [proven]
     """
+    if isinstance(rules, PanderaSchema):
+        return Claim("conforms(<schema>)", lambda subject: state_schema(subject, rules, partial=partial))
     given = None if rules is None else dict(rules)
     text = call("conforms") if given is None else call("conforms", given)
     return Claim(text, lambda subject: schema.state_conforms(subject, given))

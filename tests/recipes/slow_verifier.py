@@ -1,0 +1,65 @@
+"""The verifier's wheel, installed by pip into an empty environment."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+import venv
+from pathlib import Path
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.containers.pack_wheel import pack
+
+ROOT = Path(__file__).parents[2]
+
+
+def run(*command: object, code: int = 0) -> str:
+    done = subprocess.run([*map(str, command)], capture_output=True, text=True, check=False)
+    assert done.returncode == code, done.stdout + done.stderr
+    assert "Traceback" not in done.stderr
+    return done.stdout + done.stderr
+
+
+def test_the_verifier_is_small_and_verifies(
+    project: zkp.Project, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("PYTHONPATH", raising=False)
+    pack(tmp_path)
+    wheel = run(sys.executable, ROOT / "scripts" / "verifier_wheel.py", *tmp_path.glob("*.whl")).strip()
+    venv.create("light", symlinks=True)
+    python, program = Path("light/bin/python").absolute(), Path("light/bin/zkp").absolute()
+    run(sys.executable, "-m", "pip", "--python", python, "install", "--quiet", wheel)
+    size = sum(each.stat().st_size for each in Path("light/lib").rglob("*") if each.is_file())
+    print(f"The verifier takes {size / 1e6:.1f} MB.")
+    assert size < 60e6
+
+    loans = pd.DataFrame({"age": [17, 40, 65], "state": ["CA", "NY", "CA"]})
+    query = "SELECT state, SUM(age) AS age FROM loans GROUP BY state"
+    totals = loans.groupby("state", as_index=False).sum()
+    project.commit(loans, "loans")
+    Path("receipts").mkdir()
+    project.prove(totals, [zkp.query(query, loans=loans)], name="totals").save("receipts/totals.zkp")
+    project.prove(loans, [zkp.profile()]).save("receipts/profile.zkp")
+    Path("forged.zkp").write_bytes(Path("receipts/profile.zkp").read_bytes().replace(b"loans", b"loams"))
+    Path("query.sql").write_text(query)
+    loans.to_csv("loans.csv")
+
+    assert run(program, "--version").startswith("zkp 0.")
+    assert '"metric": "mean"' in run(program, "verify", "receipts", "--json")
+    run(program, "verify", "forged.zkp", code=1)
+    run(program, "trace", "receipts", "--to", "totals", "--from", "loans")
+    assert "development" in run(program, "audit", "receipts", code=1)
+    # Receipts of every kind. None may need a missing library.
+    stored = [ROOT / "tests" / "compatibility" / each for each in ("v1/receipts", "v2")]
+    run(program, "verify", *stored, "--allow-asserted", "--json")
+    assert run(python, "-c", "import zkp_nb; print(zkp_nb.trace('receipts').ok)") == "True\n"
+    assert "pip install zkp-nb" in run(program, "commit", "loans.csv", code=1)
+
+    both = ("verify", "receipts/totals.zkp", "--query", "query.sql", "--verifier", "both")
+    assert "zkp-nb-verifier[" in run(program, *both, code=1)
+    run(sys.executable, "-m", "pip", "--python", python, "install", "--quiet", f"{wheel}[query,reference]")
+    run(program, *both)

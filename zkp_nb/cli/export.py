@@ -1,0 +1,112 @@
+"""`zkp export`: receipts in the formats of other tools."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import click
+
+from zkp_nb.cli.output import data_file, say
+from zkp_nb.util.files import save
+
+_receipts = click.argument("receipts", nargs=-1, required=True, metavar="PATH...", type=data_file)
+_table = click.option(
+    "--table", metavar="TABLE", help="Its name or id, if the receipts lead to several tables."
+)
+_file = click.option(
+    "--file", type=data_file, help="The table's data file. It is checked with the .opening file beside it."
+)
+
+
+def _out(default: str) -> Any:
+    return click.option(
+        "--out", type=data_file, default=Path(default), show_default=True, help="The output file."
+    )
+
+
+@click.group()
+def export() -> None:
+    """Export receipts to MLflow, OpenLineage, Croissant, in-toto or a dataset card.
+
+    PATH is a receipt or a folder of receipts. All are verified first; if one fails, nothing is exported.
+    """
+
+
+@export.command()
+@_receipts
+@click.option("--run-id", help="Log to this run. Default: a new run, or that of MLFLOW_RUN_ID.")
+def mlflow(receipts: Sequence[Path], run_id: str | None) -> None:
+    """Log datasets, receipts and proven metrics to an MLflow run."""
+    from zkp_nb.integrations import log_mlflow
+
+    say(f"Logged to the run {log_mlflow(*receipts, run_id=run_id)}.")
+
+
+@export.command()
+@_receipts
+@click.option("--namespace", default="zkp-nb", show_default=True, help="The namespace of jobs and datasets.")
+@click.option("--out", type=data_file, help="Write JSON lines instead of using the configured transport.")
+def openlineage(receipts: Sequence[Path], namespace: str, out: Path | None) -> None:
+    """Send OpenLineage events with column-level lineage."""
+    from zkp_nb.integrations import emit_openlineage, openlineage_events
+
+    if out is None:
+        say(f"Sent {len(emit_openlineage(*receipts, namespace=namespace))} events.")
+        return
+    events = openlineage_events(*receipts, namespace=namespace)
+    from openlineage.client.serde import Serde
+
+    say(str(save(out, ".jsonl", "".join(f"{Serde.to_json(it)}\n" for it in events).encode(), "The events")))
+
+
+@export.command()
+@_receipts
+@_out("croissant.json")
+@_table
+@_file
+@click.option("--description", help="The description of the dataset.")
+@click.option("--license", help="The URL of its licence.")
+@click.option("--url", help="Its home page.")
+def croissant(receipts: Sequence[Path], out: Path, **options: Any) -> None:
+    """Write Croissant metadata for a table."""
+    from zkp_nb.integrations import write_croissant
+
+    say(str(write_croissant(*receipts, path=out, **options)))
+
+
+@export.command()
+@_receipts
+@_out("README.md")
+def card(receipts: Sequence[Path], out: Path) -> None:
+    """Add a provenance section to a Hugging Face dataset card."""
+    from zkp_nb.integrations import write_dataset_card
+
+    say(str(write_dataset_card(*receipts, path=out)))
+
+
+@export.command("in-toto")
+@_receipts
+@_out("receipts.intoto.jsonl")
+@_table
+@_file
+@click.option("--unsigned", is_flag=True, help="Write the bare statement, for another tool to sign.")
+def in_toto(
+    receipts: Sequence[Path], out: Path, table: str | None, file: Path | None, unsigned: bool
+) -> None:
+    """Write an in-toto attestation, signed with your key."""
+    from zkp_nb.integrations import write_attestation
+
+    say(str(write_attestation(*receipts, path=out, table=table, file=file, sign=not unsigned)))
+
+
+@export.command()
+@_receipts
+@_out("metrics.json")
+def metrics(receipts: Sequence[Path], out: Path) -> None:
+    """Write the proven numbers as a flat JSON object, which DVC reads as metrics."""
+    from zkp_nb.integrations import metrics
+
+    say(str(save(out, ".json", json.dumps(metrics(*receipts), indent=2).encode() + b"\n", "The metrics")))

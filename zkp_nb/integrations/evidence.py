@@ -1,0 +1,189 @@
+"""What every integration starts from: receipts that were verified together."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from os import PathLike
+from pathlib import Path
+from typing import Any, TypeAlias
+
+from zkp_nb.errors import ReceiptError, ZkpError
+from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
+from zkp_nb.provenance import Trace, trace
+from zkp_nb.provenance.tables import Table
+from zkp_nb.provenance.words import complaint, remarks
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.util.files import save
+from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
+from zkp_nb.verification.verdict import made_by, verify
+
+AnyPath: TypeAlias = str | PathLike[str]
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """Valid receipts, and the provenance that they establish.
+
+    Attributes:
+        frames: the user's frames among the sources, by dataset id.
+    """
+
+    trace: Trace
+    frames: Mapping[str, object]
+
+    @classmethod
+    def of(cls, sources: Sequence[object]) -> Evidence:
+        """Verifies receipts, files and folders of them, and the session's receipts about frames and their ancestors.
+
+        Raises:
+            ReceiptError: there is none, or one does not verify.
+            StatementError: a frame was never committed.
+        """
+        receipts: list[Any] = []
+        frames: dict[str, object] = {}
+        for source in (each for it in sources for each in (it if isinstance(it, list | tuple) else [it])):
+            if isinstance(source, str | PathLike | bytes | Receipt | ReceiptFile):
+                receipts.append(Path(source) if isinstance(source, PathLike) else source)
+            else:
+                dataset, found = _from_session(source)
+                frames[dataset] = source
+                receipts += found
+        if not receipts:
+            raise ReceiptError(
+                "No receipt is given.", todo="Name a frame, a receipt or a folder of receipts."
+            )
+        found_trace = trace(receipts)
+        for each in found_trace.receipts:
+            if not each.verdict.ok:
+                raise ReceiptError(
+                    f"{each.name} does not verify, so nothing was exported.", why=each.verdict.failure
+                )
+        return cls(found_trace, frames)
+
+    @cached_property
+    def files(self) -> dict[str, ReceiptFile]:
+        """Each receipt once, in the order of the ledger, by a file name that is safe on every system."""
+        held = {
+            (it.file.ledger_id, it.file.inclusion.index): it.file for it in self.trace.receipts if it.file
+        }
+        ledgers = sorted({ledger for ledger, _ in held})
+        files = {}
+        for (ledger, index), file in sorted(held.items()):
+            about = made_by(file.entry) or next(filter(None, file.entry.named().values()))
+            prefix = f"{ledgers.index(ledger) + 1}-" if len(ledgers) > 1 else ""
+            files[f"{prefix}{index:04}-{slug(file.records()[about[0]].name)}{SUFFIX}"] = file
+        return files
+
+    @cached_property
+    def caveats(self) -> tuple[str, ...]:
+        """What a reader must know before relying on the receipts, such as a development setup or an asserted step."""
+        weak = (step.weakness for table in self.trace.tables for step in table.steps)
+        return tuple(dict.fromkeys(filter(None, (complaint(self.trace), *weak, *remarks(self.trace)))))
+
+    def subject(self, name: str | None) -> Table:
+        """The table that an export describes: the named one, the one frame that was given, or the one result.
+
+        Raises:
+            ZkpError: there is no such table, or several.
+        """
+        if name is not None or len(self.frames) == 1:
+            return self.trace.table(next(iter(self.frames)) if name is None else name)
+        last = self.trace.results or self.trace.tables
+        if len(last) > 1:
+            raise ZkpError(
+                f"The receipts lead to several tables: {', '.join(each.name for each in last)}.",
+                todo="Name one with table=, or --table on the command line.",
+            )
+        return last[0]
+
+    def digest_of(self, table: Table, file: Path) -> str:
+        """The SHA-256 of a data file, after checking that it holds the committed table.
+
+        Raises:
+            ReceiptError: it holds another, or there is no opening to check it with.
+        """
+        opening: Any = Path(f"{file}{OPENING_SUFFIX}")
+        if table.id in self.frames:
+            from zkp_nb.notebook import session
+
+            opening = session.opening(self.frames[table.id])
+        elif not opening.exists():
+            raise ReceiptError(
+                f"{opening} is missing, so {file} cannot be checked against the receipts.",
+                todo=f"Write it with `zkp open {file}` or df.zkp.save_opening().",
+            )
+        elif _opened(opening) != table.id:
+            raise ReceiptError(f"{opening} is not the opening of `{table.name}`.", todo="Name its own table.")
+        receipt = next(each for each in self.files.values() if table.id in each.spoken_of)
+        if not (verdict := verify(receipt, table=file, opening=opening)):
+            raise ReceiptError(f"{file} is not the table `{table.name}`.", why=verdict.failure)
+        with file.open("rb") as stream:
+            return hashlib.file_digest(stream, "sha256").hexdigest()
+
+    def save(self, folder: Path) -> list[Path]:
+        """Writes the receipts into a folder, which is created if necessary."""
+        try:
+            folder.mkdir(parents=True, exist_ok=True)
+        except OSError as error:
+            raise ReceiptError(f"The folder {folder} cannot be created.", why=f"{error.strerror}.") from None
+        return [save(folder / name, SUFFIX, it.to_bytes(), "The receipt") for name, it in self.files.items()]
+
+
+def save_receipts(*sources: object, folder: AnyPath = "receipts") -> list[Path]:
+    """Verifies receipts, writes them into a folder and returns their paths.
+
+    Args:
+        sources: frames, receipts, or paths of receipts and of folders. A frame stands for every receipt in the
+            session's project about it or about a table that it was derived from.
+        folder: created if necessary. Other files in it are kept.
+
+    Raises:
+        ReceiptError: a receipt does not verify, or cannot be written.
+    """
+    return Evidence.of(sources).save(Path(folder))
+
+
+def slug(name: str) -> str:
+    """A name in ASCII letters, digits, hyphens and underscores."""
+    return re.sub(r"[^A-Za-z0-9_]+", "-", name).strip("-")[:60] or "table"
+
+
+def _opened(path: Path) -> str:
+    from zkp_nb.verification.openings import Opening
+
+    return Opening.read(path).dataset
+
+
+def _from_session(frame: object) -> tuple[str, list[Receipt]]:
+    """The id of a frame or dataset, and the receipts of its lineage."""
+    from zkp_nb.notebook import session
+
+    if session.tracking is not None:
+        session.tracking.wait()
+    with session.lock:
+        project = session.project()
+        dataset = frame if isinstance(frame, Dataset) else project.dataset(frame)
+        if dataset is None:
+            raise ReceiptError("The frame is not committed, so it has no receipts.", todo="Prove it first.")
+        found: dict[int, Receipt] = {}
+        waiting, seen = [dataset], {dataset.id}
+        while waiting:
+            table = waiting.pop()
+            for receipt in _about(table, project.history(table)):
+                found[receipt.index] = receipt
+                for record in receipt.datasets:
+                    if record.id in receipt.file.spoken_of and record.id not in seen:
+                        seen.add(record.id)
+                        if not record.made_for_a_proof:
+                            waiting.append(Dataset(record, receipt))
+    return dataset.id, [found[index] for index in sorted(found)]
+
+
+def _about(table: Dataset, history: Sequence[Receipt]) -> Iterator[Receipt]:
+    """Those that derive the table or state a fact about it; its commitment only if there is no other."""
+    own = [it for it in history if table.id in (made_by(it.file.entry) or it.file.spoken_of)]
+    yield from [each for each in own if each.status != "committed"] or own

@@ -1,0 +1,100 @@
+"""The evidence as plain values: sentences, JSON and named numbers."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections import Counter
+from collections.abc import Iterator
+from typing import Any, Final
+
+from zkp_nb.integrations.evidence import Evidence
+from zkp_nb.ledger.records import ColumnRecord
+from zkp_nb.provenance.tables import Table
+from zkp_nb.results.readers import results_of
+from zkp_nb.results.result import Result, json_value
+from zkp_nb.table import ColumnType
+from zkp_nb.verification.edges import ProvenanceEdge
+
+_MAX_KEY: Final = 200
+
+
+def status_of(edge: ProvenanceEdge) -> str:
+    """One of proven (and exact), weak, asserted, and doubtful: it may be false despite its proof."""
+    if edge.proven:
+        return "proven" if edge.exact else "weak"
+    return "asserted" if edge.status == "asserted" else "doubtful"
+
+
+def line_of(edge: ProvenanceEdge) -> str:
+    """Its sentence, with its status."""
+    return f"{edge.sentence} [{status_of(edge)}]"
+
+
+def type_of(column: ColumnRecord) -> ColumnType:
+    """The committed type."""
+    return ColumnType.from_json(column.type)
+
+
+def table_document(table: Table) -> dict[str, Any]:
+    """What the receipts say about one table."""
+
+    def written(edge: ProvenanceEdge) -> dict[str, str]:
+        return {"kind": edge.kind, "status": status_of(edge), "sentence": edge.sentence}
+
+    return {
+        "id": table.id,
+        "name": table.name,
+        "rows": table.rows,
+        "setup": table.record.srs_id,
+        "parents": [*table.parents],
+        "steps": [*map(written, table.steps)],
+        "facts": [*map(written, table.facts)],
+    }
+
+
+def metrics(*sources: object) -> dict[str, float]:
+    """Verifies receipts and returns their proven numbers, under keys such as `test.accuracy.label.guess`.
+
+    Keys consist of ASCII letters, digits and `_-.`, which experiment trackers accept. For exact and non-numeric values,
+    use `receipt.results`.
+
+    Args:
+        sources: as in `save_receipts`.
+    """
+    return metrics_of(Evidence.of(sources))
+
+
+def metrics_of(evidence: Evidence) -> dict[str, float]:
+    """See `metrics`. Results whose keys would be equal are numbered."""
+    found: dict[str, float] = {}
+    uses = Counter[str]()
+    for result in dict.fromkeys(_results(evidence)):
+        if result.number is None or not math.isfinite(number := _float(result)):
+            continue
+        words = [result.table, result.metric, *result.columns, _spelt(result.condition)]
+        words += (f"{dimension}_{json_value(key)}" for dimension, key in result.group)
+        key = ".".join(re.sub(r"[^A-Za-z0-9_-]+", "_", each) for each in words if each)[:_MAX_KEY]
+        uses[key] += 1
+        found[key if uses[key] == 1 else f"{key}..{uses[key]}"] = number
+    return found
+
+
+def _results(evidence: Evidence) -> Iterator[Result]:
+    trace = evidence.trace
+    for fact in trace.order.facts:
+        if fact.proven and fact.statement is not None:
+            yield from results_of(fact.statement, trace.records, trace.names)
+
+
+def _float(result: Result) -> float:
+    try:
+        return float(result.number or 0)
+    except OverflowError:
+        return math.inf
+
+
+def _spelt(condition: str) -> str:
+    """Comparisons in letters, so that `age < 18` and `age > 18` get different keys."""
+    words = {"<=": "le", ">=": "ge", "==": "eq", "!=": "ne", "<": "lt", ">": "gt"}
+    return re.sub("|".join(words), lambda found: words[found[0]], condition)

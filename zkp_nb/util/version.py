@@ -1,0 +1,28 @@
+"""The version of this package, under either name that it is distributed by."""
+
+from __future__ import annotations
+
+from importlib.metadata import PackageNotFoundError, version
+from typing import Final
+
+_VERIFIER_EXTRAS: Final = {"sqlglot": "query", "py_ecc": "reference", "rfc3161_client": "timestamps"}
+
+
+def package_version() -> str:
+    """That of `zkp-nb`, or else of `zkp-nb-verifier`."""
+    try:
+        return version("zkp-nb")
+    except PackageNotFoundError:
+        return version("zkp-nb-verifier")
+
+
+def install_advice(module: str | None) -> str:
+    """How a verifier-only installation gets a module that it lacks; "" in a full one."""
+    try:
+        version("zkp-nb")
+    except PackageNotFoundError:
+        extra = _VERIFIER_EXTRAS.get((module or "").partition(".")[0])
+        if extra:
+            return f"Run pip install 'zkp-nb-verifier[{extra}]'."
+        return "This installation only verifies; for the rest, run pip install zkp-nb in another environment."
+    return ""
