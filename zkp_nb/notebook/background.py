@@ -19,7 +19,7 @@ from zkp_nb.project import Project
 from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.project.queries import Query
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.statements import Claim, claims
+from zkp_nb.statements import claims
 from zkp_nb.table.exports import is_of
 from zkp_nb.verification.verdict import made_by
 
@@ -43,7 +43,6 @@ class Job:
     frame: Any
     written: Written
     parents: Mapping[VariableAt, Version]
-    hints: tuple[Claim, ...] = ()
     query: Query | None = None
     code: FromCode | None = None
     files: Sequence[tuple[str, Layout, Version]] = ()
@@ -174,7 +173,7 @@ class Worker:
             name=name,
             parents=committed(job.version.parents),
             chosen=project.parentage.chosen(job.variable),
-            hints=(*job.hints, *([claims.split(*(each.dataset for each in parts))] if parts else [])),
+            hints=[claims.split(*(each.dataset for each in parts))] if parts else [],
             code=job.version.code,
             written=job.written,
             derivation=query or (job.code and replace(job.code, parents=ids, captured=files)),

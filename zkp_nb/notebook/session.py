@@ -24,16 +24,13 @@ from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import ParentMissing, ProvingInterrupted, StatementError, TableError
 from zkp_nb.notebook import registration
 from zkp_nb.notebook.code.ancestry import Ancestry
-from zkp_nb.notebook.code.hints import Before, read_history
 from zkp_nb.notebook.code.lineage import (
     globals_read,
     loop_variables,
     statements_of,
-    written_about,
     written_by,
 )
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
-from zkp_nb.notebook.code.suggested import claims_of
 from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
 from zkp_nb.notebook.sql.calls import in_python, query_of
@@ -219,14 +216,14 @@ def prove(
     code: str = "",
     quiet: bool = False,
 ) -> Receipt:
-    """Proves claims, or how the frame came to be; then the code that assigned `variable` gives hints. Of the parts of a
+    """Proves claims, or how the frame came to be; then the code that assigned `variable` is translated. Of the parts of a
     dataset, a dictionary of frames, it is proven that they are a split.
     """
     if isinstance(frame, Mapping) and frame and not wanted:
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
         return prove_split(parts, parents=parents, quiet=quiet)
     with _watched(quiet) as progress:
-        hints, written = [], None
+        written = None
         asked: Derivation | None = None
         named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
         if not wanted and not named and (known := _proven_by_tracking(frame)):
@@ -244,10 +241,6 @@ def prove(
             _commit_beginnings(at_this_moment(variable), frame, progress)
         if not wanted and variable is not None:
             made_from = {} if named else project().parentage.nearest(at_this_moment(variable))
-            committed = {plain_name(each.name): dataset for each, dataset in made_from.items()}
-            hints = hints_for(
-                variable, made_from, lambda frame, column: project().values(committed.get(frame, ""), column)
-            )
             if asked is None and (in_code := query_for(variable)):
                 asked = in_code.resolved({each.name: dataset for each, dataset in made_from.items()})
             if asked is None:
@@ -258,7 +251,7 @@ def prove(
             )
         if query is not None and not made_from:
             # No code tells of it, as in a script, or `zkp.sql(...).zkp.prove()`.
-            hints, parents = _hints_of(query), [*query.tables.values()]
+            parents = [*query.tables.values()]
             written = written if written and written.known else _written_query(query)
 
         def proven() -> Receipt:
@@ -267,7 +260,6 @@ def prove(
                 wanted,
                 name=name,
                 parents=parents,
-                hints=hints,
                 code=code,
                 written=written,
                 derivation=asked,
@@ -377,25 +369,6 @@ def _watch(changed: Callable[[], None]) -> Callable[[], None]:
     return lambda: listeners.remove(changed)
 
 
-def hints_for(
-    variable: str, parents: Collection[VariableAt] = (), before: Before = lambda frame, column: None
-) -> list[Claim]:
-    """Claims that the executed code suggests about a variable; guesses, to be checked against the data.
-
-    Args:
-        parents: what its value was made from; how these were made themselves is not asked.
-        before: the values of a column of theirs, which the code may have changed since.
-    """
-    shell = current_shell()
-    if shell is None:
-        return []
-    written = written_about(variable, code(cells()), parents)
-    for name in (variable, *(parent.name for parent in parents)):
-        written = [each.replace(name, plain_name(name)) for each in written]
-    read = read_history(plain_name(variable), written, shell.user_ns, before)
-    return claims_of(read, project().published)
-
-
 def query_for(variable: str) -> Query | None:
     """The query that the executed code assigned to a variable, with the variable of each table in place of its id."""
     found = query_of(variable, cells(), variables())
@@ -414,17 +387,6 @@ def _written_query(query: Queried) -> Written:
     """What the user wrote of a query whose result no variable holds."""
     written = written_for(None, [at_this_moment(each) for each in query.tables])
     return written if written.known else query_literals(query.query, sys._getframe())
-
-
-def _hints_of(query: Queried) -> list[Claim]:
-    """Claims that a query suggests about its result."""
-    code = in_python([f"result = zkp.sql({query.query!r})"], query.tables)
-    return claims_of(read_history("result", code, query.tables))
-
-
-def plain_name(name: str) -> str:
-    """A name under which `months[3]` is read like any variable."""
-    return re.sub(r"\W", "_", name)
 
 
 def _made_from(

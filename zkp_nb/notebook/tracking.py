@@ -20,8 +20,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Final
 
-import numpy as np
-
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import reads, session
 from zkp_nb.notebook.background import Job, Worker, committed
@@ -380,10 +378,6 @@ class Tracker:
         version.state = "pending"
         held = {variable: parent for parent in sources for variable in parent.variables}
 
-        def before(frame: str, column: str) -> Any:
-            found = (parent for each, parent in held.items() if session.plain_name(each.name) == frame)
-            return _values_of(next(found, None), column)
-
         version.frame, at = copy_of(as_frame(frame)), session.at_this_moment(name)
         job = Job(version, at, version.frame, session.written_for(None if last else name, held), held)
         if not sources:
@@ -397,8 +391,8 @@ class Tracker:
             return replace(
                 job, code=from_code(last.code, at._replace(line=last.line), {}, frame), files=files
             )
-        hints, code = tuple(session.hints_for(name, held, before)), from_code(name, at, {}, frame)
-        return replace(job, hints=hints, query=session.query_for(name), code=code, files=files)
+        code = from_code(name, at, {}, frame)
+        return replace(job, query=session.query_for(name), code=code, files=files)
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""
@@ -456,17 +450,6 @@ def _with_ancestors(versions: Collection[Version]) -> set[Version]:
             found.add(version)
             waiting += version.parents
     return found
-
-
-def _values_of(version: Version | None, column: str) -> Any:
-    """A column as a content had it, before code put other values there; None where nobody knows."""
-    frame = None if version is None else version.frame
-    if frame is not None:
-        with suppress(Exception):  # whatever its library says of such a column
-            values = frame[column].to_numpy()
-            return np.asarray(values, np.float64) if values.dtype.kind in "biuf" else frame[column].to_list()
-    dataset = None if version is None else version.dataset
-    return None if dataset is None else session.project().values(dataset.id, column)
 
 
 def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:

@@ -14,17 +14,22 @@ from zkp_nb.disclosure.gate import Gate
 from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.frontends.symbolic import Result
-from zkp_nb.plan.expressions import Literal, Unsupported
-from zkp_nb.plan.operators import Plan, names_of, tables_of
+from zkp_nb.plan.expressions import Literal, Unsupported, columns_of
+from zkp_nb.plan.operators import Aggregate, Plan, Scan, names_of, operators_of, tables_of
 from zkp_nb.planner.fitting import Planned
 from zkp_nb.planner.rewriting import with_constants_from
 from zkp_nb.planner.search import Fit, Search
+from zkp_nb.planner.selection import selected
+from zkp_nb.statements import Claim
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.statement import Statement, quoted
 from zkp_nb.table import Table, from_frame
 
 MAX_CONSTANTS: Final = 64
 """Private constants of one step."""
+
+LARGE: Final = 2**16
+"""Rows of an input from which on the cost of a proof counts."""
 
 _READERS: Final[dict[str, Callable[[str], object]]] = {
     "number": lambda text: int(text) if text.lstrip("-").isdigit() else float(text),
@@ -103,6 +108,30 @@ class Planning:
         except (StatementError, TableError) as error:
             self.why = error.what
             return ()
+
+    @cached_property
+    def hints(self) -> list[Claim]:
+        """Claims of the catalogue that may prove the step on their own."""
+        found = []
+        for result in (each.result for each in self.readings):
+            if not isinstance(result, Result):
+                found += selected(result)
+            elif not self._sorts(result):
+                found += selected(result.plan, result.columns)
+        return found
+
+    @property
+    def is_large(self) -> bool:
+        """Whether a statement of the catalogue is worth a search: it is faster, but does not prove the row order."""
+        unsorted = (isinstance(it.result, Result) and not self._sorts(it.result) for it in self.readings)
+        return all(unsorted) and any(each.table.n_rows >= LARGE for each in self._inputs.tables.values())
+
+    def _sorts(self, result: Result) -> bool:
+        """Whether the code orders the rows by values, other than by the keys of groups."""
+        operators = [*operators_of(result.plan)]
+        natural = {each.position for each in operators if isinstance(each, Scan)}
+        natural |= {key.name for each in operators if isinstance(each, Aggregate) for key in each.keys}
+        return any(key.descending or not columns_of(key.expr) <= natural for key in result.order)
 
     def fit(self, table: Table, name: str, *, partial: bool) -> Fit | None:
         """A plan whose result the table is.

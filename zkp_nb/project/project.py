@@ -599,7 +599,12 @@ class Project:
             )
             content = replace(content, table=calculated)
         fit = None
-        if planning and planning.readings and not self._is_one_exact_step(content.table, said, hints):
+        hints = [*hints, *(planning.hints if planning else ())]
+        if (
+            planning
+            and planning.readings
+            and not ((hints or planning.is_large) and self._is_one_exact_step(content.table, said, hints))
+        ):
             fit = planning.fit(as_given, name or "", partial=False)
             content = replace(content, table=fit.table) if fit else content
         content = self._screened(content, said, written, claims, hints)
