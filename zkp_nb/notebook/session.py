@@ -216,8 +216,8 @@ def prove(
     code: str = "",
     quiet: bool = False,
 ) -> Receipt:
-    """Proves claims, or how the frame came to be; then the code that assigned `variable` is translated. Of the parts of a
-    dataset, a dictionary of frames, it is proven that they are a split.
+    """Proves claims, or how the frame came to be; then the code that assigned `variable` is translated. Of the parts of
+    a dataset, a dictionary of frames, it is proven that they are a split.
     """
     if isinstance(frame, Mapping) and frame and not wanted:
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}

@@ -54,6 +54,7 @@ from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.statements import BoundTable, Claim, Statement, conjunction, path
 from zkp_nb.statements.bound_table import records_of, uncommitted
 from zkp_nb.statements.claims import conforms
+from zkp_nb.statements.claims.predicting import predictions
 from zkp_nb.statements.exactness import Chain, weaknesses
 from zkp_nb.statements.inference.empty import check_provable, with_rows
 from zkp_nb.statements.inference.paths import NO_STATEMENT
@@ -169,6 +170,7 @@ class Project:
         self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
         self.parentage = Parentage(self._tables, self._ledger)
         self.published = set[str]()
+        self._models: list[Claim] = []
 
     @classmethod
     def open(cls, folder: str | Path | None = None) -> Project:
@@ -623,6 +625,7 @@ class Project:
             self._gate.clear_claims(statements)
             proven = self._prove_all(statements, progress)
             self.published |= {claim.publishes for claim in claims if claim.publishes}
+            self._models = [*self._models, *(claim for claim in claims if claim.model)]
             return proven
         unchanged = record.id in sources
         if unchanged and (known := self._origin_logged(record.id, ProofEntry)):
@@ -640,6 +643,7 @@ class Project:
             return self._prove(conforms().state(subject), progress)
         if chosen is None and (named or variable):
             chosen = named or self.parentage.chosen(variable)
+        hints = [*predictions(self._models, subject), *hints]
         found = self._gate.find_origin(
             subject, written, self._subject_alone, hints, chosen, made_from=bool(origins)
         )

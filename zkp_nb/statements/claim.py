@@ -2,46 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import product
-from typing import NamedTuple
+from typing import Any
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.expressions.formula import Formula, Predicate
 from zkp_nb.statements.statement import Statement, count_of
-from zkp_nb.table import Column, Table
+from zkp_nb.table import Column
 
 Keys = str | Sequence[str]
 """Columns as a user names them."""
 
 State = Callable[[BoundTable], Statement]
-Remakes = Callable[
-    [BoundTable, BoundTable], Iterable[tuple[Table, Callable[[BoundTable, BoundTable], Statement]]]
-]
-"""Of a table and of the frame that the changes lead to."""
-
-
-class JoinKeys(NamedTuple):
-    """Key columns of the left and the right table of a join, in the same order."""
-
-    left: tuple[str, ...]
-    right: tuple[str, ...]
-
-
-class JoinSubplan(NamedTuple):
-    """An intermediate table that no frame holds, and with which another table is joined.
-
-    Attributes:
-        changes: what makes it of a parent, the newest first.
-        joined: the result for a table and this one; and what states it of this one, the table and the result.
-    """
-
-    changes: Sequence[Claim]
-    joined: Callable[
-        [BoundTable, BoundTable], tuple[Table, Callable[[BoundTable, BoundTable, BoundTable], Statement]]
-    ]
 
 
 @dataclass(frozen=True)
@@ -55,20 +29,11 @@ class Claim:
         changes: columns that a change sets, which leaves all others as they were; for the same.
         makes: the column that a change sets, as it makes it of a table; for steps in between.
         rounds: the same where its values mostly have no last digit: rounded to so many after the point.
-        remakes: the tables that a change may make of one, and maybe of one of some others, where it does more than set
-            columns; each with what states it. For the same.
-        beside: the table that a join is with, where no frame holds it.
         steps: changes of one column, each of what the one before has made, where it takes several.
         drops: columns that the frame need not have any more after the change.
         found: changes that only a parent and the frame tell, such as a column of flags for each value.
-        around: the claims that it is where it asks another frame, of those that the code may have read.
-        only: no totals are looked for but those of the claim, as others may agree by chance.
-        again: it is another reading of what a claim beside it says of a column.
-        orders: it is about the order of rows: in which one others look at them, or which are taken by their places.
-        order: the code sorts the frame at last, which is proven beside where it came from: a claim of its columns.
-        why: what the code does that keeps it from being proven, in sentences, for those who explain why nothing is.
-        publishes: a model that it tells everybody, as text; code that uses it may be proven from then on.
-        keys: by which tables were joined, for those who look for the tables.
+        publishes: a model that it discloses, as text.
+        model: a copy of that model, and its method; its predictions may be proven from then on.
         others: frames beside the parents whose columns the frame may have: it is committed in their types.
     """
 
@@ -79,19 +44,11 @@ class Claim:
     changes: tuple[str, ...] = ()
     makes: Callable[[BoundTable], Column] | None = None
     rounds: Callable[[BoundTable, int], Column] | None = None
-    remakes: Remakes | None = None
-    beside: JoinSubplan | None = None
     steps: tuple[Claim, ...] = ()
     drops: tuple[str, ...] = ()
     found: Callable[[BoundTable, BoundTable], Sequence[Claim]] | None = None
-    around: Callable[[Sequence[BoundTable]], Sequence[Claim]] | None = None
-    only: bool = False
-    again: bool = False
-    orders: bool = False
-    order: bool = False
-    why: str = ""
     publishes: str = ""
-    keys: JoinKeys | None = None
+    model: tuple[object, Any] | None = None
     others: tuple[object, ...] = ()
 
     def state(self, subject: BoundTable) -> Statement:
@@ -114,18 +71,7 @@ def one_by_one(column: str, steps: Sequence[Claim]) -> Claim:
     steps = [step for each in steps for step in (each.steps or (each,))]
     first = steps[0]
     text = ", then ".join(map(repr, steps))
-    if any(each.around for each in steps):
-
-        def around(frames: Sequence[BoundTable]) -> list[Claim]:
-            return [one_by_one(column, way) for way in product(*(among([each], frames) for each in steps))]
-
-        return Claim(text, first.state, around=around)
     return Claim(text, first.state, formulas=first.formulas, changes=(column,), steps=tuple(steps))
-
-
-def among(hints: Sequence[Claim], frames: Sequence[BoundTable]) -> list[Claim]:
-    """The hints, and in place of those that ask another frame what they ask of each that may be meant."""
-    return [each for hint in hints for each in (hint.around(frames) if hint.around else [hint])]
 
 
 def found_in(text: str, found: Callable[[BoundTable, BoundTable], Sequence[Claim]]) -> Claim:

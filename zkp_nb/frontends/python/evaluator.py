@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 import operator
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from copy import deepcopy
 from functools import reduce
 from itertools import islice
 from typing import Any, Final, TypeAlias
@@ -253,7 +252,7 @@ class Evaluator:
 
     def _masked(self, node: ast.AST) -> str:
         """The end of the code, with `...` for each literal that is not a column name."""
-        node = deepcopy(node)
+        node = ast.parse(ast.unparse(node))
         for each in ast.walk(node):
             if isinstance(each, ast.Constant) and type(each.value) not in (bool, type(None)):
                 is_text = isinstance(each.value, str)

@@ -11,13 +11,9 @@ The reading is a guess about code. Whether a frame really came from another one 
 from __future__ import annotations
 
 import ast
-import re
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import lru_cache
 from typing import Any, Final, Literal
-
-from zkp_nb.project.committed_tables import VariableAt
 
 Moment = Literal["before", "after"]
 Ref = tuple[str, Moment]
@@ -90,62 +86,6 @@ def read_statements(
     """Each statement of a cell, and what it made each variable from: values from before it."""
     for statement in statements_of(code):
         yield statement, _Walk([statement], globals_of, ()).made()
-
-
-def written_about(variable: str, cells: Iterable[str], made: Collection[VariableAt]) -> list[str]:
-    """The code of cells that tells how a variable was made, and what that names. Statements that did nothing but make
-    others what they were by then are left out.
-    """
-    said = [
-        [
-            each
-            for each in _said(cell)
-            if not each.written
-            or not each.written <= {name for name, *until in made if [number, each.line] <= until}
-        ]
-        for number, cell in enumerate(cells, 1)
-    ]
-    needed, waiting = {variable.partition("[")[0]}, [each for cell in said for each in cell]
-    told: set[_Said] = set()
-    while more := [each for each in waiting if not needed.isdisjoint(each.written)]:
-        told.update(more)
-        needed.update(*(each.named for each in more))
-        waiting = [each for each in waiting if each not in told]
-    return ["\n".join(each.text for each in cell if each in told) for cell in said]
-
-
-@dataclass(frozen=True)
-class _Said:
-    """A statement: where it stands, the variables that it gives a value or edits, and all that it names."""
-
-    line: int
-    written: frozenset[str]
-    named: frozenset[str]
-    text: str
-
-
-@lru_cache(maxsize=4096)
-def _said(cell: str) -> tuple[_Said, ...]:
-    """What the statements of a cell say. Kept, as every cell that runs asks for all before it."""
-    return tuple(
-        _Said(
-            each.lineno,
-            frozenset({each.name} if isinstance(each, _DEFINITIONS) else written_by(each)),
-            frozenset(_named(each)),
-            ast.unparse(each),
-        )
-        for each in statements_of(cell)
-    )
-
-
-def _named(statement: ast.stmt) -> Iterator[str]:
-    """Every name in a statement, those of variables in the text of a query, `"age > @least"`, too."""
-    for node in ast.walk(statement):
-        match node:
-            case ast.Name(id=name):
-                yield name
-            case ast.Constant(value=str(text)) if "@" in text:
-                yield from re.findall(r"@(\w+)", text)
 
 
 def statements_of(code: str) -> list[ast.stmt]:

@@ -23,7 +23,7 @@ import numpy as np
 from zkp_nb.disclosure.written import Spread, Written
 from zkp_nb.notebook.code.lineage import statements_of, written_by
 from zkp_nb.notebook.code.module_constants import imported_literals
-from zkp_nb.notebook.code.spelling import UnclearError, date_of, duration_of, plain
+from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
 from zkp_nb.project.committed_tables import VariableAt
 
 RUN_TIME: Final = "  # from: "
@@ -465,7 +465,7 @@ class _Reader:
 def _calculated(node: ast.expr, pure: Mapping[str, list[object]]) -> list[object]:
     """The values that an expression of literals can have; none if it needs anything else."""
     found: Iterable[object] = ()
-    with suppress(UnclearError, ArithmeticError, TypeError, ValueError):
+    with suppress(ArithmeticError, TypeError, ValueError):
         match node:
             case ast.Constant(value=value):
                 found = [value]

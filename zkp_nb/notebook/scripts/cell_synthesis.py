@@ -13,7 +13,6 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from zkp_nb.notebook.code.literals import RUN_TIME
-from zkp_nb.notebook.code.replacing import copied
 
 _CONSTANT: Final = (bool, int, float, str, type(None))
 _HEADS: Final = (ast.If, ast.While, ast.Try, ast.Match, ast.AsyncFor, ast.AsyncWith)
@@ -62,7 +61,7 @@ def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values
             statement = ast.With(items, [ast.Pass()], lineno=0)
         case _ if isinstance(statement, _HEADS):
             return ""
-    written = _WrittenOut(names, results).visit(copied(statement))
+    written = _WrittenOut(names, results).visit(_copied(statement))
     match written:
         case ast.Expr(value=ast.Constant() | ast.Name()):
             return ""
@@ -75,7 +74,7 @@ def expression(node: ast.expr | None, names: Mapping[str, str], results: Results
     """An expression that was evaluated."""
     if node is None:
         return ast.Constant(None)
-    found: ast.expr = _WrittenOut(names, results).visit(copied(node))
+    found: ast.expr = _WrittenOut(names, results).visit(_copied(node))
     return found
 
 
@@ -136,3 +135,17 @@ class _WrittenOut(ast.NodeTransformer):
 
     def visit_GeneratorExp(self, node: ast.GeneratorExp) -> ast.expr:
         return self.visit_ListComp(node)
+
+
+def _copied(node: ast.AST) -> ast.AST:
+    """A copy of code, without what others have left on it: tracebacks of IPython hang the whole module of an error on
+    `Load()`, which all code shares.
+    """
+
+    def copy(value: Any) -> Any:
+        if isinstance(value, list):
+            return [copy(each) for each in value]
+        return _copied(value) if isinstance(value, ast.AST) else value
+
+    fields = {name: copy(value) for name, value in ast.iter_fields(node)}
+    return ast.copy_location(type(node)(**fields), node)

@@ -23,7 +23,6 @@ from typing import Any, Final
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import RUN_TIME
-from zkp_nb.notebook.code.looping import MAX_TURNS
 from zkp_nb.notebook.scripts.cell_synthesis import cell, expression, is_constant, place
 from zkp_nb.notebook.scripts.files import FUNCTIONS, FileCall, file_call, read_again
 from zkp_nb.notebook.scripts.runs import Run, own_names, shared_names
@@ -31,6 +30,9 @@ from zkp_nb.notebook.scripts.shell import ScriptShell
 from zkp_nb.notebook.scripts.source import Source, Sources, given, within
 from zkp_nb.notebook.versions import is_followed
 from zkp_nb.table.exports import is_of
+
+MAX_TURNS: Final = 64
+"""Of a loop or a function that is followed, those of loops within it counted."""
 
 _PAUSING: Final = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
 _COMPREHENSIONS: Final = ("<listcomp>", "<genexpr>")

@@ -6,15 +6,16 @@ that names the model. Once that was proven, whoever reads the ledger knows it, a
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
+from copy import deepcopy
 from dataclasses import replace
+from typing import Final
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.bound_table import BoundTable, source_of
-from zkp_nb.statements.claim import Claim
+from zkp_nb.statements.claim import Claim, one_by_one
 from zkp_nb.statements.claims.data_dependent import made_of, stated_of
-from zkp_nb.statements.claims.estimators import ModelUnclear
 from zkp_nb.statements.claims.model_steps import Method, steps_of
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.inference.columnsteps import digests, with_columns
@@ -22,9 +23,7 @@ from zkp_nb.statements.inference.paths import path
 from zkp_nb.statements.statement import Statement
 from zkp_nb.table import Table
 
-
-class NotPublished(StatementError):
-    """A proof would tell a model, and the user has not said that it may."""
+_TRIED: Final = 4
 
 
 def predicted(column: str, model: object, *, method: Method = "predict") -> Claim:
@@ -53,33 +52,16 @@ def predicted(column: str, model: object, *, method: Method = "predict") -> Clai
         return conjunction([*before, statement])
 
     text = f"predicted({column!r}, <{type(model).__name__}>, method={method!r})"
-    return Claim(text, state, changes=(column,), publishes=_text(model, method))
+    publishes = "\n".join(map(repr, steps_of("", model, method)))
+    return Claim(text, state, changes=(column,), publishes=publishes, model=(deepcopy(model), method))
 
 
-def read_from_code(column: str, model: object, method: Method, published: Container[str]) -> list[Claim]:
-    """The steps of a prediction that code makes.
-
-    Args:
-        published: what claims published before.
-
-    Raises:
-        NotPublished: the model is not among that. Everybody reads why something is only asserted: so nothing is said of
-            the model, not even whether it could be proven.
-    """
-    known = False
-    with suppress(ModelUnclear):
-        known = _text(model, method) in published
-    if not known:
-        words = "" if method == "predict" else f', method="{method}"'
-        raise NotPublished(
-            f"Column {column!r} is what a model predicts, and a proof would tell everybody the model.",
-            todo=f'If they may know it: df.zkp.prove(zkp.predicted("{column}", model{words})).',
-        )
-    return steps_of(column, model, method)
-
-
-def _text(model: object, method: Method) -> str:
-    return "\n".join(map(repr, steps_of("", model, method)))
+def predictions(claims: Sequence[Claim], subject: BoundTable) -> list[Claim]:
+    """Hints that a new column of a table holds what the model of a recent claim predicts."""
+    known = [each.model for each in claims if each.model][-_TRIED:]
+    old = {name for each in subject.parents for name in each.table.names}
+    columns = [name for name in subject.table.names if name not in old][-_TRIED:]
+    return [one_by_one(column, steps_of(column, *each)) for column in columns for each in known]
 
 
 def _without_column(subject: BoundTable, column: str) -> tuple[*tuple[Statement, ...], BoundTable]:

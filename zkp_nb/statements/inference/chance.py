@@ -11,7 +11,6 @@ import re
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 from math import log2
 from typing import Final
 
@@ -23,13 +22,11 @@ from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.clip_replace_cast import Cast, Rewriting
 from zkp_nb.statements.columns.derive import Derive
 from zkp_nb.statements.columns.one_hot import OneHot
-from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.expressions.formula import Reference
 from zkp_nb.statements.groups.aggregates import Aggregate
 from zkp_nb.statements.groups.pivoting import Pivot
 from zkp_nb.statements.groups.tables import GroupTable
 from zkp_nb.statements.groups.unstacking import Unstack
-from zkp_nb.statements.inference.direct import tried
 from zkp_nb.statements.inference.paths import NO_STATEMENT, TOTALS_OF_ALL, path, why_none
 from zkp_nb.statements.joins.left import Join
 from zkp_nb.statements.joins.semi import SemiJoin
@@ -63,8 +60,7 @@ def origin(
     *,
     made_from: bool = False,
 ) -> tuple[Sequence[Statement], str]:
-    """The statements of `path`, but none that may hold by chance; where there are none, why. The last one says besides
-    in which order the frame is, where the code sorts it.
+    """The statements of `path`, but none that may hold by chance; where there are none, why.
 
     Args:
         chosen: ids of the parents that rows and columns are known to be chosen from; None where nobody knows the code
@@ -80,8 +76,6 @@ def origin(
         last, inputs = _deciding(found), {name for each in found for name in each.inputs}
         parents = [each for each in subject.parents if each.dataset_id in inputs]
         if any(isinstance(each, (GroupTable, Pivot, Unstack)) for each in found):
-            if any(hint.only or hint.beside for hint in hints):
-                return ""  # what follows is chosen from the totals that the code names
             telling = _are_telling_totals(found, parents[0], subject, named=made_from)
             return "" if telling else _totals_of(parents, subject)
         if isinstance(last, (Together, SideBySide, Join, Melt, OneHot)):
@@ -118,12 +112,6 @@ def origin(
         found = path(replace(subject, parents=others), hints) if others else ()
         if found and doubt(found):
             found = ()
-    if found:
-        in_order = [
-            stated for hint in hints if hint.order and (stated := tried(partial(hint.state, subject)))
-        ]
-        *before, last = found
-        found = (*before, conjunction([last, *in_order]))
     return found, why
 
 

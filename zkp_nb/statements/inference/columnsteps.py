@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
+from typing import Final
 
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
@@ -13,26 +14,30 @@ from zkp_nb.statements.columns.clip_replace_cast import state_cast
 from zkp_nb.statements.columns.flags import FLAGS
 from zkp_nb.statements.inference.direct import infer, tried
 from zkp_nb.statements.inference.readtexts import PARSED
-from zkp_nb.statements.inference.remaking import FINER
 from zkp_nb.statements.statement import Statement
 from zkp_nb.table import Table
+
+FINER: Final = (12, 6)
+"""Digits that means and quotients in between are rounded to, where those of the result do not suffice."""
+
+_KEPT: Final = {
+    "inner": (False, False),
+    "left": (True, False),
+    "right": (False, True),
+    "outer": (True, True),
+    "full": (True, True),
+}
+"""Of which tables a join keeps rows without a match."""
 
 State = Callable[[BoundTable, BoundTable], Statement | None]
 
 
 @dataclass(frozen=True)
 class Step:
-    """The table after it, and what states it about the table before and the table after.
-
-    Attributes:
-        beside: the steps from a parent to a table with which the one before is joined; that is made for this step.
-        joins: what states it once that table is committed.
-    """
+    """The table after it, and what states it about the table before and the table after."""
 
     after: Table
     state: State
-    beside: tuple[BoundTable, Sequence[Step]] | None = None
-    joins: Callable[[BoundTable], State] = field(default=lambda other: lambda before, after: None)
 
 
 def by_columns(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:

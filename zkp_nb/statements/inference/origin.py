@@ -12,7 +12,7 @@ from functools import cache, partial
 from itertools import combinations, islice
 
 from zkp_nb.statements.bound_table import BoundTable
-from zkp_nb.statements.claim import Claim, JoinKeys
+from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.clip_replace_cast import state_cast
 from zkp_nb.statements.columns.derive import Derive
 from zkp_nb.statements.columns.flags import FLAGS
@@ -54,14 +54,14 @@ def strongest(subject: BoundTable, hints: Sequence[Claim] = ()) -> Statement | N
             return best
     best = _best([best, *(_hinted(subject, hint) for hint in hints)])
     # Rows that the code chose may happen to be one of each key, with the least values of its group.
-    chosen = any(hint.orders or hint.predicate is not None for hint in hints)
+    chosen = any(hint.predicate is not None for hint in hints)
     chosen = chosen or (best is not None and best.strength < RowsOf.strength)
     for parent in subject.parents:
         # What the data happen to allow, such as rows without nulls, is not looked for beside a filter that code says.
         if best is None or best.strength > Filter.strength:
-            best = _best([best, _changed(parent, subject, hints, totals=not chosen)])
+            best = _best([best, _changed(parent, subject, totals=not chosen)])
     if best is None or best.strength > LeftJoin.strength:
-        best = _best([best, *_joined(subject, best, hints)])
+        best = _best([best, *_joined(subject, best)])
     if best is None or best.strength > SideBySide.strength:
         best = _best([best, side_by_side(subject)])
     if best is None or best.strength > Concat.strength:
@@ -83,9 +83,7 @@ def _hinted(subject: BoundTable, hint: Claim) -> Statement | None:
     return None
 
 
-def _changed(
-    parent: BoundTable, child: BoundTable, hints: Sequence[Claim], *, totals: bool
-) -> Statement | None:
+def _changed(parent: BoundTable, child: BoundTable, *, totals: bool) -> Statement | None:
     """A change of one parent that needs no constant.
 
     Args:
@@ -103,7 +101,7 @@ def _changed(
         return tried(partial(FLAGS.state, alone))
     changed = tried(lambda: state_drop_duplicates(parent, child, ())) if ours == theirs else None
     changed = changed or _without_nulls(parent, child)
-    if changed or not totals or any(hint.only for hint in hints):
+    if changed or not totals:
         return changed
     return tried(lambda: state_totals(parent, child))
 
@@ -127,59 +125,54 @@ def _nulls(subject: BoundTable, name: str) -> bool:
     return null is not None and bool(null.any())
 
 
-def _joined(child: BoundTable, best: Statement | None, hints: Sequence[Claim]) -> Iterator[Statement | None]:
-    """Joins of two parents, on the columns that hints name or that both have."""
+def _joined(child: BoundTable, best: Statement | None) -> Iterator[Statement | None]:
+    """Joins of two parents, on the columns that both have."""
     if child.commit is None:
         return
     selected = best.inputs if best is not None and best.kind == "rows-of" else ()
-    named = [hint.keys for hint in hints if hint.keys is not None]
-    said = list(dict.fromkeys(way for keys in named for way in (keys, JoinKeys(keys.right, keys.left))))
-    for left, right, (on, other_on) in islice(_pairs(child, selected, said), MAX_JOINED):
+    for left, right, on in islice(_pairs(child, selected), MAX_JOINED):
         if set(child.table.names) <= set(left.table.names):
             # A selection by another table's keys says more than that it is one.
             without = _without(left, right, child)
             yield without
             for anti in (False, True) if without is None else ():
-                yield tried(partial(state_semi_join, left, right, child, on, other_on, anti))
+                yield tried(partial(state_semi_join, left, right, child, on, on, anti))
         else:
             found = [
-                tried(partial(state_join, cls, left, right, child, on, other_on))
+                tried(partial(state_join, cls, left, right, child, on, on))
                 for cls in (LeftJoin, InnerJoin)
                 if child.table.n_rows <= left.table.n_rows
             ]
             if not any(found) and child.table.n_rows <= left.table.n_rows + right.table.n_rows:
                 found += [
-                    tried(partial(state_keeping_join, keeping, left, right, child, on, other_on))
+                    tried(partial(state_keeping_join, keeping, left, right, child, on, on))
                     for keeping in (RightJoin, OuterJoin)
                 ]
             yield from found
-            many = not any(found) and repeats(left, on) and repeats(right, other_on)
+            many = not any(found) and repeats(left, on) and repeats(right, on)
             for keeps_left in (False, True) if many else ():
-                yield tried(partial(state_many_join, left, right, child, on, other_on, keeps_left=keeps_left))
+                yield tried(partial(state_many_join, left, right, child, on, on, keeps_left=keeps_left))
 
 
 def _pairs(
-    child: BoundTable, selected: Sequence[str], said: Sequence[JoinKeys]
-) -> Iterator[tuple[BoundTable, BoundTable, JoinKeys]]:
-    """Parents that may have been joined, by their names and rows alone, and the keys of both.
+    child: BoundTable, selected: Sequence[str]
+) -> Iterator[tuple[BoundTable, BoundTable, tuple[str, ...]]]:
+    """Parents that may have been joined, by their names and rows alone, and their keys.
 
     Args:
         selected: datasets that the child is known to be rows of; only those are joined for their rows.
-        said: keys that code names, for either table as the left one.
     """
     names = child.table.names
 
     @cache  # of hundreds of parents, most have the columns of others
-    def keys(ours: tuple[str, ...], theirs: tuple[str, ...]) -> Sequence[JoinKeys]:
+    def keys(ours: tuple[str, ...], theirs: tuple[str, ...]) -> Sequence[tuple[str, ...]]:
         taken = taken_from(names, ours, theirs)
         if len(taken) < len(names):
             return ()
         selection = {*names} <= {*ours}
         missing = set() if selection else {*ours} - {column for column, _ in taken.values()}
-        # Of two key columns the output may have one, under either name.
-        found = [each for each in said if missing <= {*each.left} <= {*ours} and {*each.right} <= {*theirs}]
         on = tuple(name for name in ours if name in theirs and name in names)
-        return [*found, JoinKeys(on, on)] if on and not missing and JoinKeys(on, on) not in said else found
+        return [on] if on and not missing else []
 
     for left in child.parents:
         chosen = left.dataset_id in selected and child.table.n_rows <= left.table.n_rows

@@ -12,13 +12,13 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import chain, islice, product
-from typing import Any, Final
+from typing import Final
 
 import numpy as np
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse, TableError
 from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
-from zkp_nb.statements.claim import Claim, JoinSubplan, among
+from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.columns.scaling import scaled_column, state_scaled
 from zkp_nb.statements.expressions.formula import Predicate, columns_of
 from zkp_nb.statements.expressions.resolved import holds, literals, resolve
@@ -26,7 +26,6 @@ from zkp_nb.statements.groups.pivoting import Pivot
 from zkp_nb.statements.groups.tables import GroupTable
 from zkp_nb.statements.groups.unstacking import Unstack
 from zkp_nb.statements.inference.columnsteps import (
-    State,
     Step,
     all_hold,
     by_columns,
@@ -39,11 +38,10 @@ from zkp_nb.statements.inference.columnsteps import (
 )
 from zkp_nb.statements.inference.direct import infer, spellings, tried
 from zkp_nb.statements.inference.origin import side_by_side, strongest
-from zkp_nb.statements.inference.remaking import complete
 from zkp_nb.statements.inference.totals import Total, grouped_by, state_totals
 from zkp_nb.statements.programs.compare import hash_rows
-from zkp_nb.statements.rows.duplicates import DropDuplicates
 from zkp_nb.statements.rows.filters import state_filter
+from zkp_nb.statements.rows.nulls import state_drop_nulls
 from zkp_nb.statements.rows.subsets import RowsOf, state_rows_of
 from zkp_nb.statements.statement import Statement
 from zkp_nb.table import Column, ColumnType, Table
@@ -69,16 +67,11 @@ def path(subject: BoundTable, hints: Sequence[Claim] = ()) -> tuple[Statement, .
     Empty where the catalogue holds nothing.
     """
     read = [_beside] if hints else []  # without code any tables may have as many rows
-    hints = [hint for hint in among(hints, subject.parents) if not hint.order]
     statement = strongest(subject, hints)
     ways: list[_Way] = []
     if statement is None:
         ways = [by_columns, _selected, _joined, _in_order, _rearranged, _totalled, *read]
-        if any(hint.orders for hint in hints):
-            ways.sort(key=lambda way: way is not _in_order)  # the others say nothing of the order
-    elif statement.strength >= RowsOf.strength or (
-        isinstance(statement, DropDuplicates) and any(hint.only for hint in hints)
-    ):
+    elif statement.strength >= RowsOf.strength:
         # The greatest values of groups may happen to be rows, and code may say which.
         ways = [_totalled, _in_order, *read]
     if subject.commit is not None:
@@ -96,15 +89,13 @@ def path(subject: BoundTable, hints: Sequence[Claim] = ()) -> tuple[Statement, .
 
 def why_none(subject: BoundTable, hints: Sequence[Claim] = ()) -> str:
     """Why nothing is proven of where a table came from, and what would help: what the first hint that fits no table
-    complains of, or floats that have no exact result.
+    complains of.
     """
-    if said := " ".join(dict.fromkeys(hint.why for hint in hints if hint.why)):
-        return said
     known = {digest for parent in subject.parents for digest in parent.table.column_digests}
     new = {name for name, digest in digests(subject.table).items() if digest not in known}
     alike = [each for each in subject.parents if each.table.n_rows == subject.table.n_rows]
     commit = partial(uncommitted, like=subject)
-    for hint in among(hints, subject.parents) if alike else ():
+    for hint in hints if alike else ():
         if hint.changes and new.issuperset(hint.changes) and not hint.steps:
             parent = max(alike, key=lambda each: subject.likeness[each.dataset_id])
             # What the hint does not speak of is no fault of it.
@@ -122,9 +113,6 @@ def why_none(subject: BoundTable, hints: Sequence[Claim] = ()) -> str:
     why = NO_STATEMENT
     if subject.table.n_rows == 1 and any(each.table.n_rows > 1 for each in subject.parents):
         return why + TOTALS_OF_ALL
-    floats = [each.name for each in subject.table.columns if each.name in new and each.type.kind == "float64"]
-    if floats:
-        why += f" Floats with no last digit, as in {floats[0]!r}, are no exact result; rounded, they may be."
     return why
 
 
@@ -138,44 +126,21 @@ def _with_a_null_group(parent: BoundTable, child: BoundTable) -> Sequence[str]:
 
 def _committed(parent: BoundTable, child: BoundTable, steps: Sequence[Step]) -> tuple[Statement, ...]:
     """The steps between tables that are committed; nothing where one does not hold after all."""
-    statements: list[Statement] = []
-    return tuple(statements) if _follow(parent, child, steps, statements, child) else ()
-
-
-def _follow(
-    parent: BoundTable,
-    child: BoundTable,
-    steps: Sequence[Step],
-    statements: list[Statement],
-    last: BoundTable | None,
-) -> BoundTable | None:
-    """The last table of some steps, each committed after the one before and stated; None where one does not hold.
-
-    Args:
-        child: the frame, which names the tables.
-        last: the table to which the steps lead, where it is committed.
-    """
     assert child.commit is not None
+    statements: list[Statement] = []
     before = parent
     for number, step in enumerate(steps, 1):
-        state = step.state
-        if step.beside is not None:
-            other = _follow(step.beside[0], child, step.beside[1], statements, None)
-            if other is None:
-                return None
-            state = step.joins(other)
-        known = last if number == len(steps) else None
-        after = known
-        if after is None:
+        after = child
+        if number < len(steps):
             same = step.after.digest == before.table.digest  # a fact about it
             after = before if same else child.commit(step.after, f"{child.name}, step {len(statements) + 1}")
-        statement = state(before, replace(after, commit=child.commit))
+        statement = step.state(before, replace(after, commit=child.commit))
         if statement is None:
-            return None
+            return ()
         # What is said of the table after it besides has an entry of its own.
         statements += statement.parts
         before = after
-    return before
+    return tuple(statements)
 
 
 def _selected(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
@@ -279,11 +244,8 @@ def _in_order(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> 
     says how only where nothing else holds.
     """
     weak = []
-    hints = [hint for hint in hints if not hint.again]
-    # Where rows are as many, and none joined, columns were looked at already: what remains is another order of all.
-    changing = [hint for hint in hints if not hint.orders]
-    as_many = child.table.n_rows == parent.table.n_rows and not any(hint.keys for hint in hints)
-    shortest = max(1, len(changing)) if as_many else 1
+    # Where rows are as many, columns were looked at already: what remains is another order of all.
+    shortest = max(1, len(hints)) if child.table.n_rows == parent.table.n_rows else 1
     for size in range(len(hints), shortest - 1, -1):
         first, *others = reversed(hints[:size])
         started = _remade(parent.table, child, first)
@@ -299,7 +261,7 @@ def _in_order(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> 
 
 
 def _further(steps: list[Step], child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
-    """Some steps and those of hints after them; once for each table that a join may have been with."""
+    """Some steps and those of hints after them, in each precision."""
     if not hints:
         yield steps
         return
@@ -323,8 +285,7 @@ def _ended(
         # What the code says was tried on the other parents before; those may have been joined.
         alone = strongest(replace(after, parents=(before,)), hints)
         others = [each for each in child.parents if each.dataset_id != before.dataset_id]
-        only = [hint for hint in hints if hint.only]
-        return alone if alone or not others else strongest(replace(after, parents=(before, *others)), only)
+        return alone if alone or not others else strongest(replace(after, parents=(before, *others)))
 
     found = rest(before, child)
     if found is None:
@@ -338,10 +299,6 @@ def _chosen(before: BoundTable, after: BoundTable) -> Statement | None:
 
 def _remade(table: Table, child: BoundTable, hint: Claim) -> list[list[Step]]:
     """The steps of a hint from a table on; nothing where it changes nothing, or nobody can say what it does."""
-    if hint.remakes is not None:
-        remade = [*hint.remakes(trial(table, child), child)]
-        found = [[Step(after, _where_true(state))] for after, state in remade]
-        return found if hint.beside is None else [*_joined_beside(table, child, hint.beside), *found]
     for predicate in spellings(hint.predicate):
         step = _rows(table, child, predicate)
         if step is not None:
@@ -363,30 +320,6 @@ def _made_alone(table: Table, child: BoundTable, hint: Claim, digits: int) -> li
     return steps
 
 
-def _begun(table: Table, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
-    """The steps of hints from a table on, of which the first may change nothing."""
-    for at, first in enumerate(hints, 1):
-        if started := _remade(table, child, first):
-            yield from chain.from_iterable(_further(start, child, hints[at:]) for start in started)
-            return
-
-
-def _joined_beside(table: Table, child: BoundTable, beside: JoinSubplan) -> Iterator[list[Step]]:
-    """The join with a table that is made of a parent, whichever that is."""
-    for parent in child.parents:
-        for steps in _begun(parent.table, child, [*reversed(beside.changes)]):
-            other = trial(steps[-1].after, child)
-            try:
-                after, state = beside.joined(trial(table, child), other)
-            except (StatementError, TableError):
-                continue
-
-            def joins(other: BoundTable, state: Any = state) -> State:
-                return _where_true(partial(state, other))
-
-            yield [Step(after, joins(other), (parent, steps), joins)]
-
-
 def _totalled(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Iterator[list[Step]]:
     """Groups with their shares; or nulls dropped, which a group-by passes over, and then totals of any kind."""
     if child.table.n_rows >= parent.table.n_rows:
@@ -395,9 +328,7 @@ def _totalled(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> 
     def totals(before: BoundTable, after: BoundTable) -> Statement | None:
         said = (stated_by(hint)(before, after) for hint in hints)
         found = next((each for each in said if isinstance(each, (GroupTable, Pivot, Unstack))), None)
-        if found or any(hint.only for hint in hints):
-            return found
-        return tried(lambda: state_totals(before, after))
+        return found or tried(lambda: state_totals(before, after))
 
     yield from _shared(parent, child)
     for by in grouped_by(parent, child):
@@ -413,8 +344,15 @@ def _totalled(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> 
 
 def _without_nulls(parent: BoundTable, names: Sequence[str]) -> Step | None:
     """The rows without nulls in these columns, where there are some of either kind."""
-    made = next(iter(complete(parent, parent, names)), None) if names else None
-    return None if made is None else Step(made[0], _where_true(made[1]))
+    columns = (each for each in parent.table.columns if each.name in names)
+    nulls = {each.name: each.null for each in columns if each.null is not None and each.null.any()}
+    if not nulls or (missing := np.logical_or.reduce([*nulls.values()])).all():
+        return None
+    rows = parent.table.take(~missing)
+    complete = Table(
+        rows.n_rows, tuple(each.never_null() if each.name in nulls else each for each in rows.columns)
+    )
+    return Step(complete, lambda before, after: tried(partial(state_drop_nulls, before, after, [*nulls])))
 
 
 def _shared(parent: BoundTable, child: BoundTable) -> Iterator[list[Step]]:
@@ -437,10 +375,6 @@ def _shared(parent: BoundTable, child: BoundTable) -> Iterator[list[Step]]:
     start = trial(between, child)
     if last.state(start, child) is not None and first.state(parent, start) is not None:
         yield [first, last]
-
-
-def _where_true(state: Callable[[BoundTable, BoundTable], Statement]) -> State:
-    return lambda before, after: tried(partial(state, before, after))
 
 
 def _rows(table: Table, child: BoundTable, predicate: Predicate) -> Step | None:

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
-from functools import partial
 from typing import Final
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim, found_in, of_a_parent
-from zkp_nb.statements.columns.parsing import Asked, Parsed, became_values, made, state_parsed
-from zkp_nb.table import ColumnType
+from zkp_nb.statements.columns.parsing import Asked, Parsed, became_values, state_parsed
 
 
 def _found(parent: BoundTable, child: BoundTable) -> Sequence[Claim]:
@@ -30,11 +27,6 @@ def _claim(*columns: Parsed) -> Claim:
     names = tuple(each.into for each in columns)
     state = of_a_parent(lambda parent, child: state_parsed(parent, child, columns))
     return Claim(f"parsed{names}", state, changes=names)
-
-
-def read_by(column: Parsed, type_: ColumnType) -> Claim:
-    """A column that is read by a rule that is known, as a type that others build on."""
-    return replace(_claim(column), makes=partial(made, column=column, type_=type_))
 
 
 PARSED: Final = found_in("parsed()", _found)
