@@ -1,0 +1,211 @@
+"""Stands for the module `numpy`. On constants each function is the real one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial, reduce
+from typing import Any, Final
+
+import numpy as np
+
+from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array, matrix_of
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cellwise import chosen
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.construction import data_frame
+from zkp_nb.frontends.pandas.merging import concat, table_of
+from zkp_nb.frontends.pandas.scalars import Row, Scalar
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.pandas.values import elementwise
+from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.plan.expressions import Unsupported
+
+
+def has_stand_in(value: Any) -> bool:
+    """Whether an argument is or holds one."""
+    return any(map(has_stand_in, value)) if isinstance(value, list | tuple) else isinstance(value, Symbolic)
+
+
+def or_real(real: Any, function: Callable[..., Any]) -> Callable[..., Any]:
+    """The function for stand-ins, and the real one for constants."""
+
+    def called(*args: Any, **options: Any) -> Any:
+        return (function if has_stand_in([*args, *options.values()]) else real)(*args, **options)
+
+    called.__name__ = real.__name__
+    return called
+
+
+def _array(value: Any, dtype: Any = None) -> Any:
+    if isinstance(value, list | tuple):
+        if any(isinstance(each, Table) for each in value):
+            raise Unsupported("An array whose rows are columns is not supported.")
+        value = Row(range(len(value)), map(constant, value))
+    found = as_array(value)
+    return found if dtype is None else found.astype(dtype)
+
+
+def _where(condition: Any, *values: Any) -> Any:
+    if values:
+        return as_array(elementwise(chosen, *(as_array(each) for each in (condition, *values))))
+    table = table_of(condition)
+    return (as_array(table.but(cols=[table.places()]).kept(table.col)),)
+
+
+def _select(condlist: Any, choicelist: Any, default: Any = 0) -> Any:
+    def cell(last: Col, *cols: Col) -> Col:
+        return c.case(list(zip(map(c.truth, cols[: len(condlist)]), cols[len(condlist) :], strict=True)), last)
+
+    return as_array(elementwise(cell, *map(as_array, (default, *condlist, *choicelist))))
+
+
+def _reduction(name: str, value: Any, axis: Any = None, *, skipna: bool = False, **options: Any) -> Any:
+    """numpy calls the method of a series or frame, which skips nulls, but with its own `ddof`."""
+    value = _array(value) if isinstance(value, list | tuple) or name == "median" else value
+    options = {"ddof": 0, **options} if name in ("std", "var") else options
+    if skipna:
+        options["skipna"] = True
+    return value if isinstance(value, Scalar) else getattr(value, name)(axis=axis, **options)
+
+
+def _quantile(scale: int, value: Any, q: Any, axis: Any = None) -> Any:
+    fractions = round(q / scale, 12) if np.isscalar(q) else [round(each / scale, 12) for each in q]  # type: ignore[operator]
+    return as_array(value.quantile(fractions))
+
+
+def _average(value: Any, axis: Any = None, weights: Any = None) -> Any:
+    return _reduction("mean", value, axis) if weights is None else (value * weights).sum() / weights.sum()
+
+
+def _digitize(x: Any, bins: Any, right: bool = False) -> Any:
+    def cell(col: Col) -> Col:
+        tests = [a.compare("<=" if right else "<", col, constant(each)) for each in bins]
+        return c.case([(test, constant(at)) for at, test in enumerate(tests)], constant(len(tests)))
+
+    return as_array(x.each(cell))
+
+
+def _is_close(x: Col, y: Col, rtol: float = 1e-5, atol: float = 1e-8) -> Col:
+    size = a.UNARY["abs"]
+    return a.compare("<=", size(a.subtract(x, y)), a.add(constant(atol), a.multiply(constant(rtol), size(y))))
+
+
+def _column_stack(parts: Any) -> Any:
+    base = matrix_of(next(each for each in parts if isinstance(each, Table)))
+    cols = [col for it in parts for col in (base.brought(it).cols if isinstance(it, Table) else [base.column_from(it)])]
+    return as_array(base.but(cols=cols), Matrix)
+
+
+def _concatenate(parts: Any, axis: int = 0) -> Any:
+    if axis:
+        return _column_stack(parts)
+    found = concat([data_frame(as_array(each)) for each in parts], ignore_index=True)
+    return as_array(found, Array if parts[0].ndim == 1 else Matrix)
+
+
+def _unique(value: Any, return_counts: bool = False) -> Any:
+    if not return_counts:
+        return as_array(value.unique().sort_values())
+    counts = value.value_counts(dropna=False).sort_index()
+    return as_array(counts.index), as_array(counts)
+
+
+def _arange(*bounds: Any) -> Any:
+    return np.arange(*(each.__index__() if isinstance(each, Scalar) else each for each in bounds))
+
+
+def _filled(value: int, shape: Any, dtype: Any = float) -> Any:
+    sizes = [each.__index__() for each in (shape if isinstance(shape, tuple) else [shape])]
+    return np.full(sizes, value, dtype)
+
+
+def _method(name: str) -> Callable[..., Any]:
+    return lambda value, *args, **options: getattr(value, name)(*args, **options)
+
+
+_BINARY: Final[dict[str, Callable[..., Col]]] = {
+    **{
+        name: a.BINARY[operator]
+        for operator, names in {
+            "add": "add", "sub": "subtract", "mul": "multiply", "truediv": "divide true_divide",
+            "floordiv": "floor_divide", "mod": "mod remainder", "pow": "power float_power", "eq": "equal",
+            "ne": "not_equal", "lt": "less", "le": "less_equal", "gt": "greater", "ge": "greater_equal",
+        }.items()
+        for name in names.split()
+    },
+    **{f"logical_{name}": partial(a.logical, name) for name in ("and", "or", "xor")},
+    "minimum": partial(a.extreme, "least"),
+    "maximum": partial(a.extreme, "greatest"),
+    "fmin": partial(a.extreme, "least", skip=True),
+    "fmax": partial(a.extreme, "greatest", skip=True),
+    "hypot": lambda x, y: a.real("sqrt", a.add(*map(a.UNARY["square"], (x, y)))),
+    "isclose": _is_close,
+}  # fmt: skip
+_SYNONYMS: Final = {"absolute": "abs", "fabs": "abs", "fix": "trunc", "deg2rad": "radians", "rad2deg": "degrees"}
+_UNPROVEN: Final = "sin cos tan arcsin arccos arctan arctan2 sinh cosh tanh arcsinh cbrt"
+_REDUCTIONS: Final = ("sum", "mean", "median", "min", "max", "std", "var", "prod")
+
+
+def _unproven(name: str, *operands: Any) -> Any:
+    return elementwise(lambda *_: c.opaque(f"`{name}` is not supported.", "float"), *operands)
+
+
+_FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
+    **{name: partial(elementwise, function) for name, function in (a.UNARY | _BINARY).items()},
+    **{name: partial(elementwise, a.UNARY[other]) for name, other in _SYNONYMS.items()},
+    **{name: partial(_unproven, name) for name in _UNPROVEN.split()},
+    **{name: partial(_reduction, name) for name in (*_REDUCTIONS, "any", "all")},
+    **{f"nan{name}": partial(_reduction, name, skipna=True) for name in _REDUCTIONS},
+    **{name: _method(name) for name in ("round", "clip", "cumsum", "argmax", "argmin", "dot", "squeeze", "copy")},
+    **dict.fromkeys(("array", "asarray"), _array),
+    **dict.fromkeys(("quantile", "nanquantile"), partial(_quantile, 1)),
+    **dict.fromkeys(("percentile", "nanpercentile"), partial(_quantile, 100)),
+    "amin": partial(_reduction, "min"),
+    "amax": partial(_reduction, "max"),
+    "around": _method("round"),
+    "where": _where,
+    "select": _select,
+    "average": _average,
+    "digitize": _digitize,
+    "unique": _unique,
+    "column_stack": _column_stack,
+    "concatenate": _concatenate,
+    "vstack": _concatenate,
+    "hstack": lambda parts: _concatenate(parts, parts[0].ndim - 1),
+    "arange": _arange,
+    "zeros": partial(_filled, 0),
+    "ones": partial(_filled, 1),
+    "size": lambda value: value.size,
+    "ptp": lambda value: value.max() - value.min(),
+    "count_nonzero": lambda value, axis=None: _reduction("sum", value != 0, axis),
+    "isin": lambda value, values: as_array(value.isin(values)),
+    "sort": lambda value: as_array(value.sort_values()),
+    "diff": lambda value: as_array(value.diff())[1:],
+    "ravel": lambda value: as_array(value).ravel(),
+    "reshape": lambda value, shape: as_array(value).reshape(shape),
+    "nan_to_num": lambda value, nan=0: as_array(value.fillna(nan)),
+    "zeros_like": lambda value: as_array(value.each(lambda _: constant(0))),
+    "ones_like": lambda value: as_array(value.each(lambda _: constant(1))),
+}
+_CONSTANTS: Final = """nan inf pi e newaxis linspace number integer floating object_ str_ bool_ datetime64 timedelta64
+int8 int16 int32 int64 uint8 uint16 uint32 uint64 float16 float32 float64"""
+
+_NAMES: Final[dict[str, Any]] = {
+    **{name: or_real(getattr(np, name), function) for name, function in _FUNCTIONS.items()},
+    **{name: getattr(np, name) for name in _CONSTANTS.split()},
+    **dict.fromkeys(("NaN", "NAN"), np.nan),
+    "vectorize": lambda function, **_: lambda *args: as_array(
+        data_frame(dict(enumerate(args))).apply(lambda row: function(*row), axis=1)
+    ),
+}
+for _name in ("logical_and", "logical_or", "minimum", "maximum", "add"):
+    _NAMES[_name].reduce = partial(reduce, _NAMES[_name])
+__all__ = sorted(_NAMES)
+
+
+def __getattr__(name: str) -> Any:
+    """Names such as `sum` are not globals, since they would hide the built-in functions here."""
+    if name not in _NAMES:
+        raise AttributeError(name)
+    return _NAMES[name]

@@ -1,0 +1,106 @@
+"""Stand-ins for arrays of one and two dimensions. They are series and frames that align by position."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import reduce
+from typing import Any, ClassVar
+
+from zkp_nb.frontends.pandas import arithmetic
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Row
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.pandas.values import labels_index, method
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.plan.expressions import Unsupported
+
+
+class _Positional(Table):
+    by_position = True
+
+    def __getitem__(self, key: Any) -> Any:
+        if isinstance(self, Array) and isinstance(key, tuple) and key[1:] == (None,):
+            return matrix_of(self.iloc[key[0]])
+        return as_array(self.iloc[key])
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        self.iloc[key] = value
+
+    def reshape(self, *shape: Any) -> Any:
+        shape = shape[0] if isinstance(shape[0], tuple | list) else shape
+        if len(shape) == 2 and isinstance(shape[1], int) and shape[1] == len(self.cols):
+            return matrix_of(self)
+        if len(shape) == 1:
+            return self.ravel()
+        raise Unsupported("This change of shape is not supported.")
+
+    def ravel(self) -> Any:
+        return as_array(self if len(self.cols) == 1 else self.as_type(DataFrame).stack(future_stack=True), Array)
+
+    flatten = ravel
+
+    def toarray(self) -> Any:
+        return self
+
+    todense = toarray
+
+
+class Array(_Positional, Series):
+    """One dimension. It also stands for a list of the values of a column."""
+
+    dimensions: ClassVar[float] = 0.9
+
+
+class Matrix(_Positional, DataFrame):
+    """Two dimensions."""
+
+    dimensions: ClassVar[float] = 1.9
+
+
+def array_of(rows: Rows, col: Col) -> Array:
+    """A column as an array."""
+    return Array(rows, None, None, col)
+
+
+def matrix(rows: Rows, cols: Iterable[Col]) -> Matrix:
+    """Columns as an array."""
+    listed = list(cols)
+    return Matrix(rows, None, range(len(listed)), listed)
+
+
+def matrix_of(value: Any) -> Matrix:
+    """A frame, a series or an array with two dimensions."""
+    if not isinstance(value, Table):
+        raise Unsupported(getattr(value, "reason", "The values are in no committed table."))
+    found: Matrix = as_array(value, Matrix)
+    return found
+
+
+def as_array(value: Any, cls: type | None = None) -> Any:
+    """The values of a stand-in without their labels."""
+    if not isinstance(value, Table):
+        return value.values if isinstance(value, Row) else value
+    cls = cls or (Matrix if isinstance(value, DataFrame) else Array)
+    return value.as_type(cls, columns=labels_index(range(len(value.cols)) if cls is Matrix else [None]))
+
+
+@method(Table, names="to_numpy tolist to_list")
+def to_numpy(self: Table, dtype: Any = None) -> Any:
+    return as_array(self if dtype is None else self.astype(dtype))
+
+
+@method(Table, names="dot __matmul__")
+def dot(self: Table, other: Any) -> Any:
+    if isinstance(self, Series):
+        return (self * other).sum()  # type: ignore[operator]
+    if isinstance(other, DataFrame) or getattr(other, "ndim", 1) != 1:
+        raise Unsupported("The product of two matrices is not supported.")
+    total = reduce(arithmetic.add, map(arithmetic.multiply, map(c.number, self.cols), self.spread(other)))
+    return self.as_type(Array if self.by_position else Series, columns=labels_index([None]), cols=[total])
+
+
+for _name in ("values", "array"):
+    setattr(Table, _name, property(as_array))

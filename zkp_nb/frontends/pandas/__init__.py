@@ -1,0 +1,8 @@
+"""Stand-ins for pandas, which turn the operations on frames into plans.
+
+The classes are in `frame`, `series` and `scalars`. Each module that is imported here adds its methods to them.
+"""
+
+from zkp_nb.frontends.pandas import groupby, ordering, querying, reshaping
+
+__all__ = ["groupby", "ordering", "querying", "reshaping"]

@@ -1,0 +1,161 @@
+"""The accessors `str`, `dt` and `cat` of a Series."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import reduce
+from typing import Any
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic, conversions, strings, times
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Parts
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.values import labels_index
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+from zkp_nb.plan.expressions import Unsupported
+
+
+class _Accessor(Symbolic):
+    def __init__(self, series: Series) -> None:
+        self._series = series
+
+    def _frame(self, columns: Mapping[Any, Col]) -> Any:
+        return self._series.as_type(DataFrame, columns=labels_index(columns), cols=list(columns.values()))
+
+
+class Strings(_Accessor):
+    """`str`."""
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_") or name in ("extractall", "findall"):
+            return super().__getattr__(name)
+        return lambda *args, **options: self._series.each(lambda col: strings.applied(name, col, *args, **options))
+
+    def __getitem__(self, key: Any) -> Any:
+        return self.slice(key.start, key.stop, key.step) if isinstance(key, slice) else self.get(key)
+
+    def split(
+        self, pat: Any = None, n: int = -1, expand: bool = False, regex: bool | None = None, reverse: bool = False
+    ) -> Any:
+        col = c.once(self._series.col)
+        if regex or (regex is None and not reverse and len(pat or "") > 1 and re.search(r"[][\\.^$*+?{}|()]", pat)):
+            col, pat = strings.replaced(col, pat, "\x1f", regex=True), "\x1f"
+        if not expand:
+            return Parts(self._series.holding, col, pat, n, reverse=reverse)
+        samples = [each for each in col.values() or [col.first()] if isinstance(each, str)]
+        count = n + 1 if n > 0 else max((len(each.split(pat)) for each in samples), default=2)
+        return self._frame({at: c.guarded(strings.part, col, pat, at, n, reverse=reverse) for at in range(count)})
+
+    def rsplit(self, pat: Any = None, n: int = -1, expand: bool = False) -> Any:
+        return self.split(pat, n, expand, reverse=True)
+
+    def partition(self, sep: str = " ") -> Any:
+        col, nothing = c.once(self._series.col), c.case([(c.not_null(self._series.col), c.constant(""))], c.constant(None))
+        found = [strings.part(col, sep, 0), strings.extracted(col, re.escape(sep), 0), strings.part(col, sep, 1, 1)]
+        return self._frame({at: c.filled(each, nothing) for at, each in enumerate(found)})
+
+    def extract(self, pat: Any, flags: int = 0, expand: bool = True) -> Any:
+        compiled, col = re.compile(pat), self._series.col
+        names = {number: name for name, number in compiled.groupindex.items()}
+        groups = range(1, compiled.groups + 1)
+        found = {names.get(at, at - 1): c.guarded(strings.extracted, col, pat, at, flags) for at in groups}
+        if expand or len(found) > 1:
+            return self._frame(found)
+        return self._series.holding(*found.values()).called(names.get(1, self._series.name))
+
+    def cat(self, others: Any, sep: str = "", na_rep: str | None = None) -> Any:
+        series = self._series
+        given = others if isinstance(others, list) else [others]
+        cols = [series.col, *(col for each in given for col in series.brought(each).cols)]
+        cols = [c.filled(each, c.constant(na_rep)) for each in cols]
+        return series.holding(reduce(lambda x, y: c.computed("concat", "string", x, sep, y), cols))
+
+    def get_dummies(self, sep: str = "|") -> Any:
+        col, values = self._series.col, self._series.col.values()
+        if values is None:
+            raise Unsupported("`str.get_dummies` is supported only for a column with few values.")
+        CONTEXT.get().computed = True
+        padded = reduce(arithmetic.add, [c.constant(sep), col, c.constant(sep)])
+        tags = sorted({tag for each in values if isinstance(each, str) for tag in each.split(sep)} - {""})
+        tests = {it: strings.applied("contains", padded, f"{sep}{it}{sep}", regex=False, na=False) for it in tags}
+        return self._frame({tag: c.number(test) for tag, test in tests.items()})
+
+
+class Times(_Accessor):
+    """`dt`."""
+
+    def __getattr__(self, name: str) -> Any:
+        if name in times.PROPERTIES:
+            return self._series.each(times.PROPERTIES[name])
+        if name in times.METHODS:
+            return lambda *args, **options: self._series.each(times.METHODS[name], *args, **options)
+        return super().__getattr__(name)
+
+    def isocalendar(self) -> Any:
+        return self._frame({name: part(self._series.col) for name, part in times.ISO_CALENDAR.items()})
+
+
+def categories_of(col: Col) -> list[Any]:
+    """The categories of a column, or its values in ascending order."""
+    if col.categories is not None:
+        return list(col.categories)
+    values = col.values()
+    if values is None:
+        raise Unsupported("The values of the column are too many, or are not known.")
+    CONTEXT.get().computed = True
+    return sorted(each for each in values if not pd.isna(each))
+
+
+class Categories(_Accessor):
+    """`cat`."""
+
+    @property
+    def categories(self) -> Any:
+        return pd.Index(categories_of(self._series.col))
+
+    @property
+    def codes(self) -> Any:
+        col = self._series.col
+        if col.kind == "bins":
+            found = replace(col, kind="int")
+        elif col.categories is None and (not col.exact or col.values() is None):
+            rank = self._series.rank(method="dense").col
+            found = replace(arithmetic.subtract(rank, c.constant(1)), kind="int")
+        else:
+            found = c.mapped(col, {each: at for at, each in enumerate(categories_of(col))})
+        return self._series.holding(c.filled(found, c.constant(-1))).called(None)
+
+    def set_categories(self, new_categories: Any, ordered: bool | None = None) -> Any:
+        return self._series.each(conversions.categorical, new_categories)
+
+    reorder_categories = set_categories
+
+    def add_categories(self, new_categories: Any) -> Any:
+        col, added = self._series.col, [new_categories] if isinstance(new_categories, str) else new_categories
+        return self._series.holding(replace(col, categories=col.categories and (*col.categories, *added)))
+
+    def remove_categories(self, removals: Any) -> Any:
+        return self._series.replace(removals, None)
+
+    def rename_categories(self, new_categories: Any) -> Any:
+        old, new = categories_of(self._series.col), new_categories
+        if callable(new) or isinstance(new, Mapping):
+            function: Callable[[Any], Any] = new if callable(new) else lambda each: new_categories.get(each, each)
+            new = [function(each) for each in old]
+        found = c.mapped(self._series.col, dict(zip(old, new, strict=True)))
+        return self._series.holding(replace(found, categories=tuple(new)))
+
+    def as_ordered(self) -> Any:
+        return self._series.but()
+
+    as_unordered = remove_unused_categories = as_ordered
+
+
+for _name, _accessor in {"str": Strings, "dt": Times, "cat": Categories}.items():
+    setattr(Series, _name, property(_accessor))

@@ -1,0 +1,199 @@
+"""Operators and numeric functions on columns, with the rules of pandas and numpy."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from functools import partial, reduce
+from typing import Any, Final
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import NUMERIC, TEXT, Col, computed, constant, number
+from zkp_nb.plan.expressions import NULL, Literal, Unsupported
+
+_SPANS: Final = ("duration", "seconds")
+
+
+def _arithmetic(function: str, a: Col, b: Col) -> Col:
+    a, b = number(a), number(b)
+    if {a.kind, b.kind} & {"time", "period", "months", "bins"}:
+        raise Unsupported("This arithmetic on times is not supported.")
+    spans = [each.kind == "seconds" for each in (a, b)]
+    kind = "int" if a.kind == b.kind == "int" and function != "/" else "float"
+    if any(spans) and not (all(spans) and function in ("/", "floor_div")):
+        kind = "seconds"
+    by_zero = function in ("/", "floor_div", "floor_mod") and not isinstance(b.expr, Literal)
+    return computed(function, kind, a, b, nullable=by_zero)
+
+
+def _shifted(time: Col, by: Col, sign: int) -> Col:
+    amount = number(by) if sign > 0 else negative(number(by))
+    return computed("add_months" if by.kind == "months" else "add_seconds", "time", time, amount)
+
+
+def add(a: Col, b: Col) -> Col:
+    """`+`, which also joins strings and moves times."""
+    if a.kind in TEXT and b.kind in TEXT and "mixed" not in (a.kind, b.kind):
+        return computed("concat", "string", a, b)
+    if "time" in (a.kind, b.kind):
+        return _shifted(a, b, 1) if a.kind == "time" else _shifted(b, a, 1)
+    return c.logic("or", [a, b]) if a.kind == b.kind == "bool" else _arithmetic("+", a, b)
+
+
+def subtract(a: Col, b: Col) -> Col:
+    """`-`."""
+    if b.kind == "time":
+        return computed("-", "duration", a, b)
+    return _shifted(a, b, -1) if a.kind == "time" else _arithmetic("-", a, b)
+
+
+def multiply(a: Col, b: Col) -> Col:
+    """`*`."""
+    if "string" in (a.kind, b.kind):
+        raise Unsupported("Repeating a string is not supported.")
+    return c.logic("and", [a, b]) if a.kind == b.kind == "bool" else _arithmetic("*", a, b)
+
+
+def divide(a: Col, b: Col) -> Col:
+    """`/`. Where pandas gives an infinity this gives null, and so does not fit."""
+    return _arithmetic("/", a, b)
+
+
+def power(a: Col, b: Col) -> Col:
+    """`**`. Small whole exponents are products, which are exact."""
+    exponent = c.value_of(b) if isinstance(b.expr, Literal) else None
+    if exponent in (1, 2, 3, 4):
+        return reduce(multiply, [c.once(number(a))] * int(exponent))
+    return real("sqrt", a) if exponent == 0.5 else computed("pow", "float", number(a), number(b), nullable=True)
+
+
+def negative(col: Col) -> Col:
+    """Unary `-`."""
+    if col.kind == "bool":
+        return c.negated(col)
+    if isinstance(col.expr, Literal) and col.expr.type == "number":
+        digits = col.expr.value
+        return Col(Literal(type="number", value=digits[1:] if digits[0] == "-" else f"-{digits}"), col.kind, False)
+    return computed("neg", number(col).kind, number(col))
+
+
+def invert(col: Col) -> Col:
+    """`~`."""
+    return subtract(constant(-1), col) if col.kind == "int" else c.negated(col)
+
+
+def compare(function: str, a: Col, b: Col) -> Col:
+    """A comparison. With NaN only `!=` is true."""
+    if isinstance(a.expr, Literal) and not isinstance(b.expr, Literal):
+        return compare(function.translate(str.maketrans("<>", "><")), b, a)
+    if NULL in (a.expr, b.expr):
+        return constant(None if a.masked else function == "!=")
+    if a.kind == "period" and b.kind == "string":
+        b = constant(pd.Period(c.value_of(b)).start_time)
+    elif isinstance(b.expr, Literal) and b.kind not in _SPANS:
+        if function in ("=", "!=") and not c.comparable(a, c.value_of(b)):
+            return constant(function == "!=")
+        if a.categories is not None and function not in ("=", "!="):
+            a, b = c.codes(a), b if c.codes(a) is a else constant(a.categories.index(c.value_of(b)))
+        b = c.key_for(a, c.value_of(b))
+    if a.kind != b.kind and ({a.kind, b.kind} <= {*NUMERIC} or {a.kind, b.kind} <= {*_SPANS}):
+        a, b = number(a), number(b)
+    return c.definite(computed(function, "bool", a, b), function == "!=")
+
+
+def _bitwise(function: str, a: Col, b: Col) -> Col:
+    if "bool" not in (a.kind, b.kind) and "int" in (a.kind, b.kind):
+        raise Unsupported("Bitwise operations on integers are not supported.")
+    return logical(function, a, b)
+
+
+def logical(function: str, a: Col, b: Col) -> Col:
+    """`and`, `or` or `xor` of truth values."""
+    both = [c.truth(a), c.truth(b)]
+    return computed("!=", "bool", *both) if function == "xor" else c.logic(function, both)
+
+
+def is_in(col: Col, values: Iterable[Any]) -> Col:
+    """Whether the value is among some constants and scalars."""
+    listed = [c.plain(each) for each in values]
+    keys = [c.key_for(col, it) for it in listed if constant(it).expr != NULL and c.comparable(col, it)]
+    if isinstance(values, set | frozenset):
+        keys.sort(key=lambda each: repr(each.expr))
+    found = c.definite(replace(computed("in", "bool", col, *keys), masked=False)) if keys else constant(False)
+    return c.logic("or", [found, *(c.is_null(col) for each in listed if constant(each).expr == NULL)])
+
+
+def real(function: str, col: Col) -> Col:
+    """A function such as `sqrt`, which is NaN outside of its domain."""
+    return computed(function, "float", number(col), nullable=True)
+
+
+def whole(function: str, col: Col) -> Col:
+    """`floor`, `ceil` or `trunc`."""
+    col = number(col)
+    return col if col.kind == "int" else computed(function, "float", col)
+
+
+def rounded(col: Col, decimals: Any = 0) -> Col:
+    """Rounds halves to even. What is no number stays as it is."""
+    if col.kind not in ("float", "int") or (col.kind == "int" and decimals >= 0):
+        return col
+    return computed("round_even", col.kind, col, decimals)
+
+
+def extreme(function: str, *cols: Col, skip: bool = False) -> Col:
+    """`least` or `greatest`. Unless they are skipped, one null makes it null."""
+    listed, found = c.harmonised([c.once(each) for each in cols])
+    found = replace(computed(function, found.kind, *listed), nullable=all(it.nullable for it in cols))
+    return found if skip else c.case([(c.logic("or", map(c.is_null, listed)), constant(None))], found)
+
+
+def clipped(col: Col, lower: Col, upper: Col) -> Col:
+    """The nearest value between the bounds. A null bound is none."""
+    col = c.once(col)
+    return c.case([(compare("<", col, lower), lower), (compare(">", col, upper), upper)], col)
+
+
+def is_finite(col: Col) -> Col:
+    """Neither NaN nor infinite."""
+    return c.definite(computed("is_finite", "bool", col)) if col.kind == "float" else c.not_null(col)
+
+
+BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {
+    "add": add,
+    "sub": subtract,
+    "mul": multiply,
+    "truediv": divide,
+    "floordiv": partial(_arithmetic, "floor_div"),
+    "mod": partial(_arithmetic, "floor_mod"),
+    "pow": power,
+    **{name: partial(_bitwise, name) for name in ("and", "or", "xor")},
+    **{
+        name: partial(compare, function)
+        for name, function in {"eq": "=", "ne": "!=", "lt": "<", "le": "<=", "gt": ">", "ge": ">="}.items()
+    },
+}
+"""By the names of Python's special methods."""
+
+UNARY: Final[dict[str, Callable[[Col], Col]]] = {
+    "negative": negative,
+    "abs": lambda col: computed("abs", number(col).kind, number(col)),
+    "sign": lambda col: computed("sign", number(col).kind, number(col)),
+    "square": lambda col: power(col, constant(2)),
+    "reciprocal": lambda col: divide(constant(1), col),
+    "rint": rounded,
+    "radians": lambda col: multiply(col, constant(math.pi / 180)),
+    "degrees": lambda col: multiply(col, constant(180 / math.pi)),
+    "isnan": c.is_null,
+    "isfinite": is_finite,
+    "isinf": lambda col: c.logic("and", [c.not_null(col), c.negated(is_finite(col))]),
+    "logical_not": lambda col: c.negated(c.truth(col)),
+    "invert": invert,
+    **{name: partial(whole, name) for name in ("floor", "ceil", "trunc")},
+    **{name: partial(real, name) for name in ("sqrt", "log1p", "log2", "log10", "exp", "expm1")},
+    "log": partial(real, "ln"),
+}
+"""By the names of numpy's functions."""

@@ -1,0 +1,290 @@
+"""Methods that compute each cell from the cells at its place."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import Any, Final
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conversions
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Table, is_columns, listed
+from zkp_nb.frontends.pandas.values import Values, by_cases, elementwise, invoked, method
+from zkp_nb.frontends.symbolic import Symbolic, Unknown, literal
+from zkp_nb.plan.expressions import Unsupported
+
+_ABSENT: Final[Any] = object()
+
+
+def resolved(value: Any, self: Values) -> Any:
+    """An argument that may be a function of the object."""
+    return invoked(value, self) if callable(value) and not isinstance(value, Symbolic) else value
+
+
+def _by_label(self: Values, function: Callable[[Col, Any], Col], given: Any) -> Any:
+    """Changes the columns for which a dictionary has an argument."""
+    pairs = zip(self.columns, self.cols, strict=True)
+    return self.but(cols=[c.guarded(function, col, given[it]) if it in given else col for it, col in pairs])
+
+
+def _down(self: Values, value: Any, axis: Any = 0) -> Any:
+    return self.down(value) if isinstance(self, DataFrame) and axis in (0, "index", "rows") else value
+
+
+def _flexible(function: Callable[[Col, Col], Col], reverse: bool) -> Callable[..., Any]:
+    def operation(self: Values, other: Any, axis: Any = 1, fill_value: Any = None, level: Any = None) -> Any:
+        def cell(x: Col, y: Col) -> Col:
+            found = function(*(c.filled(each, constant(fill_value)) for each in ((y, x) if reverse else (x, y))))
+            neither = c.logic("and", [c.is_null(x), c.is_null(y)])
+            return found if fill_value is None else c.case([(neither, constant(None))], found)
+
+        return elementwise(cell, self, _down(self, other, axis))
+
+    return operation
+
+
+for _name, _function in a.BINARY.items():
+    _synonyms = {"sub": "subtract", "mul": "multiply", "truediv": "div divide"}.get(_name, "")
+    method(Values, names=f"{_name} {_synonyms}")(_flexible(_function, False))
+    method(Values, names=f"r{_name}" + " rdiv" * (_name == "truediv"))(_flexible(_function, True))
+
+method(Values, names="isna isnull")(lambda self: self.each(c.is_null))
+method(Values, names="notna notnull")(lambda self: self.each(c.not_null))
+method(Values, names="abs")(lambda self: abs(self))
+method(Values, names="copy infer_objects convert_dtypes")(lambda self, *_, **__: self.but())
+
+
+@method(Values)
+def pipe(self: Values, func: Any, *args: Any, **options: Any) -> Any:
+    if isinstance(func, tuple):
+        return func[0](*args, **options, **{func[1]: self})
+    return invoked(func, self, *args, **options)
+
+
+@method(Values)
+def round_(self: Values, decimals: Any = 0) -> Any:
+    return _by_label(self, a.rounded, decimals) if isinstance(decimals, Mapping) else self.each(a.rounded, decimals)
+
+
+@method(Values)
+def astype(self: Values, dtype: Any, errors: str = "raise") -> Any:
+    if isinstance(dtype, Mapping | pd.Series):
+        return _by_label(self, conversions.cast, dtype)
+    return self.each(conversions.cast, dtype)
+
+
+@method(Values)
+def fillna(self: Values, value: Any = None, method: str | None = None, axis: Any = None) -> Any:
+    if method is not None:
+        return getattr(self, {"pad": "ffill", "backfill": "bfill"}.get(method, method))(axis=axis)
+    if isinstance(self, DataFrame) and isinstance(value, Mapping):
+        return _by_label(self, lambda col, given: c.filled(col, self.column_from(given)), value)
+    if isinstance(self, Series) and isinstance(value, Mapping):
+        value = self.index.map(value)
+    return elementwise(c.filled, self, value, align=False)
+
+
+@method(Table)
+def combine_first(self: Table, other: Table) -> Any:
+    found = elementwise(c.filled, self, other)
+    return found.called(self.name) if isinstance(self, Series) else found
+
+
+@method(Table)
+def update(self: Table, other: Any) -> None:
+    self.become(elementwise(lambda own, given: c.filled(given, own), self, other, align=False))
+
+
+def chosen(test: Col, then: Col, otherwise: Col) -> Col:
+    """`np.where`."""
+    return c.case([(c.truth(test), then)], otherwise)
+
+
+@method(Values)
+def where(self: Values, cond: Any, other: Any = None, axis: Any = None) -> Any:
+    operands = _down(self, resolved(cond, self)), _down(self, resolved(other, self), axis)
+    return elementwise(lambda col, test, value: chosen(test, col, value), self, *operands, align=False)
+
+
+@method(Values)
+def mask(self: Values, cond: Any, other: Any = None, axis: Any = None) -> Any:
+    operands = _down(self, resolved(cond, self)), _down(self, resolved(other, self), axis)
+    return elementwise(lambda col, test, value: chosen(test, value, col), self, *operands, align=False)
+
+
+@method(Series)
+def case_when(self: Series, caselist: Any) -> Any:
+    pairs = [[self.column_from(resolved(each, self)) for each in pair] for pair in caselist]
+    return self.holding(c.case([(c.truth(test), value) for test, value in pairs], self.col))
+
+
+@method(Values)
+def clip(self: Values, lower: Any = None, upper: Any = None, axis: Any = None, **bounds: Any) -> Any:
+    lower, upper = bounds.get("min", lower), bounds.get("max", upper)
+    return elementwise(a.clipped, self, _down(self, lower, axis), _down(self, upper, axis), align=False)
+
+
+@method(Series)
+def between(self: Series, left: Any, right: Any, inclusive: str = "both") -> Any:
+    above = self >= left if inclusive in ("both", "left") else self > left  # type: ignore[operator]
+    return above & (self <= right if inclusive in ("both", "right") else self < right)  # type: ignore[operator]
+
+
+@method(Values)
+def isin(self: Values, values: Any) -> Any:
+    if isinstance(values, Unknown):
+        return self.each(lambda _: constant(values))
+    if isinstance(values, Mapping) and isinstance(self, DataFrame):
+        return _by_label(self, a.is_in, {each: values.get(each, ()) for each in self.columns})
+    if not isinstance(values, Series):
+        return self.each(a.is_in, values if isinstance(values, set | frozenset) else list(values))
+    groups = values.rows.group([values.col.expr])
+
+    def found(col: Col) -> Col:
+        nulls = col.nullable and values.col.nullable
+        return c.definite(Col(groups.lookup(literal(True), groups.key, [col.expr], nulls_match=nulls), "bool"))
+
+    return self.each(found)
+
+
+@method(Values)
+def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex: Any = False) -> Any:
+    if not isinstance(regex, bool):
+        to_replace, regex = regex, True
+
+    def one(col: Col, old: Any, new: Any = value) -> Col:
+        if isinstance(old, Symbolic):
+            return c.case([(a.compare("=", col, constant(old)), constant(new))], col)
+        if new is not _ABSENT:
+            olds = listed(list(old) if isinstance(old, tuple) else old) or [None]
+            old = dict(zip(olds, new if isinstance(new, list | tuple) else [new] * len(olds), strict=True))
+        return conversions.substituted(col, old, regex)
+
+    if isinstance(to_replace, Mapping) and isinstance(self, DataFrame):
+        if isinstance(value, Mapping):
+            return _by_label(self, lambda col, it: one(col, *it), {it: (to_replace[it], value[it]) for it in value})
+        if value is not _ABSENT or any(isinstance(each, Mapping) for each in to_replace.values()):
+            return _by_label(self, one, to_replace)
+    if isinstance(value, Mapping):
+        return _by_label(self, lambda col, new: one(col, to_replace, new), value)
+    return self.each(one, to_replace)
+
+
+# -- functions of the user ----------------------------------------------------------------------------
+
+
+def _cells(result: Any) -> list[Col]:
+    if isinstance(result, Row):
+        return result.cols
+    if isinstance(result, Mapping | tuple | list):
+        return [constant(each) for each in (result.values() if isinstance(result, Mapping) else result)]
+    return [constant(result)]
+
+
+def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **options: Any) -> Col:
+    if isinstance(arg, Series):
+        return arg.col.moved(arg.rows.lookup(arg.col.expr, [arg.index.col.expr], [col.expr]), nullable=True)
+    if isinstance(arg, Mapping | pd.Series | Row):
+        default = arg.default_factory() if isinstance(arg, defaultdict) and arg.default_factory else None
+        return c.mapped(col, dict(arg.items()), constant(default))
+    if isinstance(arg, Symbolic):
+        return constant(arg)
+    col = c.once(col)
+    try:
+        (found,), _ = by_cases(lambda: invoked(arg, Scalar(col), *args, **options), lambda it: [constant(it)])
+    except (Unsupported, TypeError) as error:
+        try:
+            found = c.tabulated(col, lambda value: arg(value, *args, **options), "")
+        except Unsupported:
+            raise error from None
+    return found if na_action is None else c.case([(c.is_null(col), constant(None))], found)
+
+
+@method(Values, names="map applymap")
+def map_(self: Values, arg: Any = None, *args: Any, func: Any = None, **options: Any) -> Any:
+    return self.each(_mapped, func if arg is None else arg, *args, **options)
+
+
+@method(Series, Row, names="apply")
+def apply_to_values(self: Values, func: Any, args: tuple[Any, ...] = (), **options: Any) -> Any:
+    if isinstance(func, str | list | dict):
+        return self.agg(func, *args, **options)
+    return self.each(_mapped, func, *args, **options)
+
+
+@method(DataFrame)
+def apply(
+    self: DataFrame,
+    func: Any,
+    axis: Any = 0,
+    raw: bool = False,
+    result_type: str | None = None,
+    args: tuple[Any, ...] = (),
+    **options: Any,
+) -> Any:
+    if isinstance(func, str | list | dict):
+        return self.agg(func, axis, *args, **options)
+    call = partial(invoked, func)
+    if not is_columns(axis):
+        return _of_results(self, [attempted(call, each, *args, **options) for _, each in self.items()])
+    label, cols = Scalar(self.over().label), [c.once(each) for each in self.cols]
+    try:
+        found, sample = by_cases(lambda: call(Row(self.columns, cols, label), *args, **options), _cells)
+    except Unsupported as error:
+        return self.series(None, c.opaque(error.what))
+    if isinstance(sample, Row):
+        return self.but(columns=sample.columns, cols=found)
+    if isinstance(sample, Mapping | tuple | list):
+        if result_type != "expand":
+            return self.series(None, c.opaque("The function gives several values for each row."))
+        return self.but(columns=pd.Index(list(sample) if isinstance(sample, Mapping) else range(len(found))), cols=found)
+    return self.series(None, found[0])
+
+
+def attempted(function: Callable[..., Any], *args: Any, **options: Any) -> Any:
+    """The result of a function, which may branch on scalars; `Unknown` if it cannot be followed."""
+
+    def cells(result: Any) -> list[Col]:
+        return result.cols if isinstance(result, Values) else [constant(result)]
+
+    try:
+        cols, sample = by_cases(lambda: function(*args, **options), cells)
+    except Unsupported as error:
+        return Unknown(error.what)
+    return sample.but(cols=cols) if isinstance(sample, Values) else Scalar(cols[0])
+
+
+def _of_results(self: DataFrame, results: list[Any]) -> Any:
+    """What a function gave for each column."""
+    sample = next((each for each in results if not isinstance(each, Unknown)), None)
+    if isinstance(sample, Scalar):
+        return Row(self.columns, map(constant, results))
+    if isinstance(sample, Row):
+        return of_cells(sample.columns, self.columns, list(zip(*map(sample.spread, results), strict=True)))
+    base = self if sample is None or sample.by_position else sample.as_type(DataFrame)
+    for each in results:
+        base = base.with_rows_of(each) if isinstance(each, Series) else base
+    return base.but(columns=self.columns, cols=[c.guarded(base.column_from, each) for each in results])
+
+
+@method(Table)
+def transform(self: Table, func: Any, *args: Any, **options: Any) -> Any:
+    if isinstance(self, DataFrame):
+        return _of_results(self, [attempted(invoked, func, each, *args, **options) for _, each in self.items()])
+    return invoked(func, self, *args, **options)
+
+
+def _unproven(name: str) -> Callable[..., Any]:
+    return lambda self, *_, **__: self.each(lambda col: c.opaque(f"`{name}` is not supported.", col.kind))
+
+
+for _name in ("interpolate", "cumprod", "combine"):
+    method(Table, names=_name)(_unproven(_name))

@@ -1,0 +1,316 @@
+"""A column as an expression, with what pandas needs to know of its type."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import date, timedelta
+from typing import Any, Final
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.frontends.relations.rows import FALSE, as_condition, shared
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
+from zkp_nb.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call
+
+NUMERIC: Final = ("int", "float", "bool")
+TEXT: Final = ("string", "object", "mixed")
+COPY_ON_WRITE: Final = int(pd.__version__.partition(".")[0]) >= 3
+MAX_TABULATED: Final = 32
+"""Values of a column for which a function without a circuit is stated as a table of its results."""
+
+
+@dataclass(frozen=True, eq=False)
+class Col:
+    """The values of one column, or one scalar.
+
+    Attributes:
+        kind: int, float, bool, string, time, duration, null or object (not known); or one whose expression is not what
+            is committed: seconds (a duration), months (an offset), period (its start), bins (their numbers),
+            mixed (numbers among strings, as strings).
+        masked: its comparisons with null are null, as in the nullable dtypes, and not false.
+        values: all values that it can have, if they are few; with `exact` each of them occurs.
+        first: one of its values, for formats that pandas infers.
+        dtype: the real one, if it is known.
+        unit: of a period.
+    """
+
+    expr: Expr
+    kind: str = "float"
+    nullable: bool = True
+    masked: bool = False
+    categories: tuple[Any, ...] | None = None
+    values: Callable[[], Sequence[Any] | None] = lambda: None
+    exact: bool = False
+    first: Callable[[], Any] = lambda: None
+    dtype: Any = None
+    unit: str = ""
+
+    def moved(self, expr: Expr, *, nullable: bool = False) -> Col:
+        """Some of the same values in other rows."""
+        return replace(self, expr=expr, nullable=self.nullable or nullable, exact=False)
+
+
+def opaque(reason: str, kind: str = "object") -> Col:
+    """Values that cannot be proven."""
+    return Col(Opaque(reason=reason), kind)
+
+
+def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
+    """The result of a function on columns, or an opaque column: one unknown column must not void its frame."""
+    try:
+        return function(*args, **options)
+    except Unsupported as error:
+        return opaque(error.what)
+    except (TypeError, ValueError, KeyError, AttributeError, IndexError):
+        name = getattr(function, "__name__", "<").strip("_")
+        return opaque(f"{'An operation' if '<' in name else f'`{name}`'} is not supported with these arguments.")
+
+
+def kind_of(dtype: Any) -> str:
+    """The kind of the committed values of a dtype."""
+    dtype = getattr(getattr(dtype, "categories", None), "dtype", dtype)
+    if isinstance(dtype, pd.StringDtype | pd.PeriodDtype | pd.IntervalDtype):
+        return "string"
+    kinds = {"i": "int", "u": "int", "f": "float", "b": "bool", "M": "time", "m": "duration", "U": "string"}
+    return kinds.get(dtype.kind, "object")
+
+
+def dtype_of(col: Col) -> Any:
+    """The dtype that pandas most likely gives it."""
+    if col.dtype is not None:
+        return col.dtype
+    if col.categories is not None or col.kind == "bins":
+        return pd.CategoricalDtype(col.categories and list(col.categories))
+    named = {"int": "int64", "float": "float64", "bool": "bool", "time": "M8[ns]", "duration": "m8[ns]"}
+    return pd.Series([""]).dtype if col.kind == "string" else np.dtype(named.get(col.kind, object))
+
+
+def plain(value: Any) -> Any:
+    """A constant as it is committed: intervals and periods are strings."""
+    return str(value) if isinstance(value, pd.Interval | pd.Period) else value
+
+
+def constant(value: Any) -> Col:
+    """A constant, or a scalar stand-in, as a column."""
+    if isinstance(value, Col):
+        return value
+    if isinstance(value, Unknown):
+        return opaque(value.reason)
+    if isinstance(value, Symbolic):
+        col: Col = value.as_scalar()
+        return col
+    if isinstance(value, timedelta | np.timedelta64 | pd.offsets.Tick | pd.offsets.Day):
+        length = value.nanos / 1e9 if hasattr(value, "nanos") else pd.Timedelta(value).total_seconds()
+        return Col(literal(length), "seconds", False)
+    if type(value) is pd.DateOffset:
+        parts: dict[str, Any] = value.kwds
+        if parts.keys() <= {"years", "months"} and parts:
+            return Col(literal(value.n * (12 * parts.get("years", 0) + parts.get("months", 0))), "months", False)
+        return constant(value.n * timedelta(**parts))
+    value = plain(value)
+    expr = literal(value)
+    assert isinstance(expr, Literal)
+    kinds = {"number": "int" if isinstance(value, int | np.integer) else "float", "date": "time", "timestamp": "time"}
+    listed = [] if expr == NULL else [value]
+    return Col(expr, kinds.get(expr.type, expr.type), expr == NULL, values=lambda: listed, exact=True)
+
+
+def value_of(col: Col) -> Any:
+    """The Python value of a constant column."""
+    if not isinstance(col.expr, Literal):
+        raise Unsupported("An argument must be a constant.")
+    return next(iter(col.values() or [None]))
+
+
+def computed(function: str, kind: str, *args: Any, nullable: bool = False) -> Col:
+    """A function of columns and constants that is null where one of them is."""
+    cols = [constant(each) for each in args]
+    nullable = nullable or any(each.nullable for each in cols)
+    return Col(call(function, *(it.expr for it in cols)), kind, nullable, any(it.masked for it in cols))
+
+
+def once(col: Col) -> Col:
+    """The same column, ready to be used several times in one expression."""
+    return replace(col, expr=shared(col.expr))
+
+
+def is_null(col: Col) -> Col:
+    """Where it has no value."""
+    return Col(call("is_null", col.expr) if col.nullable else FALSE, "bool", False)
+
+
+def not_null(col: Col) -> Col:
+    """Where it has a value."""
+    return negated(is_null(col))
+
+
+def negated(col: Col) -> Col:
+    """Logical not."""
+    expr = col.expr
+    if expr in (TRUE, FALSE):
+        return constant(expr == FALSE)
+    if isinstance(expr, Call) and expr.function == "not":
+        return Col(expr.args[0], "bool", col.nullable, col.masked)
+    return computed("not", "bool", col)
+
+
+def logic(function: str, cols: Iterable[Col]) -> Col:
+    """`and` or `or` of any number of conditions."""
+    neutral = TRUE if function == "and" else FALSE
+    listed = [each for each in cols if each.expr != neutral]
+    if len(listed) < 2:
+        return listed[0] if listed else constant(function == "and")
+    nested = (it.expr.args if isinstance(it.expr, Call) and it.expr.function == function else [it.expr] for it in listed)
+    found = computed(function, "bool", *listed)
+    return replace(found, expr=call(function, *(each for args in nested for each in args)))
+
+
+def definite(col: Col, otherwise: bool = False) -> Col:
+    """A test that gives `otherwise` for null, as it does for NaN, unless the dtype is a nullable one."""
+    if col.masked or not col.nullable:
+        return col
+    return Col(call("coalesce", col.expr, literal(otherwise)), "bool", False)
+
+
+def truth(col: Col) -> Col:
+    """Python's truth value. NaN is true."""
+    if col.kind == "bool":
+        return definite(col)
+    if col.kind == "object" and not isinstance(col.first(), str):
+        return definite(replace(col, kind="bool"))
+    return definite(computed("!=", "bool", col, "" if col.kind in TEXT else 0), True)
+
+
+def number(col: Col) -> Col:
+    """It as a number: flags count as 0 and 1."""
+    if col.kind == "bool":
+        nulls = [(negated(col), constant(0))] if col.nullable else []
+        return replace(case([(col, constant(1)), *nulls], constant(None if nulls else 0)), masked=col.masked)
+    if col.kind in ("string", "mixed") or (col.kind == "object" and isinstance(col.first(), str)):
+        return computed("to_number", "float", col, nullable=True)
+    if col.kind == "duration":
+        return computed("seconds", "seconds", col)
+    return col
+
+
+def text(col: Col) -> Col:
+    """It as Python prints it."""
+    if col.kind in TEXT or col.kind == "null":
+        return col
+    if isinstance(col.expr, Literal):
+        return constant(str(value_of(col)))
+    if col.kind == "int":
+        return replace(computed("to_string", "string", col), values=lambda: _each(str, col.values()))
+    if col.kind == "bool":
+        return mapped(col, {True: "True", False: "False"})
+    return tabulated(col, str, "Turning floats and times into strings")
+
+
+def _each(function: Callable[[Any], Any], values: Sequence[Any] | None) -> list[Any] | None:
+    return None if values is None else [function(each) for each in values]
+
+
+def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
+    """Columns that are to become one, in one type; and that column, without its expression."""
+    kinds = {each.kind for each in cols if not isinstance(each.expr, Opaque)} - {"null"}
+    if len(kinds) > 1 and kinds & {*NUMERIC} and kinds & {"string", "mixed"}:
+        cols, kind = [guarded(text, each) for each in cols], "mixed"
+    elif len(kinds) > 1 and kinds <= {*NUMERIC}:
+        cols, kind = [number(each) for each in cols], "float" if "float" in kinds else "int"
+    elif kinds == {"time", "string"}:
+        cols, kind = [as_time(each) for each in cols], "time"
+    else:
+        kind = "mixed" if "mixed" in kinds else min(kinds - {"object"}, default="object")
+
+    def values() -> list[Any] | None:
+        parts = [each.values() for each in cols]
+        return None if None in parts else list(dict.fromkeys(it for part in parts for it in part or ()))
+
+    variable = [each for each in cols if not isinstance(each.expr, Literal)] or cols
+    categories = variable[0].categories if len({each.categories for each in variable}) == 1 else None
+    nullable, masked = any(it.nullable for it in cols), any(it.masked for it in cols)
+    return list(cols), Col(NULL, kind, nullable, masked, categories, values, first=variable[0].first, unit=variable[0].unit)
+
+
+def as_time(col: Col) -> Col:
+    """A constant string as the time that it names; any other column unchanged."""
+    return constant(pd.Timestamp(value_of(col))) if col.kind == "string" and isinstance(col.expr, Literal) else col
+
+
+def case(branches: Sequence[tuple[Col, Col]], otherwise: Col) -> Col:
+    """The value of the first branch whose condition is true."""
+    branches = [each for each in branches if each[0].expr != FALSE]
+    for at, (condition, value) in enumerate(branches):
+        if condition.expr == TRUE:
+            return case(branches[:at], value)
+    if not branches:
+        return otherwise
+    (*values, last), found = harmonised([*(value for _, value in branches), otherwise])
+    args = [it for (test, _), value in zip(branches, values, strict=True) for it in (as_condition(test.expr), value.expr)]
+    return replace(found, expr=call("case", *args, last.expr))
+
+
+def filled(col: Col, value: Col) -> Col:
+    """The column with a value in place of its nulls."""
+    if not col.nullable or value.expr == NULL:
+        return col
+    both, found = harmonised([col, value])
+    return replace(found, expr=call("coalesce", *(it.expr for it in both)), nullable=value.nullable)
+
+
+def comparable(col: Col, value: Any) -> bool:
+    """Whether a constant could equal a value of the column."""
+    kind = "string" if col.kind == "object" and isinstance(col.first(), str) else col.kind
+    if kind in TEXT:
+        return kind == "object" or isinstance(value, str) or kind == "mixed"
+    return isinstance(value, str | date | np.datetime64) if kind == "time" else not isinstance(value, str | date)
+
+
+def key_for(col: Col, value: Any) -> Col:
+    """A constant in the type of the column that it is compared with."""
+    if isinstance(value, Symbolic):
+        return constant(value)
+    if col.kind == "mixed":
+        return constant(str(value))
+    if col.kind in NUMERIC and isinstance(value, bool | np.bool_ | int) and value in (0, 1):
+        return constant(bool(value) if col.kind == "bool" else int(value))
+    return as_time(constant(value)) if col.kind == "time" else constant(value)
+
+
+def mapped(col: Col, mapping: Mapping[Any, Any], otherwise: Col | None = None) -> Col:
+    """The values that a dictionary has for the column; `otherwise`, or null, for those that it lacks."""
+    otherwise = constant(None) if otherwise is None else otherwise
+    missing = [constant(value) for key, value in mapping.items() if constant(key).expr == NULL]
+    pairs = [(plain(key), constant(value)) for key, value in mapping.items() if constant(key).expr != NULL]
+    pairs = [(key, value) for key, value in pairs if comparable(col, key)]
+    col, found = once(col), otherwise
+    if pairs:
+        (*values, last), found = harmonised([*(value for _, value in pairs), otherwise])
+        args = [it for (key, _), value in zip(pairs, values, strict=True) for it in (key_for(col, key).expr, value.expr)]
+        found = replace(found, expr=call("map", col.expr, *args, last.expr))
+    return case([(is_null(col), each) for each in missing], found)
+
+
+def tabulated(col: Col, function: Callable[[Any], Any], what: str) -> Col:
+    """A function of a column with few values, as the table of its results."""
+    values = col.values()
+    if values is None or len(values) > MAX_TABULATED:
+        raise Unsupported(f"{what} is supported only for a column with at most {MAX_TABULATED} values.")
+    table = {each: function(each) for each in values if not pd.isna(each)}
+    CONTEXT.get().computed = True
+    return replace(mapped(col, table), exact=col.exact)
+
+
+def codes(col: Col) -> Col:
+    """What sorts as the column does: the numbers of its categories, if they are not in ascending order."""
+    if col.categories is None:
+        return col
+    ordered = len({*map(type, col.categories)}) == 1 and list(col.categories) == sorted(col.categories)
+    return col if ordered else mapped(col, {each: at for at, each in enumerate(col.categories)})
+
+
+def present(col: Col) -> Col:
+    """The column, in rows where it is known to have a value."""
+    return replace(col, nullable=False)

@@ -1,0 +1,162 @@
+"""Stand-ins for committed tables, and what the constructors of pandas make of stand-ins."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cache, partial
+from typing import Any
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.index import levels_from
+from zkp_nb.frontends.pandas.scalars import Row, of_cells
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Level, Table
+from zkp_nb.frontends.pandas.values import labels_index
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
+from zkp_nb.plan.expressions import Column, Unsupported
+
+
+def stand_in(source: Source) -> Table:
+    """The stand-in for a frame or a series that the code reads."""
+    header = source.header
+    frame = header if isinstance(header, pd.DataFrame) else header.to_frame()
+    index = frame.index.to_frame(index=False, allow_duplicates=True)
+    cols = [_column(source, *each) for each in zip(source.names, [*frame.dtypes, *index.dtypes], strict=False)]
+    count, levels = len(frame.columns), None
+    if cols[count:]:
+        levels = [Level(*each) for each in zip(frame.index.names, cols[count:], strict=True)]
+    elif not source.numbered:
+        levels = [Level(None, c.present(c.opaque("The row numbers in an unnamed index are not committed.", "int")))]
+    if frame is header:
+        return DataFrame(Rows.scan(source), levels, frame.columns.copy(), cols[:count])
+    return Series(Rows.scan(source), levels, header.name, cols[0])
+
+
+def _column(source: Source, name: str, dtype: Any) -> Col:
+    categories = getattr(dtype, "categories", None)
+    return Col(
+        Column(name=name),
+        c.kind_of(dtype),
+        name in source.nullable,
+        masked=getattr(dtype, "na_value", None) is pd.NA,
+        categories=None if categories is None else tuple(map(c.plain, categories)),
+        values=cache(partial(source.distinct, name)),
+        exact=True,
+        first=cache(partial(source.first, name)),
+        dtype=dtype,
+    )
+
+
+class Blank(Symbolic):
+    """`pd.DataFrame()`. It becomes a frame when it gets its first column of data."""
+
+    def __init__(self) -> None:
+        self.pending: dict[Any, Any] = {}
+
+    def __setitem__(self, label: Any, value: Any) -> None:
+        self.pending[label] = value
+        if isinstance(value, Table | Row) or (isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)):
+            made = data_frame(self.pending)
+            self.__dict__.clear()
+            self.__dict__.update(made.__dict__)
+            self.__class__ = DataFrame  # type: ignore[assignment]
+
+    def assign(self, **columns: Any) -> Any:
+        return data_frame({**self.pending, **columns})
+
+
+def _indexed(table: Any, index: Any, by_position: bool) -> Any:
+    if index is None:
+        return table
+    return table.but(levels=levels_from(table, index)) if by_position else table.reindex(index)
+
+
+def _of_columns(data: Mapping[Any, Any], index: Any) -> Any:
+    values = list(data.values())
+    tables = sorted((each for each in values if isinstance(each, Table)), key=lambda each: each.by_position)
+    if not tables and isinstance(index, Table):
+        tables = [index]
+    if tables:
+        base = tables[0].as_type(DataFrame).renumbered(tables[0].by_position)
+        for each in tables[1:]:
+            base = base.with_rows_of(each)
+        base = base.but(columns=labels_index(data), cols=[c.guarded(base.column_from, each) for each in values])
+        return _indexed(base, index, tables[0].by_position)
+    labelled = [it.to_dict() if isinstance(it, Row) else it for it in values if isinstance(it, Mapping) or (isinstance(it, Row) and not it.by_position)]
+    if labelled and index is None:
+        index = list(dict.fromkeys(label for each in labelled for label in each))
+    count = len(index) if index is not None else max(len(it) for it in values if isinstance(it, list | tuple | Row | pd.Index))
+
+    def cells(value: Any) -> list[Any]:
+        if isinstance(value, Mapping) or (isinstance(value, Row) and not value.by_position):
+            return [value.get(each) for each in index]
+        is_list = isinstance(value, Row) or (not isinstance(value, Symbolic) and pd.api.types.is_list_like(value))
+        return list(value) if is_list else [value] * count
+
+    return of_cells(index, data, [[constant(it) for it in each] for each in zip(*map(cells, values), strict=True)])
+
+
+def data_frame(data: Any = None, index: Any = None, columns: Any = None, dtype: Any = None, copy: Any = None) -> Any:
+    """`pd.DataFrame`."""
+    found: Any
+    if isinstance(data, Unknown):
+        if not isinstance(index, Table) or columns is None:
+            raise Unsupported(data.reason)
+        data = dict.fromkeys(columns, data)
+    if data is None and columns is None:
+        return Blank() if index is None else index.as_type(DataFrame, columns=labels_index([]), cols=[])
+    if isinstance(data, Row):
+        labels = [0 if data.name is None else data.name] if columns is None else columns
+        found = of_cells(index if data.by_position else data.columns, labels, [[each] for each in data.cols])
+    elif isinstance(data, Table):
+        found = data.to_frame() if isinstance(data, Series) else data.as_type(DataFrame)
+        found = _indexed(found.renumbered(data.by_position), index, data.by_position)
+        if columns is not None:
+            unlabelled = data.by_position or (isinstance(data, Series) and data.name is None)
+            found = found.set_axis(columns, axis=1) if unlabelled else found.reindex(columns=columns)
+    elif isinstance(data, Mapping):
+        found = _of_columns(data if columns is None else {each: data.get(each) for each in columns}, index)
+    elif isinstance(data, list | tuple) and data and all(isinstance(each, Mapping | Row) for each in data):
+        if index is None and all(isinstance(each, Row) and isinstance(each.name, str) for each in data):
+            index = [each.name for each in data]
+        labels = list(dict.fromkeys(label for each in data for label, _ in each.items())) if columns is None else columns
+        found = of_cells(index, labels, [[constant(each.get(label)) for label in labels] for each in data])
+    elif isinstance(data, list | tuple) and data:
+        records = [[constant(it) for it in (each if isinstance(each, list | tuple) else [each])] for each in data]
+        found = of_cells(index, range(len(records[0])) if columns is None else columns, records)
+    else:
+        raise Unsupported("The values come from no table.")
+    return found if dtype is None else found.astype(dtype)
+
+
+def _from_dict(data: Any, orient: str = "columns", columns: Any = None) -> Any:
+    if orient == "index":
+        return data_frame(list(data.values()), list(data), columns)
+    return data_frame(data)
+
+
+data_frame.from_dict = _from_dict  # type: ignore[attr-defined]
+data_frame.from_records = data_frame  # type: ignore[attr-defined]
+
+
+def series(data: Any = None, index: Any = None, dtype: Any = None, name: Any = None, copy: Any = None) -> Any:
+    """`pd.Series`."""
+    found: Any
+    if isinstance(data, Series):
+        found = _indexed(data.as_type(Series).renumbered(data.by_position), index, data.by_position)
+        found = found if name is None else found.called(name)
+    elif isinstance(index, Table):
+        base = index.as_type(Series)
+        found = base.holding(c.guarded(base.column_from, data)).called(name)
+    elif isinstance(data, Mapping):
+        found = Row(data, map(constant, data.values()), name)
+    elif isinstance(data, list | tuple | Row):
+        found = Row(range(len(data)) if index is None else index, map(constant, data), name)
+    else:
+        raise Unsupported(data.reason if isinstance(data, Unknown) else "The values come from no table.")
+    return found if dtype is None else found.astype(dtype)

@@ -1,0 +1,141 @@
+"""Changes of type, bins and replacements in one column."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import strings, times
+from zkp_nb.frontends.pandas.cols import Col, computed, constant
+from zkp_nb.frontends.pandas.reductions import Over, reduced
+from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.plan.expressions import NULL, Unsupported
+
+
+def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
+    """`astype`."""
+    real = pd.api.types.pandas_dtype(dtype)
+    if isinstance(real, pd.CategoricalDtype):
+        return replace(col, dtype=real) if real.categories is None else categorical(col, real.categories)
+    kind, masked = c.kind_of(real), getattr(real, "na_value", None) is pd.NA
+    if kind == "string":
+        if col.kind in ("period", "time"):
+            col = times.period_text(col) if col.kind == "period" else times.strftime(col, "%Y-%m-%d")
+        if col.kind == "bins":
+            return col
+        col = c.text(col) if masked or c.COPY_ON_WRITE else c.filled(c.text(col), constant("nan"))
+    elif kind == "bool":
+        col = c.case([(c.is_null(col), constant(None))], c.truth(col)) if masked else c.truth(col)
+    elif kind == "time":
+        col = times.to_datetime(col)
+    elif kind in ("int", "float"):
+        if col.kind in ("time", "duration", "period"):
+            raise Unsupported("Times as numbers are not supported.")
+        was_float, col = col.kind == "float", c.number(col)
+        if kind == "int":
+            col = replace(a.whole("trunc", col) if was_float else col, nullable=masked and col.nullable)
+        elif was_float and real.name.lower() == "float32":
+            col = computed("to_float32", "float", col)
+    else:
+        kind = col.kind
+    return replace(col, kind=kind, masked=masked, categories=None, dtype=None if real.kind == "U" else real)
+
+
+def categorical(col: Col, categories: Any = None, ordered: bool | None = None) -> Col:
+    """The column with these categories. Other values become null."""
+    if categories is None:
+        return replace(col, dtype=pd.CategoricalDtype())
+    listed = tuple(map(c.plain, categories))
+    known = col.values()
+    if known is None or not {each for each in known if not pd.isna(each)} <= {*listed}:
+        col = c.case([(a.is_in(col, listed), c.once(col))], constant(None))
+    return replace(col, categories=listed, dtype=None, values=lambda: listed, exact=False)
+
+
+def to_numeric(col: Col, errors: str = "raise", downcast: str | None = None) -> Col:
+    """`pd.to_numeric`."""
+    found = col if col.kind in c.NUMERIC else computed("to_number", "float", col, nullable=True)
+    return cast(found, "float32") if downcast == "float" else found
+
+
+def substituted(col: Col, pairs: Mapping[Any, Any], regex: bool = False) -> Col:
+    """`replace`."""
+    col = c.once(col)
+    if regex and col.kind in c.TEXT:
+        for old, new in pairs.items():
+            if not isinstance(old, str | re.Pattern):
+                col = substituted(col, {old: new})
+            elif isinstance(new, str):
+                col = strings.replaced(col, old, new, regex=True)
+            else:
+                col = c.case([(strings.applied("contains", col, old, na=False), constant(new))], c.once(col))
+        return col
+    pairs = {old: new for old, new in pairs.items() if constant(old).expr == NULL or c.comparable(col, old)}
+    if col.kind != "float":
+        pairs = {old: new for old, new in pairs.items() if old not in (np.inf, -np.inf) or old is pd.NA}
+    kinds = {constant(each).kind for each in pairs.values()} - {"null"}
+    if kinds and (col.kind in c.TEXT) != (kinds == {"string"}):
+        known = col.values()
+        if known is not None and all(each in pairs or pd.isna(each) for each in known):
+            return c.mapped(col, pairs)
+    return c.mapped(col, pairs, col) if pairs else col
+
+
+def _binned(col: Col, edges: Sequence[Col | None], right: bool, labels: Any, closed: bool = False) -> Col:
+    """An outer edge of None leaves nothing out."""
+    col, null = c.once(c.number(col)), constant(None)
+    count = len(edges) - 1
+    names = range(count) if labels is None or labels is False else [c.plain(each) for each in labels]
+    tests = [
+        c.not_null(col) if edge is None else a.compare("<=" if right and (at or not closed) else "<", col, edge)
+        for at, edge in enumerate(edges)
+    ]
+    values = [null, *map(constant, names)]
+    found = c.case(list(zip(tests, values, strict=True))[edges[0] is None :], null)
+    found = replace(found, nullable=col.nullable or edges[0] is not None or edges[-1] is not None)
+    if labels is None:
+        return replace(found, kind="bins")
+    return found if labels is False else replace(found, categories=tuple(dict.fromkeys(names)))
+
+
+def cut(
+    over: Callable[[], Over],
+    col: Col,
+    bins: Any,
+    right: bool = True,
+    labels: Any = None,
+    precision: int = 3,
+    include_lowest: bool = False,
+    duplicates: str = "raise",
+    ordered: bool = True,
+) -> Col:
+    """`pd.cut`."""
+    if isinstance(bins, int):
+        low, high = (reduced(name, over(), col) for name in ("min", "max"))
+        steps = (a.divide(a.multiply(a.subtract(high, low), constant(at)), constant(bins)) for at in range(1, bins))
+        return _binned(col, [None, *(a.add(low, each) for each in steps), None], right, labels)
+    if isinstance(bins, pd.IntervalIndex):
+        labels, right, bins = bins, bins.closed == "right", [*bins.left, bins[-1].right]
+    if labels is None and not any(isinstance(each, Symbolic) for each in bins):
+        labels = pd.cut([bins[1]], bins, right, precision=precision, include_lowest=include_lowest).categories  # type: ignore[call-overload]
+    edges: list[Col | None] = [constant(each) for each in bins]
+    for at, infinity in ((0, -np.inf), (-1, np.inf)):
+        if isinstance(bins[at], float) and bins[at] == infinity:
+            edges[at] = None
+    return _binned(col, edges, right, labels, include_lowest)
+
+
+def qcut(
+    over: Callable[[], Over], col: Col, q: Any, labels: Any = None, precision: int = 3, duplicates: str = "raise"
+) -> Col:
+    """`pd.qcut`, if no two edges are equal."""
+    fractions = [at / q for at in range(q + 1)] if isinstance(q, int) else list(q)
+    edges = [None if each in (0, 1) else reduced("quantile", over(), col, each) for each in fractions]
+    return _binned(col, edges, True, labels, closed=True)

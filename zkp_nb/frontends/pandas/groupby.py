@@ -1,0 +1,393 @@
+"""Group-by, `resample` and `value_counts`.
+
+A function is called once, on a table that stands for every group (`Scope`), and its scalars are windows over the keys.
+A transform uses them as they are; an aggregation turns them into measures of the groups.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any, Final
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import times
+from zkp_nb.frontends.pandas.accessors import categories_of
+from zkp_nb.frontends.pandas.cellwise import attempted
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.indexing import condition
+from zkp_nb.frontends.pandas.merging import concat
+from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, reduced
+from zkp_nb.frontends.pandas.scalars import Row
+from zkp_nb.frontends.pandas.sequences import SEQUENTIAL
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.summaries import aggregated, description, name_of
+from zkp_nb.frontends.pandas.table import Level, Scope, Table, listed, sort_keys
+from zkp_nb.frontends.pandas.values import invoked, labels_index, method
+from zkp_nb.frontends.relations import deferred
+from zkp_nb.frontends.relations.rows import Rows, shared
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.plan.expressions import Call, Column, Expr, Unsupported, call
+
+_TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
+_RANKS: Final = ("row_number", "rank", "dense_rank", "lag")
+
+
+@dataclass(frozen=True)
+class Grouper:
+    """`pd.Grouper`."""
+
+    key: Any = None
+    freq: Any = None
+    level: Any = None
+
+
+class _DiffersInGroup(Exception):
+    pass
+
+
+@dataclass(frozen=True, eq=False)
+class GroupBy(Symbolic):
+    """Groups of a table.
+
+    Attributes:
+        whole: the table with all columns.
+        table: the selected columns.
+    """
+
+    whole: Table
+    table: Table
+    by: list[Level]
+    as_index: bool = True
+    is_sorted: bool = True
+    drops_nulls: bool = True
+    group_keys: bool = True
+
+    def __getitem__(self, key: Any) -> GroupBy:
+        return replace(self, table=self.whole.column(key).but())
+
+    def __getattr__(self, name: str) -> Any:
+        if name in REDUCTIONS or name in UNPROVEN:
+            return partial(self._reduced, name)
+        if name in _TRANSFORMS:
+            return lambda *args, **options: self._spread(getattr(self.inside(), name)(*args, **options))
+        if name in ("nlargest", "nsmallest", "corr", "cov"):
+            return lambda *args, **options: self.apply(name, *args, **options)
+        if name in ("rolling", "expanding", "ewm"):
+            return lambda *args, **options: getattr(self.inside(), name)(*args, **options).then(self._stacked)
+        if not name.startswith("_") and name in self.whole.columns:
+            return self[name]
+        return super().__getattr__(name)
+
+    def __iter__(self) -> Iterator[tuple[Any, Any]]:
+        (key,) = self.by
+        return ((value, self.get_group(value)) for value in categories_of(key.col))
+
+    def get_group(self, name: Any) -> Any:
+        pairs = zip(self.by, name if isinstance(name, tuple) else [name], strict=True)
+        table = self.table if isinstance(self.table, Series) else self.whole
+        return table.kept(c.logic("and", (a.compare("=", key.col, constant(value)) for key, value in pairs)))
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        return self.ngroups if builtin == "len" else super().as_argument_of(builtin)
+
+    @property
+    def ngroups(self) -> Any:
+        return self.grouped([], []).as_argument_of("len")
+
+    def pipe(self, func: Any, *args: Any, **options: Any) -> Any:
+        return func(self, *args, **options)
+
+    # -- the mechanism --------------------------------------------------------------------------------
+
+    @property
+    def _partition(self) -> tuple[Expr, ...]:
+        return (*self.whole.partition_keys, *(each.col.expr for each in self.by))
+
+    def inside(self, table: Table | None = None) -> Any:
+        """The table as it is inside each group."""
+        return (self.table if table is None else table).but(group_scope=Scope(self.whole.rows, self._partition))
+
+    def _counts(self, keys: list[Level]) -> Col:
+        return c.logic("and", (c.not_null(each.col) for each in keys if self.drops_nulls))
+
+    def _of_group(self, groups: Rows, col: Col) -> Col:
+        """A scalar from inside the groups as a column over them."""
+
+        def moved(expr: Expr) -> Expr:
+            if expr in self._partition:
+                return groups.key[self._partition.index(expr)]
+            if isinstance(expr, Call):
+                return call(expr.function, *map(moved, expr.args))
+            if not isinstance(expr, Column):
+                return expr
+            match deferred.definitions_in([expr]).get(expr.name):
+                case deferred.Computed(inner):
+                    return shared(moved(inner))
+                case deferred.Measured(of) if not Rows(of).key:
+                    return expr
+                case deferred.Windowed(rows, partition, measure) if (
+                    (rows, partition, measure.frame) == (self.whole.rows.members, self._partition, (None, None))
+                    and measure.function not in _RANKS
+                ):
+                    options = {name: getattr(measure, name) for name in ("distinct", "fraction", "order")}
+                    return groups.measure(measure.function, measure.arg, **options)
+            raise _DiffersInGroup
+
+        try:
+            return col.moved(moved(col.expr))
+        except _DiffersInGroup:
+            return col.moved(groups.measure("first", col.expr, order=self.whole.rows.order))
+
+    def grouped(self, labels: Any, cols: list[Col], cls: type = DataFrame) -> Any:
+        """One row for each group, with scalars from inside them."""
+        if self.whole.group_scope:
+            raise Unsupported("A group-by inside another is not supported.")
+        groups = self.whole.rows.group(self._partition)
+        levels = [Level(name, replace(col, expr=key)) for (name, col), key in zip(self.by, groups.key, strict=True)]
+        first = Col(groups.measure("min", self.whole.rows.sequence()), "int")
+        rows = Rows(groups.members, tuple(sort_keys((it.col for it in levels) if self.is_sorted else [first])))
+        rows = rows.filter(self._counts(levels).expr)
+        levels = [Level(name, c.present(col)) for name, col in levels] if self.drops_nulls else levels
+        found = DataFrame(rows, levels, labels, [self._of_group(groups, each) for each in cols]).as_type(cls)
+        if self.as_index:
+            return found
+        repeated = [at for at, each in enumerate(levels) if each.name in found.columns and cls is DataFrame]
+        if len(repeated) == len(levels):
+            return found.renumbered()
+        return (found.droplevel(repeated) if repeated else found).reset_index()
+
+    def _spread(self, table: Any) -> Any:
+        """Values from inside the groups, for every row. A row without a group has none."""
+        counts = self._counts(self.by)
+        return table.each(lambda col: c.case([(counts, col)], constant(None))).but(group_scope=self.whole.group_scope)
+
+    def _left(self, table: Any) -> Any:
+        """Rows that were selected inside the groups."""
+        return table.kept(self._counts(self.by)).but(group_scope=self.whole.group_scope)
+
+    def _stacked(self, table: Any) -> Any:
+        """Tables from inside the groups, one group after another."""
+        if not table.rows.is_within(self.whole.rows):
+            raise Unsupported("The function makes new rows for each group.")
+        found = self._left(table)
+        if not self.group_keys and table.rows == self.whole.rows:
+            return found
+        first = Col(self.whole.rows.window("min", self.whole.rows.sequence(), self._partition), "int")
+        found = found.with_rows(found.rows.sort(sort_keys((it.col for it in self.by) if self.is_sorted else [first])))
+        return found.but(levels=[*self.by, *found.levels]) if self.group_keys and self.as_index else found
+
+    # -- aggregations ---------------------------------------------------------------------------------
+
+    def _reduced(self, name: str, *args: Any, numeric_only: bool = False, **options: Any) -> Any:
+        table = self.inside()
+        if name == "size":
+            label = "size" if not self.as_index else table.name if isinstance(table, Series) else None
+            return self.grouped([label], [reduced("size", table.over(), constant(1))], Series)
+        table = table.numeric(numeric_only) if isinstance(table, DataFrame) else table
+        if name == "quantile" and isinstance(fractions := args[0] if args else options.get("q"), list | tuple):
+            parts = {each: self._reduced(name, each, numeric_only=numeric_only) for each in fractions}
+            found = concat(parts)
+            return found.reorder_levels([*range(1, len(self.by) + 1), 0]).sort_index()
+        cols = [c.guarded(reduced, name, table.over(), col, *args, **options) for col in table.cols]
+        return self.grouped(table.columns, cols, type(table) if not table.by_position else Series)
+
+    def agg(self, func: Any = None, /, *args: Any, **options: Any) -> Any:
+        func = options.pop("func", func)
+        if isinstance(func, str):
+            return getattr(self, func)(*args, **options)
+        table, whole = self.inside(), self.inside(self.whole)
+        is_series = isinstance(table, Series)
+        cells: list[tuple[Any, Any, Any]]
+        if func is None:
+            pairs = {name: (it.column, it.aggfunc) if isinstance(it, pd.NamedAgg) else it for name, it in options.items()}
+            cells = [(name, table, it) if is_series else (name, whole[it[0]], it[1]) for name, it in pairs.items()]
+            options = {}
+        elif callable(func):
+            cells = [(label, each, func) for label, each in ([(table.name, table)] if is_series else table.items())]
+        elif is_series:
+            cells = [(name, table, it) for name, it in _labelled(func)]
+        else:
+            wanted = func if isinstance(func, Mapping) else dict.fromkeys(table.columns, func)
+            cells = [(label, whole[label], it) for label, it in wanted.items()]
+            if any(isinstance(it, list | tuple | set) for it in wanted.values()):
+                cells = [((label, name), series, each) for label, series, it in cells for name, each in _labelled(it)]
+        cols = [aggregated(series, function, *args, **options) for _, series, function in cells]
+        return self.grouped([label for label, *_ in cells], cols, Series if is_series and callable(func) else DataFrame)
+
+    aggregate = agg
+
+    def describe(self, percentiles: Any = None) -> Any:
+        table = self.inside()
+        if isinstance(table, Series):
+            cells: Mapping[Any, Col] = description(table, percentiles)
+        else:
+            each = table.select_dtypes("number").items()
+            cells = {(label, name): col for label, it in each for name, col in description(it, percentiles).items()}
+        return self.grouped(list(cells), list(cells.values()))
+
+    def ohlc(self) -> Any:
+        return self.agg(open="first", high="max", low="min", close="last")
+
+    def apply(self, func: Any, *args: Any, include_groups: bool = False, **options: Any) -> Any:
+        table = self.inside()
+        if include_groups or (not c.COPY_ON_WRITE and self.table.__dict__.get("unselected") is self.table.cols):
+            table = self.inside(self.whole)
+        found = attempted(invoked, func, table, *args, **options)
+        if isinstance(found, Table):
+            return self._stacked(found)
+        if isinstance(found, Row):
+            frame = self.grouped(found.columns, found.cols)
+            return frame.stack().called(table.name) if isinstance(table, Series) else frame
+        if isinstance(found, Unknown) and isinstance(table, DataFrame):
+            raise Unsupported(found.reason)
+        return self.grouped([table.name if isinstance(table, Series) else None], [constant(found)], Series)
+
+    def value_counts(self, subset: Any = None, normalize: bool = False, sort: bool = True, **options: Any) -> Any:
+        table = self.table if subset is None else self.whole[listed(subset)]
+        counted = [Level(name, col) for name, col in zip(table.columns, table.cols, strict=True)]
+        wider = replace(self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by))
+        found = wider.size()
+        keys = found.levels[: len(self.by)]
+        tested = [*(keys if self.drops_nulls else []), *(found.levels[len(keys) :] if options.get("dropna", True) else [])]
+        found = found.kept(c.logic("and", (c.not_null(each.col) for each in tested)))
+        found = found.but(levels=[Level(new.name, old.col) for new, old in zip(found.levels, wider.size().levels, strict=True)])
+        order = sort_keys(each.col for each in keys) + sort_keys([found.col] * sort, options.get("ascending", False))
+        found = found.with_rows(found.rows.sort(order, stable=False)) if order else found
+        if normalize:
+            total = found.rows.window("sum", found.col.expr, [each.col.expr for each in keys])
+            found = found.holding(c.present(a.divide(found.col, Col(total, "int", False))))
+        found = found.called("proportion" if normalize else "count")
+        return found if self.as_index else found.reset_index()
+
+    def resample(self, rule: Any, on: Any = None) -> GroupBy:
+        inner = resample(self.whole, rule, on=on)
+        table = self.table.drop(columns=listed(on), errors="ignore") if isinstance(self.table, DataFrame) else self.table
+        return replace(self, table=table, by=[*self.by, *inner.by])
+
+    # -- one result for each row ----------------------------------------------------------------------
+
+    def transform(self, func: Any, *args: Any, **options: Any) -> Any:
+        table = self.inside()
+        if isinstance(func, str) and func in ("cumcount", "ngroup"):
+            return getattr(self, func)()
+        if isinstance(table, DataFrame) and isinstance(func, str) and func == "size":
+            table = table.series(None, constant(1))
+
+        def one(label: Any, col: Col) -> Col:
+            series = table.as_type(Series, columns=labels_index([label]), cols=[col])
+            if isinstance(func, str) and func in REDUCTIONS:
+                return reduced(func, series.over(), col, *args, **options)
+            found: Col = series.column_from(attempted(invoked, func, series, *args, **options))
+            return found
+
+        return self._spread(table.but(cols=[c.guarded(one, *it) for it in zip(table.columns, table.cols, strict=True)]))
+
+    def _numbers(self, col: Col) -> Any:
+        return self._spread(self.table.as_type(Series, columns=labels_index([None]), cols=[col]))
+
+    def cumcount(self, ascending: bool = True) -> Any:
+        table = self.inside()
+        return self._numbers((table if ascending else table.iloc[::-1]).places())
+
+    def ngroup(self) -> Any:
+        first = Col(self.whole.rows.window("min", self.whole.rows.sequence(), self._partition), "int")
+        order = tuple(sort_keys((each.col for each in self.by) if self.is_sorted else [first]))
+        rank = Col(self.whole.rows.window("dense_rank", order=order), "int", False)
+        return self._numbers(a.subtract(rank, constant(1)))
+
+    # -- selections -----------------------------------------------------------------------------------
+
+    def _with_keys(self) -> Any:
+        return self.inside(self.whole if self.table.__dict__.get("unselected") is self.table.cols else self.table)
+
+    def head(self, n: int = 5) -> Any:
+        return self._left(self._with_keys().head(n))
+
+    def tail(self, n: int = 5) -> Any:
+        return self._left(self._with_keys().tail(n))
+
+    def nth(self, n: Any) -> Any:
+        table = self._with_keys()
+        return self._left(table.kept(condition(table, n, True)))
+
+    def filter(self, func: Any, *args: Any, **options: Any) -> Any:
+        table = self._with_keys()
+        return self._left(table.kept(constant(attempted(invoked, func, table, *args, **options))))
+
+
+def _labelled(functions: Any) -> list[tuple[Any, Any]]:
+    if isinstance(functions, Mapping):
+        return list(functions.items())
+    given = list(functions) if isinstance(functions, list | tuple | set) else [functions]
+    pairs = [each if isinstance(each, tuple) else (name_of(each), each) for each in given]
+    numbers = iter(range(len(pairs)))
+    return [(f"<lambda_{next(numbers)}>" if name == "<lambda>" and len(pairs) > 1 else name, it) for name, it in pairs]
+
+
+def _key(table: Table, key: Any) -> Level:
+    if isinstance(key, Grouper):
+        name, col = table.levels[table.level_at(key.level or 0)] if key.key is None else table.named(key.key)
+        return Level(name, col if key.freq is None else times.bucket(col, key.freq))
+    if isinstance(key, Mapping) or (callable(key) and not isinstance(key, Symbolic)):
+        return Level(table.levels[0].name, table.index.map(key).col)
+    return table.named(key)
+
+
+@method(Table)
+def groupby(
+    self: Table,
+    by: Any = None,
+    level: Any = None,
+    as_index: bool = True,
+    sort: bool = True,
+    group_keys: bool = True,
+    observed: bool = True,
+    dropna: bool = True,
+) -> GroupBy:
+    given = by if isinstance(by, list) else [by] if by is not None else [Grouper(level=it) for it in listed(level)]
+    keys, table = [_key(self, each) for each in given], self.but()
+    if isinstance(self, DataFrame):
+        named = [each.key for each in given if isinstance(each, Grouper)]
+        used = [(name, col.expr) for name, col in keys]
+        left = [label not in named and (label, col.expr) not in used for label, col in zip(self.columns, self.cols, strict=True)]
+        table = self.picked(self.ruler().loc[:, left])
+        table.__dict__["unselected"] = table.cols
+    return GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys)
+
+
+@method(Table)
+def resample(self: Table, rule: Any, on: Any = None, level: Any = None) -> GroupBy:
+    """Intervals without rows are left out, so a series with gaps does not fit."""
+    return groupby(self, Grouper(on, rule, level))
+
+
+@method(Table)
+def value_counts(
+    self: Table,
+    *args: Any,
+    subset: Any = None,
+    normalize: bool = False,
+    bins: Any = None,
+    **options: Any,
+) -> Any:
+    if args:
+        subset, normalize = (args[0], normalize) if isinstance(self, DataFrame) else (None, args[0])
+    if bins is not None:
+        raise Unsupported("`value_counts` with bins is not supported.")
+    found = GroupBy(self, self, []).value_counts(subset, normalize, **options)
+    by_value = options.get("sort") is False and (isinstance(self, DataFrame) or self.col.categories or self.col.kind == "bins")
+    return found.sort_index() if by_value else found
+
+
+@method(Series)
+def factorize(self: Series, sort: bool = False) -> tuple[Any, Any]:
+    values = self.dropna()
+    numbers = self.as_type(Series).column_from(groupby(values.as_type(Series), values, sort=sort).ngroup())
+    found = (values.sort_values() if sort else values).unique()
+    return self.holding(c.filled(numbers, constant(-1))).values, found

@@ -1,0 +1,223 @@
+"""The index and the labels of the columns: reading, setting and renaming them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, Final
+
+import pandas as pd
+
+from zkp_nb.frontends.numpy.arrays import Array
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conversions, times
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed
+from zkp_nb.frontends.pandas.values import labels_index, method
+from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.plan.expressions import Unsupported
+
+_ABSENT: Final[Any] = object()
+
+
+class Index(Array):
+    """The levels of an index as columns. Its `origin` is the table that has it."""
+
+    def __getattr__(self, name: str) -> Any:
+        if name in times.PROPERTIES or name in times.METHODS or name == "isocalendar":
+            return getattr(self.dt, name)
+        return super().__getattr__(name)
+
+    def __getitem__(self, key: Any) -> Any:
+        found = self.iloc[key]
+        return tuple(found) if len(self.cols) > 1 and not isinstance(found, Table) else found
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        if name not in ("name", "names"):
+            return super().__setattr__(name, value)
+        self.columns = labels_index([value] if name == "name" else value)
+        if self.origin is not None:
+            self.origin.index = self
+        return None
+
+    def become(self, other: Any) -> None:
+        self.names = other.names
+
+    @property
+    def names(self) -> list[Any]:
+        return list(self.columns)
+
+    @property
+    def nlevels(self) -> int:
+        return len(self.cols)
+
+    def get_level_values(self, level: Any) -> Index:
+        name, col = self.levels[self.level_at(level)]
+        return self.called(name).holding(col)
+
+    def to_series(self) -> Any:
+        return self.as_type(Series)
+
+    def to_frame(self, index: bool = True) -> Any:
+        return self.as_type(DataFrame).renumbered(not index)
+
+    def difference(self, other: Any) -> Any:
+        return self[~self.isin(other)].unique().sort_values()
+
+    def intersection(self, other: Any) -> Any:
+        return self[self.isin(other)].unique()
+
+    def droplevel(self, level: Any = 0) -> Any:
+        return _index(droplevel(self, level))
+
+
+@method(Index, names="rename set_names")
+def _rename_index(self: Index, name: Any) -> Any:
+    return self.but(columns=labels_index(listed(name) or [None]))
+
+
+def _index(self: Table) -> Any:
+    names, cols = zip(*self.levels, strict=True)
+    found = self.as_type(Index, columns=labels_index(names), cols=list(cols))
+    found.origin = self
+    return found
+
+
+def levels_from(self: Table, value: Any) -> list[Level]:
+    """An index, a series or a list as the index of a table."""
+    if isinstance(value, Table):
+        cols = self.brought(value.as_type(Array)).cols
+        return [Level(name, col) for name, col in zip(value.columns, cols, strict=True)]
+    if isinstance(value, pd.MultiIndex):
+        return [Level(name, self.column_from(value.get_level_values(at))) for at, name in enumerate(value.names)]
+    return [Level(value.name if isinstance(value, pd.Index) else None, c.guarded(self.column_from, value))]
+
+
+def _set_index(self: Table, value: Any) -> None:
+    self.__dict__["levels"] = levels_from(self, value)
+
+
+Table.index = property(_index, _set_index)  # type: ignore[attr-defined]
+
+
+@method(DataFrame)
+def set_index(self: DataFrame, keys: Any, drop: bool = True, append: bool = False, verify_integrity: bool = False) -> Any:
+    keys = keys if isinstance(keys, list) else [keys]
+    given = [isinstance(key, Symbolic) or not pd.api.types.is_hashable(key) for key in keys]
+    parts = [levels_from(self, key) if values else [self.named(key)] for key, values in zip(keys, given, strict=True)]
+    labels = [key for key, values in zip(keys, given, strict=True) if drop and not values]
+    levels = [*(self.levels if append else []), *(each for part in parts for each in part)]
+    return self.picked(self.ruler().drop(columns=labels)).but(levels=levels)
+
+
+@method(Table)
+def reset_index(self: Table, level: Any = None, drop: bool = False, name: Any = _ABSENT, names: Any = None) -> Any:
+    numbers = sorted(map(self.level_at, listed(level))) or range(len(self.levels))
+    kept = [each for at, each in enumerate(self.levels) if at not in numbers]
+    found = self.but(levels=kept) if kept else self.renumbered()
+    if drop:
+        return found
+    frame = to_frame(found, name) if isinstance(found, Series) else found
+    for at in reversed(numbers):
+        label, col = self.levels[at]
+        if names is not None:
+            label = listed(names)[at]
+        elif label is None:
+            label = "index" if len(self.levels) == 1 and "index" not in frame.columns else f"level_{at}"
+        frame.insert(0, label, col)
+    return frame
+
+
+@method(Series)
+def to_frame(self: Series, name: Any = _ABSENT) -> Any:
+    label = (0 if self.name is None else self.name) if name is _ABSENT else name
+    return self.as_type(DataFrame, columns=labels_index([label]))
+
+
+def _relabelled(self: Table, mapper: Any, level: Any = None) -> Any:
+    def changed(each: Level) -> Level:
+        if isinstance(mapper, Mapping):
+            return Level(each.name, c.guarded(conversions.substituted, each.col, mapper))
+        return Level(each.name, self.as_type(Series, cols=[each.col]).map(mapper).col)
+
+    chosen = range(len(self.levels)) if level is None else [self.level_at(level)]
+    return self.but(levels=[changed(each) if at in chosen else each for at, each in enumerate(self.levels)])
+
+
+@method(DataFrame)
+def rename(
+    self: DataFrame,
+    mapper: Any = None,
+    index: Any = None,
+    columns: Any = None,
+    axis: Any = 0,
+    level: Any = None,
+    errors: str = "ignore",
+) -> Any:
+    if mapper is not None:
+        index, columns = (None, mapper) if is_columns(axis) else (mapper, None)
+    found = self.but() if columns is None else self.picked(self.ruler().rename(columns=columns, level=level))
+    return found if index is None else _relabelled(found, index, level)
+
+
+@method(Series, names="rename")
+def rename_series(self: Series, index: Any = None, level: Any = None) -> Any:
+    return _relabelled(self, index, level) if callable(index) or isinstance(index, Mapping) else self.called(index)
+
+
+@method(Table)
+def rename_axis(self: Table, mapper: Any = _ABSENT, index: Any = _ABSENT, columns: Any = _ABSENT, axis: Any = 0) -> Any:
+    if mapper is not _ABSENT:
+        index, columns = (_ABSENT, mapper) if is_columns(axis) else (mapper, _ABSENT)
+    found = self.but() if columns is _ABSENT else self.picked(self.ruler().rename_axis(columns=columns))
+    if index is _ABSENT:
+        return found
+    old = [each.name for each in self.levels]
+    names = [index.get(each, each) for each in old] if isinstance(index, Mapping) else listed(index) or [None]
+    return found.but(levels=[Level(name, each.col) for name, each in zip(names, self.levels, strict=True)])
+
+
+@method(Table)
+def set_axis(self: Table, labels: Any, axis: Any = 0) -> Any:
+    found = self.but()
+    setattr(found, "columns" if is_columns(axis) else "index", labels)
+    return found
+
+
+@method(Table)
+def droplevel(self: Table, level: Any, axis: Any = 0) -> Any:
+    if is_columns(axis):
+        return self.picked(self.ruler().droplevel(level, axis=1))
+    return reset_index(self, level, drop=True)
+
+
+@method(Table)
+def swaplevel(self: Table, i: Any = -2, j: Any = -1, axis: Any = 0) -> Any:
+    if is_columns(axis):
+        return self.picked(self.ruler().swaplevel(i, j, axis=1))
+    levels, i, j = list(self.levels), self.level_at(i), self.level_at(j)
+    levels[i], levels[j] = levels[j], levels[i]
+    return self.but(levels=levels)
+
+
+@method(Table)
+def reorder_levels(self: Table, order: Any) -> Any:
+    return self.but(levels=[self.levels[self.level_at(each)] for each in order])
+
+
+@method(Table)
+def to_period(self: Table, freq: str) -> Any:
+    return self.set_axis(self.index.dt.to_period(freq))
+
+
+def _on_labels(name: str) -> Callable[..., Any]:
+    def operation(self: DataFrame, *args: Any, **options: Any) -> Any:
+        if not is_columns(options.get("axis", 1)):
+            raise Unsupported(f"`{name}` is supported only for the labels of columns.")
+        return self.picked(getattr(self.ruler(), name)(*args, **options))
+
+    return operation
+
+
+for _name in ("add_prefix", "add_suffix", "filter"):
+    method(DataFrame, names=_name)(_on_labels(_name))

@@ -1,0 +1,380 @@
+"""Reading and writing by `[]`, `loc` and `iloc`."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import merging
+from zkp_nb.frontends.pandas.cellwise import resolved
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.index import Index
+from zkp_nb.frontends.pandas.reductions import reduced
+from zkp_nb.frontends.pandas.scalars import Row, Scalar, grid_of
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
+from zkp_nb.frontends.pandas.values import Values, labels_index, method
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.plan.expressions import NULL, TRUE, Unsupported
+
+
+def _is_mask(key: Any) -> bool:
+    if isinstance(key, Series):
+        kind = key.col.kind
+        return kind == "bool" or (kind == "object" and not isinstance(key.col.first(), str) and type(key) is not Index)
+    if isinstance(key, list | np.ndarray):
+        return len(key) > 0 and all(isinstance(each, bool | np.bool_) for each in key)
+    return False
+
+
+def _is_all(key: Any) -> bool:
+    return key is Ellipsis or (isinstance(key, slice) and key.start is key.stop is key.step is None)
+
+
+def _is_several(key: Any) -> bool:
+    return isinstance(key, Table | slice | list | range | np.ndarray | pd.Index | Unknown) or key is Ellipsis
+
+
+def _place(self: Table, at: Any) -> Col:
+    """A position, which counts from the end if it is negative."""
+    if isinstance(at, Symbolic) or at >= 0:
+        return constant(at)
+    return a.add(reduced("size", self.over(), constant(1)), constant(at))
+
+
+def _label_test(col: Col, key: Any) -> Col:
+    if _is_all(key):
+        return constant(True)
+    if isinstance(key, Series):
+        found: Col = Scalar(col).isin(key).col
+        return found
+    if isinstance(key, str) and col.kind == "time":
+        key = slice(key, key)
+    if not isinstance(key, slice):
+        return a.is_in(col, key) if _is_several(key) else a.compare("=", col, constant(key))
+    if key.step is not None:
+        raise Unsupported("A slice of labels with a step is not supported.")
+    upper, stop = "<=", key.stop
+    if isinstance(stop, str) and col.kind == "time":
+        upper, stop = "<", (pd.Period(stop) + 1).start_time
+    bounds = ((">=", key.start), (upper, stop))
+    return c.logic("and", (a.compare(test, col, constant(it)) for test, it in bounds if it is not None))
+
+
+def condition(self: Table, key: Any, by_place: bool) -> Col:
+    """Which rows a key selects."""
+    if isinstance(key, Unknown):
+        return replace(constant(key), kind="bool")
+    if _is_mask(key):
+        return c.truth(replace(self.column_from(key), kind="bool"))
+    if not by_place:
+        if isinstance(key, Index) and key.cols == [it.col for it in key.levels] and self.has_index_of(key):
+            return c.definite(self.brought(key.as_type(Series, cols=[constant(True)])).col)
+        keys = key if isinstance(key, tuple) else (key,)
+        return c.logic("and", (_label_test(it.col, each) for it, each in zip(self.levels, keys, strict=False)))
+    places = self.places()
+    if isinstance(key, Series) or _is_all(key):
+        return _label_test(places, key)
+    if not isinstance(key, slice):
+        return c.logic("or", (a.compare("=", places, _place(self, each)) for each in listed(key)))
+    if key.step is not None and key.step < 0:
+        raise Unsupported("This slice is not supported.")
+    bounds = ((">=", key.start), ("<", key.stop))
+    tests = [a.compare(test, places, _place(self, it)) for test, it in bounds if it is not None]
+    if key.step not in (None, 1):
+        offset = a.subtract(places, _place(self, 0 if key.start is None else key.start))
+        tests.append(a.compare("=", a.BINARY["mod"](offset, constant(key.step)), constant(0)))
+    return c.logic("and", tests)
+
+
+def sliced(self: Table, key: slice) -> Any:
+    """Rows by a slice of positions."""
+    start, stop, rows = key.start, key.stop, self.rows
+    if key.step == -1 and start is stop is None:
+        return self.with_rows(rows.reverse())
+    if key.step is None and not self.group_scope and not any(isinstance(it, Symbolic) for it in (start, stop)):
+        if rows.count is not None:
+            start, stop, _ = key.indices(rows.count)
+        start = start or 0
+        if start >= 0 and (stop is None or stop >= 0):
+            return self.with_rows(rows.limit(None if stop is None else max(stop - start, 0), start))
+        if start < 0 and stop is None:
+            return self.with_rows(rows.reverse().limit(-start).reverse())
+    return self.kept(condition(self, key, True))
+
+
+def _cells(self: Table, test: Col | None, name: Any = None, function: str = "first") -> Any:
+    """The one row for which the test is true; without a test the first or last."""
+    over = self.over()
+    cols = [each if test is None else c.case([(test, each)], constant(None)) for each in self.cols]
+    cols = [c.guarded(reduced, function, over, each) for each in cols]
+    return Scalar(cols[0]) if len(cols) == 1 and isinstance(self, Series) else Row(self.columns, cols, name)
+
+
+def _rows(self: Table, key: Any, by_place: bool) -> Any:
+    if _is_all(key):
+        return self.but()
+    if by_place and isinstance(key, slice):
+        return sliced(self, key)
+    if isinstance(key, Series) and not _is_mask(key):
+        if not by_place and self.has_index_of(key) and key.rows.is_within(self.rows) and isinstance(key, Index):
+            return self.with_rows(key.rows)
+        return _taken(self.renumbered(by_place), key)
+    if (grid := grid_of(self)) and isinstance(key, str) and key in grid[0] and grid[0].nlevels == 1:
+        return Row(self.columns, grid[1][grid[0].get_loc(key)], key)
+    test = condition(self, key, by_place)
+    if _is_several(key):
+        found = self.kept(test)
+        if isinstance(key, slice | Symbolic) or _is_mask(key):
+            return found
+        order = c.mapped(self.places() if by_place else self.levels[0].col, {it: at for at, it in enumerate(key)})
+        return found.with_rows(found.rows.sort(sort_keys([order])))
+    if by_place:
+        ends = isinstance(key, int) and key in (0, -1) and not any(each.nullable for each in self.cols)
+        return _cells(self, None, function="last" if key else "first") if ends else _cells(self, test)
+    keys = key if isinstance(key, tuple) else (key,)
+    if any(map(_is_several, keys)) or _names_several(self, keys):
+        return self.kept(test)
+    if len(keys) < len(self.levels):
+        return self.kept(test).droplevel(list(range(len(keys))))
+    if isinstance(key, Scalar) and isinstance(self, Series):  # it may differ from row to row, inside `apply`
+        return key.map(self)
+    return _cells(self, test, key)
+
+
+def _names_several(self: Table, keys: tuple[Any, ...]) -> bool:
+    """Whether a label is that of many rows: a month of a time index, or a value that is known to repeat."""
+    col = self.levels[0].col
+    if len(self.levels) > 1:
+        return False
+    if col.kind == "time":
+        return isinstance(keys[0], str) and len(keys[0]) < len("2000-01-01")
+    return col.exact and len(col.values() or ()) in range(1, self.rows.count or 0)
+
+
+def _taken(self: Table, labels: Series) -> Any:
+    """One row for each label, null where there is none."""
+    levels = [Level(name, col) for name, col in zip(labels.columns, labels.cols, strict=True)]
+    own, wanted = [it.col.expr for it in self.levels], [it.expr for it in labels.cols]
+    cols = [it.moved(self.rows.lookup(it.expr, own, wanted), nullable=True) for it in self.cols]
+    return self.but(rows=labels.rows, levels=levels, cols=cols)
+
+
+class Indexer(Symbolic):
+    """`loc` and `at`, or `iloc` and `iat`."""
+
+    def __init__(self, table: Table, by_place: bool) -> None:
+        self._table, self._by_place = table, by_place
+
+    def _split(self, key: Any) -> tuple[Any, Any]:
+        table, columns = self._table, slice(None)
+        if isinstance(table, DataFrame) and isinstance(key, tuple):
+            is_label = not self._by_place and len(table.levels) > 1 and not any(map(_is_several, key))
+            if not is_label or isinstance(key[0], tuple) or key[1] in table.columns:
+                key, columns = key
+        columns = resolved(columns, table)
+        if isinstance(columns, Symbolic):
+            raise Unsupported("The choice of columns depends on the data.")
+        return resolved(key, table), columns
+
+    def _columns(self, key: Any) -> Any:
+        ruler = self._table.ruler()
+        return self._table.picked((ruler.iloc if self._by_place else ruler.loc)[:, key])
+
+    def __getitem__(self, key: Any) -> Any:
+        rows, columns = self._split(key)
+        return _rows(self._table if _is_all(columns) else self._columns(columns), rows, self._by_place)
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        table, (rows, columns) = self._table, self._split(key)
+        if not self._by_place and _is_new(table, rows):
+            return table.become(_enlarged(table, rows, columns, value))
+        test = c.guarded(condition, table, rows, self._by_place)
+        if isinstance(table, Series):
+            return table.become(table.holding(c.guarded(_written, table, table.col, test, value)))
+        assert isinstance(table, DataFrame)
+        found = table.but()
+        if not self._by_place and not isinstance(columns, slice) and not _is_mask(columns):
+            for label in listed(columns):
+                if label not in found.columns:
+                    found.put(label, None)
+        target = Indexer(found, self._by_place)._columns(columns)
+        if isinstance(target, Series) or isinstance(value, Unknown):
+            values = [value] * len(target.cols)
+        elif isinstance(value, DataFrame):
+            by_label = not (value.by_position or self._by_place)
+            values = [value.get(it) for it in target.columns] if by_label else [it for _, it in value.items()]
+            values = [each.values for each in values] if value.by_position else values
+        else:
+            values = target.spread(value)
+        for label, col, given in zip(target.columns, target.cols, values, strict=True):
+            found.put(label, c.guarded(_written, found, col, test, given))
+        return table.become(found)
+
+
+def _written(table: Table, old: Col, test: Col, value: Any) -> Col:
+    """A column with a value in the selected rows. A list or an array has values for those rows only."""
+    if test.expr == TRUE:
+        return table.column_from(value)
+    selected = table.kept(test)
+    new = selected.column_from(value)
+    new = new.moved(table.rows.aligned(new.expr, selected.rows))
+    if getattr(new.expr, "function", "") == "case" and new.expr.args[0] == selected.rows.members.step.predicate:  # type: ignore[union-attr]
+        new = replace(new, expr=new.expr.args[1])  # type: ignore[union-attr]
+    if isinstance(value, Symbolic | Col) or pd.api.types.is_list_like(value):
+        return c.case([(test, new)], old)
+    return c.case([(test, constant(value))], old)
+
+
+def _is_new(table: Table, label: Any) -> bool:
+    """Whether a label is known not to be in the index."""
+    col = table.levels[0].col
+    if isinstance(label, Scalar):
+        return label.col.expr == reduced("size", table.over(), col).expr
+    if not isinstance(label, str | int) or len(table.levels) > 1 or col.kind == "time":
+        return False
+    known = range(table.rows.count) if table.rows.count and (col.expr,) == table.rows.key else col.values()
+    return not c.comparable(col, label) or (known is not None and label not in known)
+
+
+def _enlarged(table: Table, label: Any, columns: Any, value: Any) -> Any:
+    frame = table if isinstance(table, DataFrame) else table.to_frame()
+    target = frame if _is_all(columns) else frame[listed(columns)]
+    cells = [constant(value)] if isinstance(table, Series) else target.spread(value)
+    row = frame.but(rows=frame.rows.group(()), columns=target.columns, cols=cells)
+    found = merging.concat([frame, row.but(levels=[Level(table.levels[0].name, constant(label))])])
+    return found.as_type(type(table), columns=table.columns)
+
+
+for _name in ("loc", "at", "iloc", "iat"):
+    setattr(Table, _name, property(lambda self, by_place=_name[0] == "i": Indexer(self, by_place)))  # type: ignore[misc]
+
+
+def _indexer(self: Table, key: Any) -> Indexer:
+    """What plain `[]` means for rows."""
+    if isinstance(key, slice):
+        return Indexer(self, all(isinstance(each, int | np.integer | Scalar | None) for each in (key.start, key.stop)))
+    return Indexer(self, isinstance(key, int) and self.levels[0].col.kind in ("string", "time"))
+
+
+@method(Table)
+def selected(self: Table, key: Any) -> Any:
+    """`[]`."""
+    key = resolved(key, self)
+    if isinstance(key, Unknown):
+        raise Unsupported(key.reason)
+    if isinstance(key, DataFrame):
+        return self.where(key)
+    if isinstance(self, Series) or isinstance(key, slice) or _is_mask(key):
+        return _indexer(self, key)[key]
+    if isinstance(key, Symbolic):
+        raise Unsupported("The choice of columns depends on the data.")
+    return self.column(key)
+
+
+@method(Table)
+def assigned(self: Table, key: Any, value: Any) -> None:
+    """`[] =`."""
+    if isinstance(key, DataFrame):
+        self.become(self.mask(key, value))
+    elif isinstance(self, Series) or isinstance(key, slice) or _is_mask(key):
+        _indexer(self, key)[key] = value
+    elif isinstance(key, Symbolic):
+        raise Unsupported("The choice of columns depends on the data.")
+    elif not _is_several(key):
+        self.put(key, value)
+    else:
+        labels, found = list(key), self.but()
+        if isinstance(value, Values) and len(value.cols) == len(labels):
+            cols = self.brought(value).cols if isinstance(value, Table) else value.cols
+        elif isinstance(value, list | tuple) and len(value) == len(labels):
+            cols = list(value)
+        else:
+            is_scalar = isinstance(value, Scalar | Unknown) or pd.api.types.is_scalar(value)
+            cols = [value if is_scalar else c.opaque("The values do not fit the columns.")] * len(labels)
+        for label, col in zip(labels, cols, strict=True):
+            found.put(label, col)
+        self.become(found)
+
+
+@method(Table)
+def drop(
+    self: Table,
+    labels: Any = None,
+    axis: Any = 0,
+    index: Any = None,
+    columns: Any = None,
+    level: Any = None,
+    errors: Any = "raise",
+) -> Any:
+    if labels is not None:
+        index, columns = (None, labels) if is_columns(axis) else (labels, None)
+    if isinstance(columns, Symbolic) and not isinstance(columns, DataFrame):
+        raise Unsupported("The choice of columns depends on the data.")
+    found = self
+    if columns is not None:
+        columns = columns.columns if isinstance(columns, DataFrame) else columns
+        found = self.picked(self.ruler().drop(columns=columns, level=level, errors=errors))
+    if index is None:
+        return found
+    key = index if level is None else (*[slice(None)] * self.level_at(level), index)
+    return found.kept(c.negated(condition(found, key, False)))
+
+
+@method(Table)
+def xs(self: Table, key: Any, axis: Any = 0, level: Any = None, drop_level: bool = True) -> Any:
+    if is_columns(axis):
+        return self.picked(self.ruler().xs(key, axis=1, level=level, drop_level=drop_level))
+    if level is None:
+        return self.loc[key]
+    found = self.kept(_label_test(self.levels[self.level_at(level)].col, key))
+    return found.droplevel(level) if drop_level else found
+
+
+@method(Table)
+def reindex(
+    self: Table, labels: Any = None, index: Any = None, columns: Any = None, axis: Any = 0, fill_value: Any = None
+) -> Any:
+    if labels is not None:
+        index, columns = (index, labels) if is_columns(axis) else (labels, columns)
+    found = self
+    if columns is not None:
+        found = self.picked(self.ruler().reindex(columns=columns))
+        found = found.but(cols=[constant(fill_value) if each.expr == NULL else each for each in found.cols])
+    if index is None:
+        return found
+    if not isinstance(index, Series):
+        wanted, known = labels_index(index), self.levels[0].col.values()
+        name = wanted.name or self.levels[0].name
+        if len(self.levels) == 1 and self.levels[0].col.exact and known is not None and {*wanted} <= {*known}:
+            return found.loc[list(wanted)]
+        index = merging.listed_rows(self, wanted).called(name)
+    return _taken(found, index).fillna(fill_value)
+
+
+@method(Table)
+def take(self: Table, indices: Any, axis: Any = 0) -> Any:
+    return self.iloc[:, indices] if is_columns(axis) else self.iloc[indices]
+
+
+@method(Series)
+def get(self: Series, key: Any, default: Any = None) -> Any:
+    return _cells(self, condition(self, key, False)).fillna(default)
+
+
+@method(Table)
+def squeeze(self: Table, axis: Any = None) -> Any:
+    if len(self.cols) > 1:
+        return self.iloc[0]
+    return self.ravel() if self.by_position else self.as_type(Series)
+
+
+@method(Series)
+def item(self: Series) -> Any:
+    return self.iloc[0]

@@ -1,0 +1,213 @@
+"""Putting tables together: `merge`, `join` and `concat`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Row, of_cells
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
+from zkp_nb.frontends.pandas.values import labels_index, method
+from zkp_nb.frontends.relations import combining
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.plan.expressions import TRUE, Expr, Unsupported, all_of, call
+
+
+def table_of(value: Any) -> Table:
+    """An argument that must be a table."""
+    if isinstance(value, Row):
+        return value.to_series()
+    if not isinstance(value, Table):
+        raise Unsupported(value.reason if isinstance(value, Unknown) else "A table is not committed.")
+    return value
+
+
+def _frame(value: Any) -> DataFrame:
+    table = table_of(value)
+    return table if isinstance(table, DataFrame) else table.to_frame()
+
+
+def _either(how: str, left: Col, right: Col) -> Col:
+    """The one key column of a join."""
+    return left if how in ("inner", "left") else right if how == "right" else c.filled(left, right)
+
+
+@method(DataFrame)
+def merge(
+    left: Any,
+    right: Any,
+    how: str = "inner",
+    on: Any = None,
+    left_on: Any = None,
+    right_on: Any = None,
+    left_index: bool = False,
+    right_index: bool = False,
+    sort: bool = False,
+    suffixes: Sequence[str | None] = ("_x", "_y"),
+    indicator: Any = False,
+    validate: Any = None,
+    copy: Any = None,
+) -> Any:
+    sides, by_index = (_frame(left), _frame(right)), (left_index, right_index)
+    if how != "cross" and on is left_on is right_on is None and not left_index:
+        on = [each for each in sides[0].columns if each in sides[1].columns]
+    given = [listed(on if each is None else each) for each in (left_on, right_on)]
+    keys = [it.levels if index else [*map(it.named, own)] for it, index, own in zip(sides, by_index, given, strict=True)]
+    if left_index and right_index and len(keys[0]) != len(keys[1]):
+        keys = [[it.named(name) for name, _ in min(keys, key=len)] for it in sides]
+    if len(keys[0]) != len(keys[1]):
+        raise Unsupported("The two sides of a join have different numbers of keys.")
+    count, kind = len(keys[0]), {"outer": "full", "cross": "inner", "left_anti": "left", "right_anti": "right"}.get(how, how)
+
+    def condition(ours: list[Expr], theirs: list[Expr]) -> Expr:
+        tests = ["not_distinct" if x.col.nullable and y.col.nullable else "=" for x, y in zip(*keys, strict=True)]
+        return all_of(call(*each) for each in zip(tests, ours, theirs, strict=False))
+
+    marked = bool(indicator) or how.endswith("anti")
+    inputs = [
+        [*((str(name or "key"), col.expr) for name, col in own), *it.for_plan(), *[("matched", TRUE)] * marked]
+        for it, own in zip(sides, keys, strict=True)
+    ]
+    rows, *exprs = combining.join(kind, sides[0].rows, inputs[0], sides[1].rows, inputs[1], condition)
+    own_keys, levels, columns, marks = [], [], [], []
+    for at, (side, moved) in enumerate(zip(sides, map(iter, exprs), strict=True)):
+        padded = kind in ("full", ("right", "left")[at])
+        own_keys.append([col.moved(next(moved), nullable=padded) for _, col in keys[at]])
+        levels.append([Level(name, col.moved(next(moved), nullable=padded)) for name, col in side.levels])
+        columns.append([(it, col.moved(next(moved), nullable=padded)) for it, col in zip(side.columns, side.cols, strict=True)])
+        marks.append(Col(next(moved, TRUE), "bool"))
+    merged = [_either(kind, *pair) for pair in zip(*own_keys, strict=True)]
+    index: list[Level] | None = None
+    if left_index and right_index:
+        index = max(levels, key=len)
+        if len(index) == count:
+            names = [x.name if kind != "right" and (x.name == y.name or kind == "left") else y.name if kind == "right" else None for x, y in zip(*keys, strict=True)]
+            index = [Level(*each) for each in zip(names, merged, strict=True)]
+    elif left_index or right_index:
+        at, index = int(left_index), levels[int(left_index)]
+        labels = dict(zip((name for name, _ in keys[at]), merged, strict=True))
+        columns[at] = [(label, labels.get(label, col)) for label, col in columns[at]]
+    else:
+        same = {x.name: col for x, y, col in zip(*keys, merged, strict=True) if x.name == y.name and x.name is not None}
+        lacking = [(name, col) for name, col in same.items() if name not in sides[0].columns]
+        if lacking and not any(name in sides[1].columns for name, _ in lacking):
+            index, lacking = [Level(*each) for each in lacking], []
+        columns[0] = [*lacking, *((label, same.get(label, col)) for label, col in columns[0])]
+        columns[1] = [(label, col) for label, col in columns[1] if label not in same]
+    twice = {label for label, _ in columns[0]} & {label for label, _ in columns[1]}
+    named = [
+        (f"{label}{suffix}" if label in twice and suffix else label, col)
+        for own, suffix in zip(columns, suffixes, strict=True)
+        for label, col in own
+    ]
+    if indicator:
+        texts = [constant(each) for each in ("left_only", "right_only", "both")]
+        source = c.case([(c.is_null(marks[1]), texts[0]), (c.is_null(marks[0]), texts[1])], texts[2])
+        named.append((indicator if isinstance(indicator, str) else "_merge", replace(source, categories=tuple(map(c.value_of, texts)))))
+    if how.endswith("anti"):
+        rows = rows.filter(c.is_null(marks[kind == "left"]).expr)
+    if (sort or kind == "full") and merged:
+        rows = rows.sort(sort_keys(merged))
+    return DataFrame(rows, index, [label for label, _ in named], [col for _, col in named])
+
+
+@method(DataFrame)
+def join(
+    self: DataFrame,
+    other: Any,
+    on: Any = None,
+    how: str = "left",
+    lsuffix: str = "",
+    rsuffix: str = "",
+    sort: bool = False,
+    validate: Any = None,
+) -> Any:
+    if isinstance(other, list):
+        for each in other:
+            self = join(self, each, how=how)
+        return self
+    other = _frame(other)
+    if on is None and how == "left" and not sort and self.is_aligned_with(other):
+        twice = {*self.columns} & {*other.columns}
+        own, its = ([f"{it}{suffix}" if it in twice else it for it in side.columns] for side, suffix in ((self, lsuffix), (other, rsuffix)))
+        return self.but(columns=labels_index([*own, *its]), cols=[*self.cols, *self.brought(other).cols])
+    return merge(self, other, how, None, on, None, on is None, True, sort, (lsuffix, rsuffix))
+
+
+def stacked(parts: Sequence[tuple[Rows, Sequence[Col]]], names: Sequence[Any]) -> tuple[Rows, list[Col]]:
+    """The rows of one part after those of another."""
+    columns, shapes = zip(*(c.harmonised(each) for each in zip(*(cols for _, cols in parts), strict=True)), strict=True)
+    records = [[col.expr for col in each] for each in zip(*columns, strict=True)]
+    titles = ["value" if each is None else str(each) for each in names]
+    rows, exprs = combining.union(titles, [(own, record) for (own, _), record in zip(parts, records, strict=True)])
+    exact = [all(col.exact for col in each) for each in columns]
+    return rows, [replace(shape, expr=expr, exact=whole) for shape, expr, whole in zip(shapes, exprs, exact, strict=True)]
+
+
+def listed_rows(table: Table, labels: pd.Index[Any]) -> Series:
+    """Constants as a column with rows of its own. A plan needs some table to make a row of."""
+    rows, (col,) = stacked([(table.rows.group(()), [constant(each)]) for each in labels], ["label"])
+    return Series(rows, None, None, col)
+
+
+def _side_by_side(tables: list[Table], how: str, keys: Any) -> DataFrame:
+    base: Any = tables[0].as_type(DataFrame)
+    for each in tables[1:]:
+        base = base.with_rows_of(each, how)
+    numbers = iter(range(len(tables)))
+    labels = [[next(numbers)] if isinstance(it, Series) and it.name is None else list(it.columns) for it in tables]
+    if keys is not None:
+        alone = all(isinstance(each, Series) for each in tables)
+        labels = [[key] if alone else [(key, *(it if isinstance(it, tuple) else [it])) for it in own] for key, own in zip(keys, labels, strict=True)]
+    cols = [col for each in tables for col in base.brought(each).cols]
+    found: DataFrame = base.but(columns=labels_index(label for own in labels for label in own), cols=cols)
+    return found
+
+
+def concat(
+    objs: Any,
+    axis: Any = 0,
+    join: str = "outer",
+    ignore_index: bool = False,
+    keys: Any = None,
+    names: Any = None,
+    sort: bool = False,
+    verify_integrity: bool = False,
+    copy: Any = None,
+) -> Any:
+    """`pd.concat`."""
+    if isinstance(objs, Mapping):
+        keys, objs = list(objs), objs.values()
+    given = [each for each in objs if each is not None and not (isinstance(each, Symbolic) and each.__dict__.get("pending") == {})]
+    if is_columns(axis) and all(isinstance(each, Row) and each.columns.equals(given[0].columns) for each in given):
+        numbers = iter(range(len(given)))
+        labels = keys if keys is not None else [next(numbers) if it.name is None else it.name for it in given]
+        return of_cells(given[0].columns, labels, list(zip(*(each.cols for each in given), strict=True)))
+    tables = [table_of(each) for each in given]
+    if is_columns(axis):
+        frame = _side_by_side(tables, "full" if join == "outer" else "inner", keys)
+        return frame.but(columns=labels_index(range(len(frame.cols)))) if ignore_index else frame
+    are_series = all(isinstance(each, Series) for each in tables)
+    frames = [each.to_frame(0) if are_series else _frame(each) for each in tables]
+    labels = pd.concat([each.ruler() for each in frames], join=join, sort=sort).columns  # type: ignore[call-overload]
+    frames = [each if each.columns.equals(labels) else each.reindex(columns=labels) for each in frames]
+    levels = [[] if ignore_index else list(each.levels) for each in frames]
+    if keys is not None and not ignore_index:
+        for key, own in zip(keys, levels, strict=True):
+            own[:0] = [Level(None, constant(each)) for each in (key if isinstance(key, tuple) else [key])]
+    titles = [each[0].name if len({it.name for it in each}) == 1 else None for each in zip(*levels, strict=True)]
+    titles[: len(listed(names))] = [] if ignore_index else listed(names)
+    parts = [(it.rows, [*(level.col for level in own), *it.cols]) for it, own in zip(frames, levels, strict=True)]
+    rows, cols = stacked(parts, [*titles, *labels])
+    found = DataFrame(rows, [Level(*each) for each in zip(titles, cols, strict=False)] or None, labels, cols[len(titles) :])
+    if not are_series:
+        return found
+    return found.series(tables[0].name if len({each.name for each in tables}) == 1 else None, found.col)

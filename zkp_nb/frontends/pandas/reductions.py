@@ -1,0 +1,181 @@
+"""Functions of many values: over a whole column, a group or a window, and across the columns of a row."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial, reduce
+from typing import Any, Final
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant, number
+from zkp_nb.frontends.symbolic import literal
+from zkp_nb.plan.expressions import Expr, Literal, Unsupported
+from zkp_nb.plan.operators import SortKey
+
+
+@dataclass(frozen=True)
+class Over:
+    """The rows that are reduced to one value.
+
+    Attributes:
+        measure: takes the function, the argument and the other fields of a `Measure`.
+        label: of each row, for `idxmax`.
+        may_be_empty: there may be no row at all.
+    """
+
+    measure: Callable[..., Expr]
+    order: tuple[SortKey, ...]
+    label: Col
+    may_be_empty: bool = True
+
+    def of(self, function: str, col: Col, kind: str | None = None, **options: Any) -> Col:
+        """A measure that is null without values. Without `kind` it is one of the column's values."""
+        expr = self.measure(function, col.expr, **options)
+        found = col.moved(expr) if kind is None else Col(expr, kind, col.nullable)
+        return replace(found, nullable=col.nullable or self.may_be_empty)
+
+
+def _size(over: Over, _: Col | None = None) -> Col:
+    return Col(over.measure("count", None), "int", False)
+
+
+def _count(over: Over, col: Col) -> Col:
+    return Col(over.measure("count", col.expr), "int", False) if col.nullable else _size(over)
+
+
+def _sum(over: Over, col: Col, min_count: int = 0) -> Col:
+    if col.kind == "string":
+        raise Unsupported("The sum of strings is not supported.")
+    total = over.of("sum", number(col), number(col).kind)
+    if min_count > 1:
+        return c.case([(a.compare(">=", _count(over, col), constant(min_count)), total)], constant(None))
+    return total if min_count else c.filled(total, constant(0))
+
+
+def _real(col: Col) -> str:
+    return "seconds" if number(col).kind == "seconds" else "float"
+
+
+def _var(over: Over, col: Col, ddof: int = 1) -> Col:
+    if ddof not in (0, 1):
+        raise Unsupported("`ddof` must be 0 or 1.")
+    return replace(over.of("var_samp" if ddof else "var_pop", number(col), "float"), nullable=True)
+
+
+def _quantile(over: Over, col: Col, q: float = 0.5, interpolation: str = "linear") -> Col:
+    fraction = literal(q)
+    if interpolation != "linear" or not isinstance(fraction, Literal):
+        raise Unsupported("Only quantiles with linear interpolation are supported.")
+    return over.of("quantile", number(col), _real(col), fraction=fraction.value)
+
+
+def _nunique(over: Over, col: Col, dropna: bool = True) -> Col:
+    found = Col(over.measure("count", col.expr, distinct=True), "int", False)
+    return found if dropna or not col.nullable else a.add(found, _any(over, c.is_null(col)))
+
+
+def _any(over: Over, col: Col) -> Col:
+    hits = c.case([(c.logic("and", [c.not_null(col), c.truth(col)]), constant(1))], constant(None))
+    return a.compare(">", _count(over, hits), constant(0))
+
+
+def _all(over: Over, col: Col) -> Col:
+    return c.negated(_any(over, c.logic("and", [c.not_null(col), c.negated(c.truth(col))])))
+
+
+def _best(descending: bool, over: Over, col: Col, shown: Col | None = None) -> Col:
+    shown = c.case([(c.not_null(col), over.label if shown is None else shown)], constant(None))
+    return over.of("first", shown, order=(SortKey(expr=c.codes(col).expr, descending=descending), *over.order))
+
+
+def _extreme(function: str, over: Over, col: Col) -> Col:
+    if col.kind == "bool" and not col.nullable:
+        return (_any if function == "max" else _all)(over, col)
+    return over.of(function, col) if c.codes(col) is col else _best(function == "max", over, col, col)
+
+
+def covariance(over: Over, x: Col, y: Col, *, normalised: bool) -> Col:
+    """The covariance or Pearson's correlation, over the rows that have both values."""
+    x, y = (c.case([(c.not_null(other), number(own))], constant(None)) for own, other in ((x, y), (y, x)))
+    spreads = _var(over, x), _var(over, y)
+    found = a.divide(reduce(a.subtract, spreads, _var(over, a.add(x, y))), constant(2))
+    return a.divide(found, a.real("sqrt", a.multiply(*spreads))) if normalised else found
+
+
+def _std(over: Over, col: Col, ddof: int = 1) -> Col:
+    return a.real("sqrt", _var(over, col, ddof))
+
+
+REDUCTIONS: Final[dict[str, Callable[..., Col]]] = {
+    "size": _size,
+    "count": _count,
+    "sum": _sum,
+    "mean": lambda over, col: over.of("avg", number(col), _real(col)),
+    "median": lambda over, col: _quantile(over, col),
+    "quantile": _quantile,
+    "var": _var,
+    "std": _std,
+    "sem": lambda over, col, ddof=1: a.real("sqrt", a.divide(_var(over, col, ddof), _count(over, col))),
+    "min": partial(_extreme, "min"),
+    "max": partial(_extreme, "max"),
+    "first": lambda over, col: over.of("first", col, order=over.order),
+    "last": lambda over, col: over.of("last", col, order=over.order),
+    "nunique": _nunique,
+    "any": _any,
+    "all": _all,
+    "idxmax": partial(_best, True),
+    "idxmin": partial(_best, False),
+}
+UNPROVEN: Final = ("prod", "product", "skew", "kurt", "kurtosis")
+"""Reductions that give an opaque value."""
+
+
+def reduced(name: str, over: Over, col: Col, *args: Any, skipna: bool = True, **options: Any) -> Col:
+    """A reduction by its name in pandas."""
+    if name not in REDUCTIONS:
+        raise Unsupported(f"`{name}` is not supported.")
+    found = REDUCTIONS[name](over, col, *args, **options)
+    return found if skipna or not col.nullable else c.case([(_any(over, c.is_null(col)), constant(None))], found)
+
+
+def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool = True, **options: Any) -> Col:
+    """A reduction of the values in one row."""
+    cols = [c.once(each) for each in cols]
+    if not skipna:
+        missing = c.logic("or", map(c.is_null, cols))
+        return c.case([(missing, constant(None))], across(name, labels, cols, **options))
+
+    def total(parts: Sequence[Col]) -> Col:
+        return c.once(reduce(a.add, [c.filled(number(each), constant(0)) for each in parts]))
+
+    present = [c.not_null(each) for each in cols]
+    count = total(present) if any(each.nullable for each in cols) else constant(len(cols))
+    match name, options:
+        case "sum", {"min_count": least}:
+            return c.case([(a.compare(">=", count, constant(least)), total(cols))], constant(None))
+        case "var" | "std", _:
+            mean = c.once(a.divide(total(cols), count))
+            squares = total([a.power(a.subtract(each, mean), constant(2)) for each in cols])
+            found = a.divide(squares, a.subtract(count, constant(options.get("ddof", 1))))
+            return found if name == "var" else a.real("sqrt", found)
+        case "count", _:
+            return count
+        case "sum", _:
+            return reduce(a.add, cols) if all(each.kind == "string" for each in cols) else total(cols)
+        case "mean", _:
+            return a.divide(total(cols), count)
+        case "prod", _:
+            return reduce(a.multiply, [c.filled(number(each), constant(1)) for each in cols])
+        case "min" | "max", _:
+            return a.extreme("least" if name == "min" else "greatest", *cols, skip=True)
+        case "any", _:
+            return c.logic("or", (c.logic("and", [c.not_null(each), c.truth(each)]) for each in cols))
+        case "all", _:
+            return c.logic("and", (c.logic("or", [c.is_null(each), c.truth(each)]) for each in cols))
+        case "idxmin" | "idxmax", _:
+            best = c.once(across(name[3:], labels, cols))
+            tests = [a.compare("=", each, best) for each in cols]
+            return c.case([(test, constant(it)) for test, it in zip(tests, labels, strict=True)], constant(None))
+    raise Unsupported(f"`{name}` across columns is not supported.")

@@ -1,0 +1,295 @@
+"""Wide and long forms: pivots, `melt`, `stack`, transposes and dummies."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from itertools import product
+from typing import Any
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conversions
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.groupby import GroupBy, groupby
+from zkp_nb.frontends.pandas.merging import concat, stacked, table_of
+from zkp_nb.frontends.pandas.reductions import reduced
+from zkp_nb.frontends.pandas.scalars import Row, grid_of, of_cells
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.summaries import aggregated, name_of
+from zkp_nb.frontends.pandas.table import Level, Table, listed
+from zkp_nb.frontends.pandas.values import labels_index, method
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.plan.expressions import Unsupported
+
+
+def _shown() -> list[Any]:
+    """The labels of the result, and the parts of those that are tuples."""
+    labels = CONTEXT.get().result_labels
+    return list(dict.fromkeys(it for each in labels for it in (each if isinstance(each, tuple) else [each])))
+
+
+def _occurring(col: Col, others: Sequence[Any] = ()) -> list[Any]:
+    """The values of a column that become labels. Where that is not known, the labels of the result tell."""
+    CONTEXT.get().computed = True
+    known, shown = col.categories or col.values(), [each for each in _shown() if each not in others]
+    if known is None or col.kind in ("period", "bins"):
+        kinds: Any = str if col.kind in c.TEXT else (pd.Period, pd.Interval, pd.Timestamp) if col.kind not in c.NUMERIC else object
+        found = [it for it in shown if isinstance(it, kinds) and it != "" and (col.kind in c.TEXT or not isinstance(it, str))]
+        if not found:
+            raise Unsupported("The labels of the new columns are not known.")
+        return found
+    values = [each for each in known if not pd.isna(each)]
+    values = values if col.categories else sorted(values)
+    texts = {str(each) for each in shown}
+    return values if col.exact else [each for each in values if each in shown or str(each) in texts] or values
+
+
+def _is_label(col: Col, labels: Sequence[Any], label: Any) -> Col:
+    return a.compare("=", col, constant(labels.index(label) if col.kind == "bins" else label))
+
+
+def _pivoted(
+    groups: GroupBy, keys: Sequence[Level], cell: Callable[[Series], Col], fill_value: Any, *, outer: bool
+) -> Any:
+    """One column for each column of the groups and each value of the keys. With `outer` the labels name both."""
+    table = groups.inside()
+    others = [*table.columns, *(each.name for each in groups.by)]
+    values = [_occurring(each.col, others) for each in keys]
+    combinations = list(product(*values))
+    if len(keys) > 1:
+        shown = {each[-len(keys) :] for each in CONTEXT.get().result_labels if isinstance(each, tuple)}
+        combinations = [each for each in combinations if each in shown] or combinations
+    labels, cols = [], []
+    for (label, series), combination in product(table.as_type(DataFrame).items(), combinations):
+        tests = (_is_label(key.col, own, it) for key, own, it in zip(keys, values, combination, strict=True))
+        labels.append((*(label if isinstance(label, tuple) else [label]), *combination) if outer else combination)
+        cols.append(c.filled(c.guarded(cell, series.kept(c.logic("and", tests))), constant(fill_value)))
+    names = [*(table.columns.names if outer else []), *(each.name for each in keys)]
+    index = pd.MultiIndex.from_tuples(labels, names=names)
+    return groups.grouped(index if len(names) > 1 else index.get_level_values(0), cols)
+
+
+def _only(series: Series) -> Col:
+    """The value of at most one row."""
+    return reduced("max" if series.col.kind in ("int", "float", "time") else "first", series.over(), series.col)
+
+
+@method(Table)
+def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
+    if len(self.levels) == 1:
+        return stack(self, by_row=False).swaplevel()
+    moved = [self.level_at(each) for each in listed(level)]
+    groups = GroupBy(self, self, [it for at, it in enumerate(self.levels) if at not in moved], drops_nulls=False)
+    return _pivoted(groups, [self.levels[at] for at in moved], _only, fill_value, outer=isinstance(self, DataFrame))
+
+
+@method(DataFrame)
+def pivot(data: DataFrame, *, columns: Any, index: Any = None, values: Any = None) -> Any:
+    indexed = data.set_index([*listed(index), *listed(columns)], append=index is None)
+    if values is not None:
+        indexed = data[values].but(levels=indexed.levels)
+    return unstack(indexed, list(range(-len(listed(columns)), 0)))
+
+
+@method(DataFrame)
+def pivot_table(
+    data: DataFrame,
+    values: Any = None,
+    index: Any = None,
+    columns: Any = None,
+    aggfunc: Any = "mean",
+    fill_value: Any = None,
+    margins: bool = False,
+    dropna: bool = True,
+    margins_name: str = "All",
+    observed: bool = True,
+    sort: bool = True,
+) -> Any:
+    index, columns = listed(index), listed(columns)
+    if isinstance(aggfunc, list):
+        options = fill_value, margins, dropna, margins_name, observed, sort
+        return concat({name_of(it): pivot_table(data, values, index, columns, it, *options) for it in aggfunc}, axis=1)
+    if not index:
+        return pivot_table(data, values, columns, None, aggfunc, fill_value).T
+    keys = groupby(data, [*index, *columns])
+    data = data.kept(c.logic("and", (c.not_null(each.col) for each in keys.by[len(index) :] + keys.by * margins)))
+    labels = sorted(aggfunc if isinstance(aggfunc, Mapping) else keys.table.columns if values is None else listed(values))
+    counts = isinstance(aggfunc, str) and aggfunc == "size"
+    table = data.series(0, constant(1)).to_frame() if counts else data[labels]
+    outer = not counts and (values is None or isinstance(values, list | tuple))
+
+    def cell(series: Series) -> Col:
+        found = aggregated(series, aggfunc[series.name] if isinstance(aggfunc, Mapping) else aggfunc)
+        has_rows = a.compare(">", reduced("size", series.over(), found), constant(0))
+        return found if found.nullable or fill_value == 0 else c.case([(has_rows, found)], constant(None))
+
+    def part(by: list[Level]) -> Any:
+        groups = GroupBy(data, table, by, is_sorted=sort)
+        if not columns:
+            found = groups.agg(dict(sorted(aggfunc.items())) if isinstance(aggfunc, Mapping) else aggfunc)
+            return found.dropna(how="all").fillna(fill_value) if dropna else found.fillna(fill_value)
+        found = _pivoted(groups, keys.by[len(index) :], cell, None, outer=outer)
+        if dropna and any(each.nullable for each in table.cols):
+            found = found.dropna(how="all")
+        found = found.fillna(fill_value)
+        for label, series in groups.inside().items() if margins else ():
+            total = groups.grouped([None], [cell(series)], Series)
+            found[(label, margins_name) if outer else margins_name] = total
+        return found[[it for label in labels for it in found.columns if it[0] == label]] if outer else found
+
+    if not margins:
+        return part(keys.by[: len(index)])
+    names = [constant(margins_name), *[constant("")] * (len(index) - 1)]
+    return concat([part(keys.by[: len(index)]), part([Level(it.name, col) for it, col in zip(keys.by, names, strict=False)])])
+
+
+def crosstab(
+    index: Any,
+    columns: Any,
+    values: Any = None,
+    rownames: Any = None,
+    colnames: Any = None,
+    aggfunc: Any = None,
+    margins: bool = False,
+    margins_name: str = "All",
+    dropna: bool = True,
+    normalize: Any = False,
+) -> Any:
+    """`pd.crosstab`."""
+    base = table_of(listed(index)[0])
+    keys = []
+    for given, names, stem in ((index, rownames, "row"), (columns, colnames, "col")):
+        names = names or [f"{stem}_{at}" if it.name is None else it.name for at, it in enumerate(listed(given))]
+        keys.append([base.as_type(Series, cols=[base.column_from(it)]).called(name) for it, name in zip(listed(given), names, strict=True)])
+    data = base.as_type(DataFrame, columns=labels_index(["value"]), cols=[base.column_from(1 if values is None else values)])
+    fill = 0 if values is None or normalize is not False else None
+    found = pivot_table(data, "value", keys[0], keys[1], aggfunc or "size", fill, margins, dropna, margins_name)
+    if normalize is False:
+        return found
+    if normalize is True or normalize == "all":
+        return found / (found.sum().sum() / 4 if margins else found.sum().sum())
+    if normalize in ("index", 0):
+        found = found.drop(columns=margins_name) if margins else found
+        return found.div(found.sum(axis=1), axis=0)
+    found = found.drop(margins_name) if margins else found
+    return found / found.sum()
+
+
+def _label_parts(label: Any) -> list[Col]:
+    return [constant(each) for each in (label if isinstance(label, tuple) else [label])]
+
+
+@method(DataFrame)
+def melt(
+    frame: DataFrame,
+    id_vars: Any = None,
+    value_vars: Any = None,
+    var_name: Any = None,
+    value_name: Any = "value",
+    ignore_index: bool = True,
+) -> Any:
+    ids, wanted = (list(each) if isinstance(each, tuple) else listed(each) for each in (id_vars, value_vars))
+    wanted = [each for each in wanted or frame.columns if each not in ids]
+    default = [it or ("variable" if frame.columns.nlevels == 1 else f"variable_{at}") for at, it in enumerate(frame.columns.names)]
+    labels = [*ids, *(listed(var_name) or default), value_name]
+    kept = [*(each.col for each in frame.levels), *(frame[each].col for each in ids)]
+    names = [each.name for each in frame.levels]
+    rows, cols = stacked([(frame.rows, [*kept, *_label_parts(it), frame[it].col]) for it in wanted], [*names, *labels])
+    levels = [Level(*each) for each in zip(names, cols, strict=False)]
+    return DataFrame(rows, levels, labels, cols[len(levels) :]).renumbered(ignore_index)
+
+
+@method(DataFrame)
+def stack(
+    self: Any, level: Any = -1, dropna: bool | None = None, future_stack: bool = c.COPY_ON_WRITE, by_row: bool = True
+) -> Any:
+    columns = self.columns
+    alone = columns.nlevels == 1
+    moved = columns.get_level_values(level if not alone else 0)
+    labels = labels_index([None]) if alone else columns.droplevel(level).unique()
+    parts = []
+    for label in moved.unique():
+        own = self[label].to_frame() if alone else self.xs(label, axis=1, level=level).reindex(columns=labels)
+        parts.append((self.rows, [*(each.col for each in self.levels), constant(label), *own.cols]))
+    names = [*(each.name for each in self.levels), moved.name]
+    rows, cols = stacked(parts, [*names, *labels])
+    rows = Rows(rows.members, rows.order[::-1]) if by_row else rows
+    found = DataFrame(rows, [Level(*each) for each in zip(names, cols, strict=False)], labels, cols[len(names) :])
+    found = found.dropna(how="all") if by_row and not future_stack and dropna is not False else found
+    return found.as_type(Series) if alone else found
+
+
+@method(Table)
+def transpose(self: Table) -> Any:
+    if isinstance(self, Series):
+        return self.but()
+    if grid := grid_of(self):
+        return of_cells(self.columns, grid[0], list(zip(*grid[1], strict=True)))
+    if len(self.levels) > 1:
+        raise Unsupported("The transpose of a frame with several index levels is not supported.")
+    name, col = self.levels[0]
+    labels = _occurring(col)
+    shown = [each for each in _shown() if each in labels]
+    labels = shown if len(shown) == len(labels) else labels
+    parts = [self.kept(_is_label(col, labels, each)) for each in labels]
+    records = [[c.guarded(reduced, "first", part.over(), each) for part in parts] for each in self.cols]
+    return of_cells(self.columns, pd.Index(labels, name=name), records)
+
+
+Table.T = property(transpose)  # type: ignore[attr-defined]
+Row.T = property(lambda self: self)  # type: ignore[attr-defined]
+
+
+def _dummies(col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tuple[Any, Col]]:
+    CONTEXT.get().computed = True
+    known, shown = col.categories or col.values(), CONTEXT.get().result_labels
+
+    def label(value: Any) -> Any:
+        return f"{prefix}{value}" if prefix else value
+
+    if known is None:
+        values = [each.removeprefix(prefix) for each in shown if prefix and isinstance(each, str) and each.startswith(prefix)]
+        if not values or col.kind not in (*c.TEXT, "int", "float"):
+            raise Unsupported("The labels of the new columns are not known.")
+        with suppress(ValueError):
+            values = [{"int": int, "float": float}.get(col.kind, str)(each) for each in values if each != "nan"]
+    else:
+        values = [float(it) if col.kind == "float" else it for it in known if not pd.isna(it)]
+        values = values if col.categories else sorted(values)
+        found = [each for each in values if label(each) in shown]
+        values = found if found and not col.exact and not col.categories else values[drop_first:]
+    flags = [(label(each), c.definite(c.filled(a.compare("=", col, constant(each)), constant(False)))) for each in values]
+    return [*flags, *[(label(float("nan")), c.is_null(col))] * dummy_na]
+
+
+def get_dummies(
+    data: Any,
+    prefix: Any = None,
+    prefix_sep: str = "_",
+    dummy_na: bool = False,
+    columns: Any = None,
+    sparse: bool = False,
+    drop_first: bool = False,
+    dtype: Any = None,
+) -> Any:
+    """`pd.get_dummies`."""
+    table, named = table_of(data), []
+    if isinstance(table, Series):
+        encoded = [(prefix, table.col)]
+    else:
+        if columns is None:
+            dtypes = table.dtypes
+            columns = [it for it, col in zip(table.columns, table.cols, strict=True) if col.kind in c.TEXT or dtypes[it] == "category"]
+        rest = table.drop(columns=columns)
+        named = list(zip(rest.columns, rest.cols, strict=True))
+        prefixes = prefix if isinstance(prefix, list) else [prefix[it] if isinstance(prefix, Mapping) else it if prefix is None else prefix for it in columns]
+        encoded = [(own, table[label].col) for own, label in zip(prefixes, columns, strict=True)]
+    for own, col in encoded:
+        flags = _dummies(c.once(col), "" if own is None else f"{own}{prefix_sep}", dummy_na, drop_first)
+        named += [(label, conversions.cast(flag, dtype or bool)) for label, flag in flags]
+    return table.as_type(DataFrame, columns=labels_index(label for label, _ in named), cols=[col for _, col in named])

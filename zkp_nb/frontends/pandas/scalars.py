@@ -1,0 +1,282 @@
+"""Stand-ins for single values, and for a row of them.
+
+Inside a function that `apply` calls, a scalar is the value of every row at once.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from datetime import date
+from functools import partial, reduce
+from typing import Any, ClassVar
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import conversions, strings, times
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Level, Table
+from zkp_nb.frontends.pandas.values import Values, labels_index
+from zkp_nb.frontends.python import branches
+from zkp_nb.frontends.relations import combining
+from zkp_nb.frontends.symbolic import Result, Symbolic
+from zkp_nb.plan.expressions import Unsupported
+
+_TYPES = {"int": int, "float": float, "bool": bool, "string": str, "time": pd.Timestamp}
+
+
+class Scalar(Values):
+    """One value.
+
+    Attributes:
+        known: the value, if it is public: the number of rows of a committed table.
+    """
+
+    def __init__(self, col: Col, known: int | None = None) -> None:
+        self.columns, self.cols, self.known = labels_index([None]), [col], (known, col)
+
+    def as_scalar(self) -> Col:
+        return self.col
+
+    def as_result(self) -> Result:
+        return combining.one_row([self.col.expr]).result([("0", self.col.expr)])
+
+    def __bool__(self) -> bool:
+        return branches.decide(self)
+
+    def __index__(self) -> int:
+        if self.known[0] is None or self.known[1] is not self.col:
+            raise Unsupported("A value of the data is used where a constant is needed.")
+        return self.known[0]
+
+    def item(self) -> Scalar:
+        return self
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        col = self.col
+        if col.kind not in c.TEXT or isinstance(col.first(), date):
+            if name in times.METHODS or name in ("date", "weekday"):
+                function = {**times.PROPERTIES, **times.METHODS}[name]
+                return lambda *args, **options: Scalar(function(col, *args, **options))
+            if name in times.PROPERTIES:
+                return Scalar(times.PROPERTIES[name](col))
+        if name in ("split", "rsplit"):
+            return lambda sep=None, maxsplit=-1: Parts(Scalar, col, sep, maxsplit, reverse=name == "rsplit")
+        if name == "count":
+            return lambda part: Scalar(strings.applied("count", col, re.escape(part)))
+        if hasattr(str, name):
+            return lambda *args: Scalar(strings.applied(name, col, *args))
+        return super().__getattr__(name)
+
+    def __getitem__(self, key: Any) -> Scalar:
+        if isinstance(key, slice):
+            return Scalar(strings.applied("slice", self.col, key.start, key.stop, key.step))
+        return Scalar(strings.applied("get", self.col, key))
+
+    def __contains__(self, part: Any) -> bool:
+        return bool(Scalar(c.definite(c.computed("contains", "bool", self.col, part))))
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        col = self.col
+        match builtin, args:
+            case "int" | "float" | "str" | "bool", ():
+                return Scalar(conversions.cast(col, builtin))
+            case "format", () | ("",):
+                return Scalar(conversions.cast(col, "str"))
+            case "format", (str(spec),) if re.fullmatch(r"0\d+d?", spec) and col.kind == "int":
+                return Scalar(strings.applied("zfill", c.text(col), int(spec.removesuffix("d"))))
+            case "len", ():
+                return Scalar(strings.applied("len", col))
+            case "min" | "max", (_, *_) if not options:
+                cols = [col, *map(c.constant, args)]
+                return Scalar(a.extreme("least" if builtin == "min" else "greatest", *cols))
+            case "in", (str() | Scalar() as whole,):
+                return Scalar(c.definite(c.computed("contains", "bool", whole, col)))
+            case "in", (Series() as other,):
+                return self.isin(other if other.by_position else other.index)
+            case "in", (container,):
+                return Scalar(a.is_in(col, container))
+            case "getitem" | "get", (Mapping() | Sequence() | pd.Series() as table, *default):
+                pairs = dict(enumerate(table) if isinstance(table, Sequence) else table.items())
+                return Scalar(c.mapped(col, pairs, *map(c.constant, default)))
+            case "isinstance", (types,):
+                kind = type(col.first()) if col.kind == "object" and col.first() is not None else _TYPES[col.kind]
+                present, missing = (c.constant(issubclass(each, types)) for each in (kind, float))
+                return c.value_of(present) if not col.nullable else Scalar(c.case([(c.is_null(col), missing)], present))
+        return super().as_argument_of(builtin)
+
+
+class Parts(Symbolic):
+    """The lists that `split` gives. Only their items and lengths are columns."""
+
+    def __init__(
+        self, wrap: Callable[[Col], Any], col: Col, separator: str | None, limit: int, *, reverse: bool
+    ) -> None:
+        self._wrap, self._col, self._separator = wrap, col, separator
+        self._part = partial(strings.part, col, separator, limit=limit, reverse=reverse)
+
+    def __getitem__(self, at: int) -> Any:
+        return self._wrap(self._part(at))
+
+    get = __getitem__
+
+    def len(self) -> Any:
+        return self._wrap(strings.part_count(self._col, self._separator))
+
+    def as_argument_of(self, builtin: Any, *args: Any, **options: Any) -> Any:
+        return self.len() if builtin == "len" else super().as_argument_of(builtin)
+
+    def apply(self, function: Any) -> Any:
+        def one(_: Scalar) -> Any:
+            parts = object.__new__(Parts)
+            parts.__dict__.update(self.__dict__, _wrap=Scalar)
+            return parts.len() if function is len else function(parts)
+
+        return self._wrap(self._col).apply(one)
+
+    map = apply
+
+    @property
+    def str(self) -> Parts:
+        return self
+
+
+class Row(Values):
+    """A Series whose labels are known and whose values are scalars: a row of a frame, or `df.mean()`."""
+
+    dimensions: ClassVar[float] = 0.5
+
+    def __init__(self, labels: Iterable[Any], cols: Iterable[Col], name: Any = None) -> None:
+        self.columns, self.cols, self.name = labels_index(labels), list(cols), name
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        if name in self.columns and not hasattr(pd.Series, name):
+            return self[name]
+        return getattr(self.to_series(), name)
+
+    def to_series(self) -> Series:
+        """It as a table with one row for each label."""
+        name = None if isinstance(self.name, Symbolic) else self.name
+        frame = of_cells(self.columns, [name], [[each] for each in self.cols])
+        return frame.series(name, frame.col)
+
+    def as_result(self) -> Result:
+        return self.to_series().as_result()
+
+    def _ruler(self) -> Any:
+        return pd.Series(range(len(self.cols)), index=self.columns)
+
+    def picked(self, ruler: Any) -> Any:
+        """The cells that an operation left of their numbers."""
+        if not isinstance(ruler, pd.Series):
+            return Scalar(self.cols[ruler])
+        return self.but(columns=ruler.index, cols=[self.cols[at] for at in ruler])
+
+    def __getitem__(self, key: Any) -> Any:
+        if isinstance(key, Scalar):
+            return key.as_argument_of("getitem", self.to_dict())
+        if isinstance(key, Row):
+            both = of_cells(self.columns, [0, 1], list(zip(self.cols, self.spread(key), strict=True)))
+            return both.kept(both.cols[1])[0].called(self.name)
+        if isinstance(key, Symbolic):
+            return self.to_series()[key]
+        by_place = self.by_position or (isinstance(key, int) and key not in self.columns)
+        return self.picked(self._ruler().iloc[key] if by_place else self._ruler()[key])
+
+    def __setitem__(self, label: Any, value: Any) -> None:
+        self.become(Row(*zip(*{**self.cells(), label: c.constant(value)}.items(), strict=True), self.name))  # type: ignore[call-arg]
+
+    def __iter__(self) -> Iterator[Scalar]:
+        return map(Scalar, self.cols)
+
+    def __len__(self) -> int:
+        return len(self.cols)
+
+    def __contains__(self, label: Any) -> bool:
+        return label in self.columns
+
+    def cells(self) -> dict[Any, Col]:
+        """By their labels."""
+        return dict(zip(self.columns, self.cols, strict=True))
+
+    def to_dict(self) -> dict[Any, Scalar]:
+        return {label: Scalar(col) for label, col in self.cells().items()}
+
+    def items(self) -> Iterable[tuple[Any, Scalar]]:
+        return self.to_dict().items()
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        return self[key] if key in self.columns else default
+
+    def drop(self, labels: Any) -> Any:
+        return self.picked(self._ruler().drop(labels))
+
+    def rename(self, index: Any) -> Any:
+        if callable(index) or isinstance(index, Mapping):
+            return self.picked(self._ruler().rename(index))
+        return self.but(name=index)
+
+    def tolist(self) -> list[Scalar]:
+        return list(self)
+
+    @property
+    def index(self) -> Any:
+        return self.columns
+
+    @property
+    def loc(self) -> Row:
+        return self
+
+    @property
+    def values(self) -> Row:
+        return self.but(by_position=True)
+
+    iloc = values
+
+    def to_numpy(self) -> Row:
+        return self.values
+
+    def spread(self, other: Any) -> list[Col]:
+        if isinstance(other, Row):
+            by_place = self.by_position or other.by_position
+            return other.cols if by_place else [other.cells().get(each, c.constant(None)) for each in self.columns]
+        if not isinstance(other, Symbolic) and pd.api.types.is_list_like(other):
+            return [c.constant(each) for each in other]
+        return super().spread(other)
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        if builtin == "sum":
+            return Scalar(reduce(a.add, map(c.number, self.cols)))
+        if builtin in ("len", "list"):
+            return len(self) if builtin == "len" else list(self)
+        return getattr(self, builtin)() if builtin in ("min", "max") else super().as_argument_of(builtin)
+
+
+def of_cells(index: Iterable[Any] | None, labels: Iterable[Any], records: Sequence[Sequence[Col]]) -> DataFrame:
+    """A frame of scalars, row by row."""
+    labels, real = labels_index(labels), None if index is None else labels_index(index)
+    names = [] if real is None else list(real.names)
+    keys = [[c.constant(it) for it in real.get_level_values(at)] for at in range(len(names)) if real is not None]
+    parts, shapes = zip(*map(c.harmonised, (*keys, *zip(*records, strict=True))), strict=True)
+    titles = [str("value" if each is None else each) for each in (*names, *labels)]
+    rows, exprs = combining.of_scalars(titles, [[it.expr for it in each] for each in zip(*parts, strict=True)])
+    cols = [replace(shape, expr=expr, exact=True) for shape, expr in zip(shapes, exprs, strict=True)]
+    levels = [Level(name, col) for name, col in zip(names, cols, strict=False)]
+    found = DataFrame(rows, levels or None, labels, cols[len(names) :])
+    found.__dict__["grid"] = (found.cols, found.levels, range(len(records)) if real is None else real, records)
+    return found
+
+
+def grid_of(table: Table) -> tuple[Any, Sequence[Sequence[Col]]] | None:
+    """The index and the records that `of_cells` made a table of, unless it has changed since."""
+    cols, levels, index, records = table.__dict__.get("grid", (None,) * 4)
+    return (index, records) if cols is table.cols and levels is table.levels and not table.rows.order[2:] else None

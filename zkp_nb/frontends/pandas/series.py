@@ -1,0 +1,77 @@
+"""The stand-in for a Series. Most methods are added by the other modules of the package."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any, ClassVar, Self
+
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.table import Level, Table
+from zkp_nb.frontends.pandas.values import Values, labels_index
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.plan.expressions import Unsupported
+
+
+class Series(Table):
+    """One column with an index.
+
+    Attributes:
+        origin: the frame and label that it was taken from. Before pandas 3, changing it changes that frame.
+    """
+
+    dimensions: ClassVar[float] = 1
+    ndim = 1
+
+    def __init__(self, rows: Rows, index: Sequence[Level] | None, name: Any, col: Col) -> None:
+        super().__init__(rows, index, [name], [col])
+
+    @property
+    def name(self) -> Any:
+        return self.columns[0]
+
+    @name.setter
+    def name(self, name: Any) -> None:
+        self.columns = labels_index([name])
+
+    @property
+    def dtype(self) -> Any:
+        return c.dtype_of(self.col)
+
+    dtypes = dtype
+
+    def holding(self, col: Col) -> Self:
+        """Other values under the same name and index."""
+        return self.but(cols=[col])
+
+    def called(self, name: Any) -> Self:
+        """The same values under another name."""
+        return self.but(columns=labels_index([name]))
+
+    def become(self, other: Values) -> None:
+        origin = self.origin
+        super().become(other)
+        if origin and not c.COPY_ON_WRITE and origin[0].rows == self.rows:
+            origin[0][origin[1]] = self
+
+    def widened(self, other: Values) -> Self:
+        if other.dimensions != 1 or other is self:
+            return self
+        assert isinstance(other, Series)
+        return self.with_rows_of(other).called(self.name if self.name == other.name else None)
+
+    def spread(self, other: Any) -> list[Col]:
+        return [self.column_from(other)]
+
+    def as_scalar(self) -> Col:
+        found: Col = self.iloc[0].col
+        return found
+
+    def __iter__(self) -> Iterator[Any]:
+        """Only the distinct values of a column can be looped over."""
+        values = self.col.values()
+        if self.__dict__.get("distinct_of") is not self.col or values is None:
+            raise Unsupported("The code loops over values of the data.")
+        CONTEXT.get().computed = True
+        return iter(values)

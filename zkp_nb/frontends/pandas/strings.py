@@ -1,0 +1,186 @@
+"""String methods on columns, by their names in the accessor `str`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from typing import Any, Final
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, computed, constant
+from zkp_nb.plan.expressions import Unsupported
+
+_WHITESPACE: Final = " \t\n\r\x0b\x0c\xa0"
+_DEFAULT: Final = object()
+
+
+def _string(function: str, col: Col, *args: Any, nullable: bool = False) -> Col:
+    return computed(function, "string", col, *args, nullable=nullable)
+
+
+def pattern_of(pat: Any, case: bool | None = True, flags: int = 0) -> str:
+    """A regular expression with its flags in it, and without the names of groups."""
+    if isinstance(pat, re.Pattern):
+        pat, flags = pat.pattern, pat.flags & ~re.UNICODE
+    if flags & ~re.IGNORECASE:
+        raise Unsupported("Of the flags of regular expressions only IGNORECASE is supported.")
+    return ("(?i)" if flags or case is False else "") + re.sub(r"\(\?P<\w+>", "(", pat)
+
+
+def _test(function: str, col: Col, *args: Any, na: Any = _DEFAULT) -> Col:
+    """For null, the dtype `str` gives false, and `object` and `string` give null."""
+    found = computed(function, "bool", col, *args)
+    if na is not _DEFAULT:
+        return c.filled(found, constant(na if pd.isna(na) else bool(na)))
+    return c.definite(found) if col.kind == "string" and c.COPY_ON_WRITE else found
+
+
+def _contains(col: Col, pat: Any, case: bool = True, flags: int = 0, na: Any = _DEFAULT, regex: bool = True) -> Col:
+    if regex and (flags or not isinstance(pat, str) or re.search(r"[][\\.^$*+?{}|()]", pat)):
+        return _test("regexp_matches", col, pattern_of(pat, case, flags), na=na)
+    return _test("contains", col, pat, na=na) if case else _test("contains", _string("lower", col), pat.lower(), na=na)
+
+
+def _match(col: Col, pat: Any, case: bool = True, flags: int = 0, na: Any = _DEFAULT) -> Col:
+    return _test("regexp_matches", col, pattern_of(f"^(?:{pat})", case, flags), na=na)
+
+
+def _fullmatch(col: Col, pat: Any, case: bool = True, flags: int = 0, na: Any = _DEFAULT) -> Col:
+    return _test("regexp_full_match", col, pattern_of(pat, case, flags), na=na)
+
+
+def _affix(function: str, col: Col, pat: Any, na: Any = _DEFAULT) -> Col:
+    return c.logic("or", (_test(function, col, each, na=na) for each in (pat if isinstance(pat, tuple) else [pat])))
+
+
+def replaced(
+    col: Col, pat: Any, repl: Any = None, n: int = -1, case: bool | None = None, flags: int = 0, regex: bool = False
+) -> Col:
+    """Every match replaced."""
+    if isinstance(pat, dict):
+        for old, new in pat.items():
+            col = replaced(col, old, new, n, case, flags, regex)
+        return col
+    if n != -1 or not isinstance(repl, str):
+        raise Unsupported("Only replacing every match by a string is supported.")
+    if regex or case is False:
+        return _string("regexp_replace", col, pattern_of(pat if regex else re.escape(pat), case, flags), repl)
+    return _string("replace", col, pat, repl)
+
+
+def _strip(function: str, col: Col, to_strip: str | None = None) -> Col:
+    return _string(function, col, _WHITESPACE if to_strip is None else to_strip)
+
+
+def _slice(col: Col, start: int | None = None, stop: int | None = None, step: int | None = None) -> Col:
+    start = start or 0
+    if step not in (None, 1) or (stop is not None and start < 0 <= stop):
+        raise Unsupported("This slice of a string is not supported.")
+    if stop is not None and stop < 0:
+        return _string("regexp_replace", _slice(col, start) if start else col, f".{{1,{-stop}}}$", "")
+    length = [] if stop is None else [max(stop - start, 0)]
+    return _string("substring", col, start + 1 if start >= 0 else start, *length)
+
+
+def _length(col: Col) -> Col:
+    return computed("length", "int", col)
+
+
+def _get(col: Col, i: int) -> Col:
+    inside = a.compare(">=", _length(col), constant(i + 1 if i >= 0 else -i))
+    return c.case([(inside, _string("substring", col, i + 1 if i >= 0 else i, 1))], constant(None))
+
+
+def _capitalize(col: Col) -> Col:
+    return a.add(_string("upper", _slice(col, 0, 1)), _string("lower", _slice(col, 1)))
+
+
+def _zfill(col: Col, width: int, fillchar: str = "0") -> Col:
+    padding = c.mapped(_length(col), {size: fillchar * (width - size) for size in range(width)}, constant(""))
+    return a.add(padding, col)
+
+
+def _count(col: Col, pat: str) -> Col:
+    marked = _string("regexp_replace", col, pattern_of(pat), "x")
+    return a.subtract(_length(marked), _length(_string("regexp_replace", col, pattern_of(pat), "")))
+
+
+def extracted(col: Col, pat: Any, group: int, flags: int = 0) -> Col:
+    """A group of the first match."""
+    return _string("regexp_extract", col, pattern_of(pat, flags=flags), group, nullable=True)
+
+
+def part(col: Col, separator: str | None, at: int, limit: int = -1, *, reverse: bool = False) -> Col:
+    """One of the strings that `split` gives, or with `reverse` that `rsplit` gives."""
+    if separator is None:
+        col, separator = _string("regexp_replace", _strip("trim", col), r"\s+", " "), " "
+    quoted = re.escape(separator)
+    if limit > 0 and reverse:
+        if limit > 1:
+            raise Unsupported("`rsplit` is supported with at most one split.")
+        if at == 0:
+            return c.filled(extracted(col, f"^(.*){quoted}", 1), col)
+        last = _string("split_part", col, separator, -1)
+        return last if at == -1 else c.case([(_test("contains", col, separator), last)], constant(None))
+    if limit > 0 and at in (limit, -1):
+        rest = extracted(col, f"^(?:.*?{quoted}){{{limit}}}(.*)$", 1)
+        return rest if at == limit else c.filled(rest, _string("split_part", col, separator, -1))
+    return _string("split_part", col, separator, at + 1 if at >= 0 else at, nullable=at not in (0, -1))
+
+
+def part_count(col: Col, separator: str | None) -> Col:
+    """How many strings `split` gives."""
+    return _count(col, r"\S+") if separator is None else a.add(_count(col, re.escape(separator)), constant(1))
+
+
+_METHODS: Final[dict[str, Callable[..., Col]]] = {
+    **dict.fromkeys(("lower", "casefold"), partial(_string, "lower")),
+    "upper": partial(_string, "upper"),
+    "capitalize": _capitalize,
+    "strip": partial(_strip, "trim"),
+    "lstrip": partial(_strip, "ltrim"),
+    "rstrip": partial(_strip, "rtrim"),
+    "len": _length,
+    "slice": _slice,
+    "get": _get,
+    "contains": _contains,
+    "match": _match,
+    "fullmatch": _fullmatch,
+    "startswith": partial(_affix, "starts_with"),
+    "endswith": partial(_affix, "ends_with"),
+    "replace": replaced,
+    "removeprefix": lambda col, prefix: replaced(col, f"^{re.escape(prefix)}", "", regex=True),
+    "removesuffix": lambda col, suffix: replaced(col, f"{re.escape(suffix)}$", "", regex=True),
+    "zfill": _zfill,
+    "rjust": lambda col, width, fillchar=" ": _zfill(col, width, fillchar),
+    "count": _count,
+    **dict.fromkeys(("isdigit", "isnumeric", "isdecimal"), lambda col: _fullmatch(col, "[0-9]+")),
+    "isalpha": lambda col: _fullmatch(col, "[A-Za-z]+"),
+    "isalnum": lambda col: _fullmatch(col, "[0-9A-Za-z]+"),
+    "isspace": lambda col: _fullmatch(col, r"\s+"),
+}
+
+
+def applied(name: str, col: Col, *args: Any, **options: Any) -> Col:
+    """A string method. One without a circuit is tabulated, if the column has few values."""
+
+    def real(value: Any) -> Any:
+        return getattr(pd.Series([value]).str, name)(*args, **options).iloc[0]
+
+    if name not in _METHODS or any(callable(each) for each in (*args, *options.values())):
+        return c.tabulated(col, real, f"`str.{name}`")
+
+    def values() -> list[Any] | None:
+        known = col.values()
+        return None if known is None else list(dict.fromkeys(real(each) for each in known if isinstance(each, str)))
+
+    found = _METHODS[name](c.once(col), *args, **options)
+    constants = all(isinstance(each, str | int | None) for each in (*args, *options.values()))
+    if found.kind != "string" or not constants:
+        return found
+    return replace(found, values=values, exact=col.exact, first=lambda: col.first() and real(col.first()))

@@ -1,0 +1,243 @@
+"""Methods that reduce whole columns or rows: totals, `agg`, `describe` and correlations."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+import pandas as pd
+
+from zkp_nb.frontends.numpy.arrays import as_array
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cellwise import attempted
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, across, covariance, reduced
+from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Table, is_columns, listed, sort_keys
+from zkp_nb.frontends.pandas.values import invoked, labels_index, method
+from zkp_nb.plan.expressions import Unsupported
+
+
+def _reduction(name: str) -> Callable[..., Any]:
+    def operation(self: Table, axis: Any = ..., numeric_only: bool = False, **options: Any) -> Any:
+        if self.by_position:  # numpy's defaults
+            options = {"skipna": False, **({"ddof": 0} if name in ("std", "var") else {}), **options}
+            axis = None if axis is ... else axis
+        if not isinstance(self, DataFrame):
+            return Scalar(c.guarded(reduced, name, self.over(), self.col, **options))
+        frame = self.numeric(numeric_only)
+        if is_columns(axis):
+            found = frame.series(None, c.guarded(across, name, list(frame.columns), frame.cols, **options))
+        elif axis is None:
+            found = getattr(as_array(frame).ravel(), name)(**options)
+        else:
+            found = Row(frame.columns, [c.guarded(reduced, name, frame.over(), it, **options) for it in frame.cols])
+        return as_array(found) if self.by_position else found
+
+    return operation
+
+
+def _of_row(name: str) -> Callable[..., Any]:
+    def operation(self: Row, axis: Any = 0, **options: Any) -> Any:
+        if name in ("median", "nunique", "sem"):
+            return getattr(self.to_series(), name)(**options)
+        return Scalar(c.guarded(across, name, list(self.columns), self.cols, **options))
+
+    return operation
+
+
+for _name in {*REDUCTIONS, *UNPROVEN} - {"size", "first", "last", "quantile"}:
+    method(Table, names=_name)(_reduction(_name))
+    method(Row, names=_name)(_of_row(_name))
+
+
+def length(self: Table) -> Scalar:
+    """The number of rows."""
+    return Scalar(reduced("size", self.over(), constant(1)), None if self.group_scope else self.rows.count)
+
+
+_PROPERTIES: dict[str, Callable[[Any], Any]] = {
+    "shape": lambda self: (length(self), len(self.cols))[: self.ndim],
+    "size": lambda self: length(self) * len(self.cols) if self.ndim == 2 else length(self),  # type: ignore[operator]
+    "empty": lambda self: length(self) == 0 if self.rows.count is None or self.group_scope else not self.rows.count,
+}
+for _name, _function in _PROPERTIES.items():
+    setattr(Table, _name, property(_function))
+
+
+@method(Table)
+def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any:
+    """See `Symbolic`."""
+    if builtin == "len":
+        return length(self)
+    if builtin == "isinstance":
+        return issubclass(pd.DataFrame if isinstance(self, DataFrame) else pd.Series, *args)
+    if isinstance(self, DataFrame) and builtin in ("list", "sorted", "set") and not self.by_position:
+        return {"list": list, "sorted": sorted, "set": set}[builtin](self.columns, **options)  # type: ignore[operator]
+    if isinstance(self, Series) and not args:
+        match builtin:
+            case "sum" | "min" | "max" if not options:
+                return getattr(self.as_type(Series), builtin)(skipna=builtin != "sum")
+            case "int" | "float":
+                return self.item().as_argument_of(builtin)
+            case "list":
+                return as_array(self)
+            case "set":
+                return self.unique()
+            case "sorted" if "key" not in options:
+                values = self.col.values()
+                if self.__dict__.get("distinct_of") is self.col and values is not None:
+                    return sorted(self, **options)
+                return as_array(self.sort_values(ascending=not options.get("reverse")))
+    raise Unsupported(f"`{builtin}` is not supported here.")
+
+
+@method(Series, names="argmax")
+def argmax(self: Series) -> Any:
+    return self.as_type(Series).renumbered().idxmax()
+
+
+@method(Series, names="argmin")
+def argmin(self: Series) -> Any:
+    return self.as_type(Series).renumbered().idxmin()
+
+
+@method(Table)
+def quantile(self: Table, q: Any = 0.5, numeric_only: bool = False, axis: Any = 0, **options: Any) -> Any:
+    if is_columns(axis):
+        raise Unsupported("`quantile` across columns is not supported.")
+    table = self.numeric(numeric_only) if isinstance(self, DataFrame) else self
+    records = [[c.guarded(reduced, "quantile", self.over(), it, each, **options) for it in table.cols] for each in listed(q)]
+    if pd.api.types.is_scalar(q):
+        return Row(table.columns, records[0], q) if isinstance(self, DataFrame) else Scalar(records[0][0])
+    return _summary(table, listed(q), records)
+
+
+def _summary(self: Table, index: Sequence[Any], records: Sequence[Sequence[Col]]) -> Any:
+    if isinstance(self, DataFrame):
+        return of_cells(index, self.columns, records)
+    return Row(index, [col for (col,) in records], self.name)
+
+
+def name_of(function: Any) -> str:
+    """The label that pandas gives the result of a function."""
+    return function if isinstance(function, str) else getattr(function, "__name__", "<lambda>")
+
+
+def aggregated(series: Series, function: Any, *args: Any, **options: Any) -> Col:
+    """One value of a series, by a function or its name."""
+    if isinstance(function, str) and function in ("size", "first", "last"):
+        return c.guarded(reduced, function, series.over(), series.col)
+    if not isinstance(function, str) and function in (sum, min, max):
+        function = function.__name__
+    return c.guarded(lambda: constant(attempted(invoked, function, series, *args, **options)))
+
+
+@method(Table, names="agg aggregate")
+def agg(self: Table, func: Any = None, axis: Any = 0, *args: Any, **options: Any) -> Any:
+    if isinstance(self, Series):
+        named = options if func is None else func if isinstance(func, Mapping) else None
+        if named is None and not isinstance(func, list):
+            return invoked(func, self, *args, **options)
+        named = named or {name_of(each): each for each in func}
+        return Row(named, [aggregated(self, each) for each in named.values()], self.name)
+    if isinstance(func, str):
+        return getattr(self, func)(*args, axis=axis, **options)
+    if callable(func):
+        return self.apply(func, axis, args=args, **options)
+    if is_columns(axis):
+        return self.but(columns=labels_index(map(name_of, func)), cols=[agg(self, each, 1).col for each in func])
+    if func is None:
+        cells = {(name, label): function for name, (label, function) in options.items()}
+    else:
+        wanted = func if isinstance(func, Mapping) else dict.fromkeys(self.columns, func)
+        if not any(isinstance(each, list) for each in wanted.values()):
+            return Row(wanted, [aggregated(self[label], each) for label, each in wanted.items()])
+        cells = {(name_of(each), label): each for label, functions in wanted.items() for each in listed(functions)}
+    index, labels = (list(dict.fromkeys(each)) for each in zip(*cells, strict=True))
+    records = [
+        [aggregated(self[label], cells[name, label]) if (name, label) in cells else constant(None) for label in labels]
+        for name in index
+    ]
+    return of_cells(index, labels, records)
+
+
+def description(series: Series, percentiles: Any = None) -> dict[str, Col]:
+    """The cells of `describe`."""
+    col, over = series.col, series.over()
+    if col.kind not in ("int", "float") or col.categories is not None:
+        top = constant(mode(series).iloc[0])
+        frequency = reduced("sum", over, a.compare("=", col, top))
+        return {"count": reduced("count", over, col), "unique": reduced("nunique", over, col), "top": top, "freq": frequency}
+    labels = pd.Series([0.0]).describe(percentiles).index
+    return {
+        label: reduced("quantile", over, col, round(float(label[:-1]) / 100, 12))
+        if label.endswith("%")
+        else reduced(label, over, col)
+        for label in labels
+    }
+
+
+@method(Table)
+def describe(self: Table, percentiles: Any = None, include: Any = None, exclude: Any = None) -> Any:
+    if isinstance(self, Series):
+        cells = description(self, percentiles)
+        return Row(cells, cells.values(), self.name)
+    if isinstance(include, str) and include == "all":
+        frame = self
+    else:
+        frame = self.select_dtypes("number" if include is exclude is None else include, exclude)
+    frame = frame if frame.cols else self
+    columns = [description(each, percentiles) for _, each in frame.items()]
+    index = list(dict.fromkeys(label for each in sorted(columns, key=len) for label in each))
+    return of_cells(index, frame.columns, [[each.get(label, constant(None)) for each in columns] for label in index])
+
+
+@method(Table)
+def mode(self: Table, dropna: bool = True, numeric_only: bool = False) -> Any:
+    if isinstance(self, DataFrame):
+        return self.numeric(numeric_only).apply(lambda series: mode(series, dropna))
+    found = self.dropna() if dropna else self
+    rows, partition = found.rows, found.partition_keys
+    count = rows.window("count", None, [*partition, found.col.expr])
+    found = found.kept(a.compare("=", Col(count, "int", False), Col(rows.window("max", count, partition), "int", False)))
+    found = found.drop_duplicates()
+    return found.with_rows(found.rows.sort(sort_keys(found.cols))).renumbered()
+
+
+def _paired(table: Table, x: Col, y: Col, name: str, method: str = "pearson") -> Col:
+    if method == "spearman":
+        x, y = (c.case([(c.not_null(other), own)], constant(None)) for own, other in ((x, y), (y, x)))
+        x, y = table.but(cols=[x, y]).rank().cols
+    elif method != "pearson":
+        raise Unsupported("Only the correlations of Pearson and Spearman are supported.")
+    return covariance(table.over(), x, y, normalised=name == "corr")
+
+
+def _pairwise(name: str) -> Callable[..., Any]:
+    def operation(self: Table, *args: Any, numeric_only: bool = False, **options: Any) -> Any:
+        if isinstance(self, Series):
+            other = self.column_from(args[0] if args else options.pop("other"))
+            return Scalar(c.guarded(_paired, self, self.col, other, name, *args[1:], **options))
+        cols = (frame := self.numeric(numeric_only)).cols
+        places = range(len(cols))
+        records = [
+            [c.guarded(_paired, frame, cols[min(i, j)], cols[max(i, j)], name, *args, **options) for j in places]
+            for i in places
+        ]
+        return of_cells(frame.columns, frame.columns, records)
+
+    return operation
+
+
+for _name in ("corr", "cov"):
+    method(Table, names=_name)(_pairwise(_name))
+
+
+@method(DataFrame)
+def corrwith(self: DataFrame, other: Series, numeric_only: bool = False, method: str = "pearson") -> Any:
+    frame, col = self.numeric(numeric_only), self.column_from(other)
+    return Row(frame.columns, [c.guarded(_paired, frame, each, col, "corr", method) for each in frame.cols])

@@ -1,0 +1,188 @@
+"""Dates, times, durations and periods in columns."""
+
+from __future__ import annotations
+
+import calendar
+import re
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial, reduce
+from typing import Any, Final
+
+import pandas as pd
+from pandas.tseries.api import guess_datetime_format
+from pandas.tseries.frequencies import to_offset
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, computed, constant
+from zkp_nb.plan.expressions import Unsupported
+
+_DAY: Final = 86_400
+_MONTHS: Final = {"month": 1, "quarter": 3, "year": 12}
+_PERIODS: Final = {"M": "month", "Q": "quarter", "Y": "year", "A": "year", "D": "day", "W": "week"}
+_RANGES: Final = {"month": range(1, 13), "quarter": range(1, 5), "weekday": range(7), "hour": range(24)}
+_floor_div, _floor_mod = a.BINARY["floordiv"], a.BINARY["mod"]
+
+
+def _part(function: str, col: Col) -> Col:
+    return replace(computed(function, "int", col), values=lambda: _RANGES.get(function))
+
+
+def _plus(col: Col, amount: Any, unit: int = _DAY) -> Col:
+    seconds = a.multiply(amount, constant(unit)) if isinstance(amount, Col) else amount * unit
+    return computed("add_seconds", "time", col, seconds)
+
+
+def _start(unit: str, col: Col) -> Col:
+    if unit == "week":
+        return _plus(_start("day", col), _part("weekday", col), -_DAY)
+    return computed("date_trunc", "time", unit, col)
+
+
+def _last_day(unit: str, col: Col) -> Col:
+    if unit == "week":
+        return _plus(_start(unit, col), 6)
+    return computed("add_days", "time", computed("add_months", "time", _start(unit, col), _MONTHS[unit]), -1)
+
+
+def _iso_thursday(col: Col) -> Col:
+    return _plus(_start("week", col), 3)
+
+
+def _iso_week(col: Col) -> Col:
+    return _floor_div(a.add(_part("day_of_year", _iso_thursday(col)), constant(6)), constant(7))
+
+
+def _named(function: str, names: Any, col: Col) -> Col:
+    return c.mapped(_part(function, col), {at: name for at, name in enumerate(names) if name})
+
+
+def _padded(function: str, count: int, col: Col) -> Col:
+    return _named(function, [f"{each:02}" for each in range(count)], col)
+
+
+def _is_edge(edge: Callable[[str, Col], Col], unit: str, col: Col) -> Col:
+    return a.compare("=", _start("day", col), edge(unit, col))
+
+
+def floor(col: Col, freq: Any) -> Col:
+    """The start of the interval of a fixed length that holds each time."""
+    seconds = to_offset(freq).nanos / 1e9
+    if unit := {_DAY: "day", 3600: "hour", 60: "minute", 1: "second"}.get(int(seconds)):
+        return _start(unit, col)
+    return _plus(col, _floor_mod(computed("epoch", "float", col), constant(seconds)), -1)
+
+
+def bucket(col: Col, freq: Any) -> Col:
+    """The label that `resample` gives each time."""
+    name = freq if isinstance(freq, str) else freq.freqstr
+    if not (found := re.fullmatch(r"1?([MQYAW])([SE]?)(-DEC|-SUN|(?<=S)-JAN)?", name)):
+        return floor(col, freq)
+    return (_start if found[2] == "S" else _last_day)(_PERIODS[found[1]], col)
+
+
+def to_period(col: Col, freq: str) -> Col:
+    """The month, quarter, year, week or day."""
+    unit = _PERIODS[freq.upper()]
+    return replace(_start(unit, col), kind="period", unit=unit)
+
+
+_DIRECTIVES: Final[dict[str, Callable[[Col], Col]]] = {
+    "Y": lambda col: c.text(_part("year", col)),
+    "y": lambda col: computed("substring", "string", c.text(_part("year", col)), 3),
+    "q": lambda col: c.text(_part("quarter", col)),
+    "m": partial(_padded, "month", 13),
+    "d": partial(_padded, "day", 32),
+    "H": partial(_padded, "hour", 24),
+    "M": partial(_padded, "minute", 60),
+    "S": partial(_padded, "second", 60),
+    "B": partial(_named, "month", calendar.month_name),
+    "b": partial(_named, "month", calendar.month_abbr),
+    "A": partial(_named, "weekday", calendar.day_name),
+    "a": partial(_named, "weekday", calendar.day_abbr),
+}
+
+
+def strftime(col: Col, date_format: str) -> Col:
+    """Times as strings."""
+    pieces = filter(None, re.split("(%.)", date_format))
+    parts = [_DIRECTIVES[each[1]](col) if each[0] == "%" else constant(each) for each in pieces]
+    return parts[0] if len(parts) == 1 else computed("concat", "string", *parts)
+
+
+def period_text(col: Col) -> Col:
+    """Periods as pandas prints them."""
+    if col.unit == "week":
+        return reduce(a.add, [strftime(col, "%Y-%m-%d/"), strftime(_plus(col, 6), "%Y-%m-%d")])
+    return strftime(col, {"year": "%Y", "quarter": "%YQ%q", "month": "%Y-%m", "day": "%Y-%m-%d"}[col.unit])
+
+
+def to_datetime(
+    col: Col,
+    errors: str = "raise",
+    dayfirst: bool = False,
+    format: str | None = None,
+    unit: str | None = None,
+    infer_datetime_format: bool = False,
+) -> Col:
+    """Strings or numbers as times."""
+    if col.kind in ("time", "period") or (col.kind == "object" and hasattr(col.first(), "year")):
+        return replace(col, kind="time", dtype=None)
+    if unit is not None:
+        return a.add(constant(pd.Timestamp(0)), to_timedelta(col, unit))
+    if col.kind in ("int", "float") and format == "%Y":
+        return computed("make_date", "time", col, 1, 1)
+    if format in (None, "ISO8601", "mixed"):
+        sample = col.first() or next(iter(col.values() or []), None)
+        format = guess_datetime_format(sample, dayfirst=dayfirst) if isinstance(sample, str) else "%Y-%m-%d"
+    if format is None:
+        raise Unsupported("The format of the dates is not known. Give it with `format`.")
+    strings = c.text(replace(col, kind="int") if col.kind == "float" else col)
+    return computed("strptime", "time", strings, format, nullable=errors != "raise")
+
+
+def to_timedelta(col: Col, unit: Any = "ns") -> Col:
+    """Numbers as durations."""
+    if col.kind in c.TEXT:
+        raise Unsupported("Reading durations from strings is not supported.")
+    return col if col.kind == "duration" else a.multiply(col, constant(pd.Timedelta(1, unit)))
+
+
+def _as_kind(kind: str, col: Col) -> Col:
+    return replace(col, kind=kind, dtype=None)
+
+
+PROPERTIES: Final[dict[str, Callable[[Col], Col]]] = {
+    **{name: partial(_part, name) for name in ("year", "month", "day", "hour", "minute", "second", "quarter")},
+    **dict.fromkeys(("weekday", "dayofweek", "day_of_week"), partial(_part, "weekday")),
+    **dict.fromkeys(("dayofyear", "day_of_year"), partial(_part, "day_of_year")),
+    **dict.fromkeys(("week", "weekofyear"), _iso_week),
+    **dict.fromkeys(("days_in_month", "daysinmonth"), lambda col: _part("day", _last_day("month", col))),
+    **{f"is_{unit}_start": partial(_is_edge, _start, unit) for unit in _MONTHS},
+    **{f"is_{unit}_end": partial(_is_edge, _last_day, unit) for unit in _MONTHS},
+    "is_leap_year": lambda col: a.compare("=", _part("day_of_year", _last_day("year", col)), constant(366)),
+    "date": partial(_start, "day"),
+    "start_time": partial(_as_kind, "time"),
+    "days": lambda col: _as_kind("int", _floor_div(col, constant(pd.Timedelta(days=1)))),
+    "seconds": lambda col: _as_kind("int", a.whole("floor", _floor_mod(col, constant(_DAY)))),
+}
+"""Of the accessor `dt`."""
+
+METHODS: Final[dict[str, Callable[..., Col]]] = {
+    "day_name": _DIRECTIVES["A"],
+    "month_name": _DIRECTIVES["B"],
+    "normalize": partial(_start, "day"),
+    "floor": floor,
+    "strftime": strftime,
+    "to_period": to_period,
+    "to_timestamp": partial(_as_kind, "time"),
+    "total_seconds": lambda col: _as_kind("float", c.number(col)),
+    "isoweekday": lambda col: a.add(_part("weekday", col), constant(1)),
+}
+
+ISO_CALENDAR: Final[dict[str, Callable[[Col], Col]]] = {
+    "year": lambda col: _part("year", _iso_thursday(col)),
+    "week": _iso_week,
+    "day": METHODS["isoweekday"],
+}

@@ -1,0 +1,163 @@
+"""What all stand-ins of pandas and numpy share: columns, operators, and a way to give them methods."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from functools import wraps
+from typing import Any, ClassVar, Self, TypeVar
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.python import branches
+from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.plan.expressions import Unsupported
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+
+def labels_index(labels: Iterable[Any]) -> pd.Index[Any]:
+    """Column labels as pandas holds them."""
+    if isinstance(labels, pd.Index):
+        return labels
+    listed = list(labels)
+    if any(isinstance(each, Symbolic) for each in listed):
+        raise Unsupported("The labels of columns depend on the data.")
+    found: pd.Index[Any] = pd.Index(listed, dtype=None if listed and all(type(it) is tuple for it in listed) else object)
+    return found
+
+
+class Values(Symbolic):
+    """Labelled columns. Of the operands of an elementwise operation, the one with most `dimensions` gives the shape.
+
+    Attributes:
+        by_position: it has no labels to align by, as an array.
+    """
+
+    __pandas_priority__ = 10_000
+    dimensions: ClassVar[float] = 0
+    by_position = False
+    columns: pd.Index[Any]
+    cols: list[Col]
+
+    def but(self, **changes: Any) -> Self:
+        """A copy with other attributes."""
+        found = object.__new__(type(self))
+        found.__dict__.update(self.__dict__, origin=None, **changes)
+        return found
+
+    def become(self, other: Values) -> None:
+        """Changes it in place."""
+        self.__dict__.update(other.__dict__, origin=None)
+
+    def each(self, function: Callable[..., Col], *args: Any, **options: Any) -> Self:
+        """A function applied to every column."""
+        return self.but(cols=[c.guarded(function, col, *args, **options) for col in self.cols])
+
+    def widened(self, other: Values) -> Self:
+        """Itself, with all rows and columns that an operation with the other gives."""
+        return self
+
+    def spread(self, other: Any) -> list[Col]:
+        """An operand as one column for each of its own."""
+        return [c.constant(other)] * len(self.cols)
+
+    def as_scalar(self) -> Col:
+        """Its one value."""
+        raise Unsupported("A single value is needed here.")
+
+    @property
+    def col(self) -> Col:
+        """Its only column."""
+        (found,) = self.cols
+        return found
+
+    def __hash__(self) -> int:
+        return id(self)
+
+    def __round__(self, digits: int | None = None) -> Any:
+        return self.each(arithmetic.rounded, digits or 0)
+
+    def __abs__(self) -> Any:
+        return self.each(arithmetic.UNARY["abs"])
+
+    def __neg__(self) -> Any:
+        return self.each(arithmetic.negative)
+
+    def __pos__(self) -> Any:
+        return self
+
+    def __invert__(self) -> Any:
+        return self.each(arithmetic.invert)
+
+
+def elementwise(function: Callable[..., Col], *operands: Any, align: bool = True) -> Any:
+    """A function of stand-ins and constants. Without `align` the result has the rows and columns of the first."""
+    symbolic = [each for each in operands if isinstance(each, Values)]
+    if not symbolic:
+        raise Unsupported(next((it.reason for it in operands if isinstance(it, Symbolic)), "No operand is a column."))
+    leader = max(symbolic, key=lambda each: each.dimensions) if align else symbolic[0]
+    for each in symbolic if align else ():
+        leader = leader.widened(each)
+
+    def spread(operand: Any) -> list[Col]:
+        try:
+            return leader.spread(operand)
+        except Unsupported as error:
+            return [c.opaque(error.what)] * len(leader.cols)
+
+    return leader.but(cols=[c.guarded(function, *each) for each in zip(*map(spread, operands), strict=True)])
+
+
+def method(*classes: type, names: str = "") -> Callable[[F], F]:
+    """Makes a function a method of the classes, under its own name or the given ones. It then takes `inplace`."""
+
+    def register(function: F) -> F:
+        @wraps(function)
+        def called(self: Values, /, *args: Any, inplace: bool = False, **options: Any) -> Any:
+            options.pop("copy", None)
+            found = function(self, *args, **options)
+            return self.become(found) if inplace else found
+
+        for cls in classes:
+            for name in names.split() or [function.__name__.removesuffix("_")]:
+                setattr(cls, name, called)
+        return function
+
+    return register
+
+
+def invoked(function: Any, value: Values, *args: Any, **options: Any) -> Any:
+    """Calls a function that the user passed, or names by a string, on a stand-in."""
+    if isinstance(function, str):
+        return getattr(value, function)(*args, **options)
+    name = getattr(function, "__name__", "")
+    if any(function is each for each in (len, int, float, str, bool, sum, min, max, list, set, sorted)):
+        return value.as_argument_of(name, *args, **options)
+    if getattr(function, "__objclass__", None) is str:
+        return getattr(value, name)(*args, **options)
+    if isinstance(getattr(function, "__self__", None), dict) and name == "get":
+        return value.as_argument_of("get", function.__self__, *args)
+    if isinstance(function, type):
+        return value.astype(function)
+    return function(value, *args, **options)
+
+
+def by_cases(function: Callable[[], Any], cells: Callable[[Any], Sequence[Col]]) -> tuple[list[Col], Any]:
+    """Follows a function along all of its branches: the cells of its result, and the result of one branch."""
+    paths = branches.paths(function)
+    tests = [c.logic("and", (c.truth(c.constant(it)) for it, true in asked if true)) for asked, _ in paths]
+    columns = zip(*(cells(result) for _, result in paths), strict=True)
+    found = [c.case(list(zip(tests[:-1], each[:-1], strict=True)), each[-1]) for each in columns]
+    return found, paths[0][1]
+
+
+def _add_operators(name: str, function: Callable[[Col, Col], Col]) -> None:
+    setattr(Values, f"__{name}__", lambda self, other: elementwise(function, self, other))
+    setattr(Values, f"__r{name}__", lambda self, other: elementwise(function, other, self))
+
+
+for _name, _function in arithmetic.BINARY.items():
+    _add_operators(_name, _function)
