@@ -78,6 +78,10 @@ class Symbolic:
     def __iter__(self) -> Iterator[Any]:
         raise Unsupported("The code loops over values of the data.")
 
+    def attribute(self, name: str) -> Any:
+        """What `.name` gives in the user's code, where a column may hide a helper of the stand-in."""
+        return getattr(self, name)
+
     def as_result(self) -> Result:
         """The table that it stands for."""
         raise Unsupported("The value is not a table.")

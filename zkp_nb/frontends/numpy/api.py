@@ -55,7 +55,9 @@ def _where(condition: Any, *values: Any) -> Any:
 
 def _select(condlist: Any, choicelist: Any, default: Any = 0) -> Any:
     def cell(last: Col, *cols: Col) -> Col:
-        return c.case(list(zip(map(c.truth, cols[: len(condlist)]), cols[len(condlist) :], strict=True)), last)
+        return c.case(
+            list(zip(map(c.truth, cols[: len(condlist)]), cols[len(condlist) :], strict=True)), last
+        )
 
     return as_array(elementwise(cell, *map(as_array, (default, *condlist, *choicelist))))
 
@@ -93,7 +95,11 @@ def _is_close(x: Col, y: Col, rtol: float = 1e-5, atol: float = 1e-8) -> Col:
 
 def _column_stack(parts: Any) -> Any:
     base = matrix_of(next(each for each in parts if isinstance(each, Table)))
-    cols = [col for it in parts for col in (base.brought(it).cols if isinstance(it, Table) else [base.column_from(it)])]
+    cols = [
+        col
+        for it in parts
+        for col in (base.brought(it).cols if isinstance(it, Table) else [base.column_from(it)])
+    ]
     return as_array(base.but(cols=cols), Matrix)
 
 
@@ -142,7 +148,13 @@ _BINARY: Final[dict[str, Callable[..., Col]]] = {
     "hypot": lambda x, y: a.real("sqrt", a.add(*map(a.UNARY["square"], (x, y)))),
     "isclose": _is_close,
 }  # fmt: skip
-_SYNONYMS: Final = {"absolute": "abs", "fabs": "abs", "fix": "trunc", "deg2rad": "radians", "rad2deg": "degrees"}
+_SYNONYMS: Final = {
+    "absolute": "abs",
+    "fabs": "abs",
+    "fix": "trunc",
+    "deg2rad": "radians",
+    "rad2deg": "degrees",
+}
 _UNPROVEN: Final = "sin cos tan arcsin arccos arctan arctan2 sinh cosh tanh arcsinh cbrt"
 _REDUCTIONS: Final = ("sum", "mean", "median", "min", "max", "std", "var", "prod")
 
@@ -157,7 +169,10 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     **{name: partial(_unproven, name) for name in _UNPROVEN.split()},
     **{name: partial(_reduction, name) for name in (*_REDUCTIONS, "any", "all")},
     **{f"nan{name}": partial(_reduction, name, skipna=True) for name in _REDUCTIONS},
-    **{name: _method(name) for name in ("round", "clip", "cumsum", "argmax", "argmin", "dot", "squeeze", "copy")},
+    **{
+        name: _method(name)
+        for name in ("round", "clip", "cumsum", "argmax", "argmin", "dot", "squeeze", "copy")
+    },
     **dict.fromkeys(("array", "asarray"), _array),
     **dict.fromkeys(("quantile", "nanquantile"), partial(_quantile, 1)),
     **dict.fromkeys(("percentile", "nanpercentile"), partial(_quantile, 100)),
@@ -195,8 +210,8 @@ _NAMES: Final[dict[str, Any]] = {
     **{name: or_real(getattr(np, name), function) for name, function in _FUNCTIONS.items()},
     **{name: getattr(np, name) for name in _CONSTANTS.split()},
     **dict.fromkeys(("NaN", "NAN"), np.nan),
-    "vectorize": lambda function, **_: lambda *args: as_array(
-        data_frame(dict(enumerate(args))).apply(lambda row: function(*row), axis=1)
+    "vectorize": lambda function, **_: (
+        lambda *args: as_array(data_frame(dict(enumerate(args))).apply(lambda row: function(*row), axis=1))
     ),
 }
 for _name in ("logical_and", "logical_or", "minimum", "maximum", "add"):

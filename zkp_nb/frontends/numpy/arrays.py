@@ -38,7 +38,9 @@ class _Positional(Table):
         raise Unsupported("This change of shape is not supported.")
 
     def ravel(self) -> Any:
-        return as_array(self if len(self.cols) == 1 else self.as_type(DataFrame).stack(future_stack=True), Array)
+        return as_array(
+            self if len(self.cols) == 1 else self.as_type(DataFrame).stack(future_stack=True), Array
+        )
 
     flatten = ravel
 

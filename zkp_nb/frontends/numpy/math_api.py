@@ -30,7 +30,10 @@ _FUNCTIONS: Final[dict[str, Callable[..., Col]]] = {
     "log": _log,
 }
 _NAMES: Final[dict[str, Any]] = {
-    **{name: or_real(getattr(math, name), partial(elementwise, function)) for name, function in _FUNCTIONS.items()},
+    **{
+        name: or_real(getattr(math, name), partial(elementwise, function))
+        for name, function in _FUNCTIONS.items()
+    },
     **{name: getattr(math, name) for name in ("pi", "e", "tau", "inf", "nan")},
 }
 __all__ = sorted(_NAMES)

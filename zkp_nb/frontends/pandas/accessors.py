@@ -35,29 +35,47 @@ class Strings(_Accessor):
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_") or name in ("extractall", "findall"):
             return super().__getattr__(name)
-        return lambda *args, **options: self._series.each(lambda col: strings.applied(name, col, *args, **options))
+        return lambda *args, **options: self._series.each(
+            lambda col: strings.applied(name, col, *args, **options)
+        )
 
     def __getitem__(self, key: Any) -> Any:
         return self.slice(key.start, key.stop, key.step) if isinstance(key, slice) else self.get(key)
 
     def split(
-        self, pat: Any = None, n: int = -1, expand: bool = False, regex: bool | None = None, reverse: bool = False
+        self,
+        pat: Any = None,
+        n: int = -1,
+        expand: bool = False,
+        regex: bool | None = None,
+        reverse: bool = False,
     ) -> Any:
         col = c.once(self._series.col)
-        if regex or (regex is None and not reverse and len(pat or "") > 1 and re.search(r"[][\\.^$*+?{}|()]", pat)):
+        if regex or (
+            regex is None and not reverse and len(pat or "") > 1 and re.search(r"[][\\.^$*+?{}|()]", pat)
+        ):
             col, pat = strings.replaced(col, pat, "\x1f", regex=True), "\x1f"
         if not expand:
             return Parts(self._series.holding, col, pat, n, reverse=reverse)
         samples = [each for each in col.values() or [col.first()] if isinstance(each, str)]
         count = n + 1 if n > 0 else max((len(each.split(pat)) for each in samples), default=2)
-        return self._frame({at: c.guarded(strings.part, col, pat, at, n, reverse=reverse) for at in range(count)})
+        return self._frame(
+            {at: c.guarded(strings.part, col, pat, at, n, reverse=reverse) for at in range(count)}
+        )
 
     def rsplit(self, pat: Any = None, n: int = -1, expand: bool = False) -> Any:
         return self.split(pat, n, expand, reverse=True)
 
     def partition(self, sep: str = " ") -> Any:
-        col, nothing = c.once(self._series.col), c.case([(c.not_null(self._series.col), c.constant(""))], c.constant(None))
-        found = [strings.part(col, sep, 0), strings.extracted(col, re.escape(sep), 0), strings.part(col, sep, 1, 1)]
+        col, nothing = (
+            c.once(self._series.col),
+            c.case([(c.not_null(self._series.col), c.constant(""))], c.constant(None)),
+        )
+        found = [
+            strings.part(col, sep, 0),
+            strings.extracted(col, re.escape(sep), 0),
+            strings.part(col, sep, 1, 1),
+        ]
         return self._frame({at: c.filled(each, nothing) for at, each in enumerate(found)})
 
     def extract(self, pat: Any, flags: int = 0, expand: bool = True) -> Any:
@@ -83,7 +101,9 @@ class Strings(_Accessor):
         CONTEXT.get().computed = True
         padded = reduce(arithmetic.add, [c.constant(sep), col, c.constant(sep)])
         tags = sorted({tag for each in values if isinstance(each, str) for tag in each.split(sep)} - {""})
-        tests = {it: strings.applied("contains", padded, f"{sep}{it}{sep}", regex=False, na=False) for it in tags}
+        tests = {
+            it: strings.applied("contains", padded, f"{sep}{it}{sep}", regex=False, na=False) for it in tags
+        }
         return self._frame({tag: c.number(test) for tag, test in tests.items()})
 
 
@@ -146,7 +166,9 @@ class Categories(_Accessor):
     def rename_categories(self, new_categories: Any) -> Any:
         old, new = categories_of(self._series.col), new_categories
         if callable(new) or isinstance(new, Mapping):
-            function: Callable[[Any], Any] = new if callable(new) else lambda each: new_categories.get(each, each)
+            function: Callable[[Any], Any] = (
+                new if callable(new) else lambda each: new_categories.get(each, each)
+            )
             new = [function(each) for each in old]
         found = c.mapped(self._series.col, dict(zip(old, new, strict=True)))
         return self._series.holding(replace(found, categories=tuple(new)))

@@ -68,11 +68,15 @@ def to_datetime(arg: Any, *args: Any, **options: Any) -> Any:
     if not isinstance(arg, frames.DataFrame):
         return _to_datetime(arg, *args, **options)
     parts = {str(label).lower().removesuffix("s"): each for label, each in arg.items()}
-    found = arg.series(None, c.computed("make_date", "time", *(parts.pop(it).col for it in ("year", "month", "day"))))
+    found = arg.series(
+        None, c.computed("make_date", "time", *(parts.pop(it).col for it in ("year", "month", "day")))
+    )
     return sum((to_timedelta(each, unit) for unit, each in parts.items()), found)
 
 
-def _binning(function: Callable[..., c.Col], x: Values, *args: Any, retbins: bool = False, **options: Any) -> Any:
+def _binning(
+    function: Callable[..., c.Col], x: Values, *args: Any, retbins: bool = False, **options: Any
+) -> Any:
     found = x.each(partial(function, table_of(x).over), *args, **options)
     return (found, Symbolic()) if retbins else found
 

@@ -67,7 +67,9 @@ def power(a: Col, b: Col) -> Col:
     exponent = c.value_of(b) if isinstance(b.expr, Literal) else None
     if exponent in (1, 2, 3, 4):
         return reduce(multiply, [c.once(number(a))] * int(exponent))
-    return real("sqrt", a) if exponent == 0.5 else computed("pow", "float", number(a), number(b), nullable=True)
+    return (
+        real("sqrt", a) if exponent == 0.5 else computed("pow", "float", number(a), number(b), nullable=True)
+    )
 
 
 def negative(col: Col) -> Col:
@@ -76,7 +78,9 @@ def negative(col: Col) -> Col:
         return c.negated(col)
     if isinstance(col.expr, Literal) and col.expr.type == "number":
         digits = col.expr.value
-        return Col(Literal(type="number", value=digits[1:] if digits[0] == "-" else f"-{digits}"), col.kind, False)
+        return Col(
+            Literal(type="number", value=digits[1:] if digits[0] == "-" else f"-{digits}"), col.kind, False
+        )
     return computed("neg", number(col).kind, number(col))
 
 

@@ -42,7 +42,9 @@ def _down(self: Values, value: Any, axis: Any = 0) -> Any:
 def _flexible(function: Callable[[Col, Col], Col], reverse: bool) -> Callable[..., Any]:
     def operation(self: Values, other: Any, axis: Any = 1, fill_value: Any = None, level: Any = None) -> Any:
         def cell(x: Col, y: Col) -> Col:
-            found = function(*(c.filled(each, constant(fill_value)) for each in ((y, x) if reverse else (x, y))))
+            found = function(
+                *(c.filled(each, constant(fill_value)) for each in ((y, x) if reverse else (x, y)))
+            )
             neither = c.logic("and", [c.is_null(x), c.is_null(y)])
             return found if fill_value is None else c.case([(neither, constant(None))], found)
 
@@ -71,7 +73,11 @@ def pipe(self: Values, func: Any, *args: Any, **options: Any) -> Any:
 
 @method(Values)
 def round_(self: Values, decimals: Any = 0) -> Any:
-    return _by_label(self, a.rounded, decimals) if isinstance(decimals, Mapping) else self.each(a.rounded, decimals)
+    return (
+        _by_label(self, a.rounded, decimals)
+        if isinstance(decimals, Mapping)
+        else self.each(a.rounded, decimals)
+    )
 
 
 @method(Values)
@@ -150,7 +156,9 @@ def isin(self: Values, values: Any) -> Any:
 
     def found(col: Col) -> Col:
         nulls = col.nullable and values.col.nullable
-        return c.definite(Col(groups.lookup(literal(True), groups.key, [col.expr], nulls_match=nulls), "bool"))
+        return c.definite(
+            Col(groups.lookup(literal(True), groups.key, [col.expr], nulls_match=nulls), "bool")
+        )
 
     return self.each(found)
 
@@ -170,7 +178,9 @@ def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex
 
     if isinstance(to_replace, Mapping) and isinstance(self, DataFrame):
         if isinstance(value, Mapping):
-            return _by_label(self, lambda col, it: one(col, *it), {it: (to_replace[it], value[it]) for it in value})
+            return _by_label(
+                self, lambda col, it: one(col, *it), {it: (to_replace[it], value[it]) for it in value}
+            )
         if value is not _ABSENT or any(isinstance(each, Mapping) for each in to_replace.values()):
             return _by_label(self, one, to_replace)
     if isinstance(value, Mapping):
@@ -198,13 +208,16 @@ def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **opti
     if isinstance(arg, Symbolic):
         return constant(arg)
     col = c.once(col)
-    try:
-        (found,), _ = by_cases(lambda: invoked(arg, Scalar(col), *args, **options), lambda it: [constant(it)])
-    except (Unsupported, TypeError) as error:
-        try:
-            found = c.tabulated(col, lambda value: arg(value, *args, **options), "")
-        except Unsupported:
-            raise error from None
+
+    def followed() -> Col:
+        return by_cases(lambda: invoked(arg, Scalar(col), *args, **options), lambda it: [constant(it)])[0][0]
+
+    def tabulated() -> Col:
+        return c.tabulated(col, lambda value: arg(value, *args, **options), "")
+
+    found = c.guarded(followed)
+    if not c.is_known(found) and c.is_known(table := c.guarded(tabulated)):
+        found = table
     return found if na_action is None else c.case([(c.is_null(col), constant(None))], found)
 
 
@@ -245,7 +258,9 @@ def apply(
     if isinstance(sample, Mapping | tuple | list):
         if result_type != "expand":
             return self.series(None, c.opaque("The function gives several values for each row."))
-        return self.but(columns=pd.Index(list(sample) if isinstance(sample, Mapping) else range(len(found))), cols=found)
+        return self.but(
+            columns=pd.Index(list(sample) if isinstance(sample, Mapping) else range(len(found))), cols=found
+        )
     return self.series(None, found[0])
 
 
@@ -278,7 +293,9 @@ def _of_results(self: DataFrame, results: list[Any]) -> Any:
 @method(Table)
 def transform(self: Table, func: Any, *args: Any, **options: Any) -> Any:
     if isinstance(self, DataFrame):
-        return _of_results(self, [attempted(invoked, func, each, *args, **options) for _, each in self.items()])
+        return _of_results(
+            self, [attempted(invoked, func, each, *args, **options) for _, each in self.items()]
+        )
     return invoked(func, self, *args, **options)
 
 

@@ -12,7 +12,7 @@ import pandas as pd
 
 from zkp_nb.frontends.relations.rows import FALSE, as_condition, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
-from zkp_nb.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call
+from zkp_nb.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call, walk
 
 NUMERIC: Final = ("int", "float", "bool")
 TEXT: Final = ("string", "object", "mixed")
@@ -57,6 +57,11 @@ def opaque(reason: str, kind: str = "object") -> Col:
     return Col(Opaque(reason=reason), kind)
 
 
+def is_known(col: Col) -> bool:
+    """Whether no part of its expression is opaque."""
+    return not any(isinstance(each, Opaque) for each in walk(col.expr))
+
+
 def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
     """The result of a function on columns, or an opaque column: one unknown column must not void its frame."""
     try:
@@ -65,7 +70,9 @@ def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
         return opaque(error.what)
     except (TypeError, ValueError, KeyError, AttributeError, IndexError):
         name = getattr(function, "__name__", "<").strip("_")
-        return opaque(f"{'An operation' if '<' in name else f'`{name}`'} is not supported with these arguments.")
+        return opaque(
+            f"{'An operation' if '<' in name else f'`{name}`'} is not supported with these arguments."
+        )
 
 
 def kind_of(dtype: Any) -> str:
@@ -107,12 +114,18 @@ def constant(value: Any) -> Col:
     if type(value) is pd.DateOffset:
         parts: dict[str, Any] = value.kwds
         if parts.keys() <= {"years", "months"} and parts:
-            return Col(literal(value.n * (12 * parts.get("years", 0) + parts.get("months", 0))), "months", False)
+            return Col(
+                literal(value.n * (12 * parts.get("years", 0) + parts.get("months", 0))), "months", False
+            )
         return constant(value.n * timedelta(**parts))
     value = plain(value)
     expr = literal(value)
     assert isinstance(expr, Literal)
-    kinds = {"number": "int" if isinstance(value, int | np.integer) else "float", "date": "time", "timestamp": "time"}
+    kinds = {
+        "number": "int" if isinstance(value, int | np.integer) else "float",
+        "date": "time",
+        "timestamp": "time",
+    }
     listed = [] if expr == NULL else [value]
     return Col(expr, kinds.get(expr.type, expr.type), expr == NULL, values=lambda: listed, exact=True)
 
@@ -162,7 +175,10 @@ def logic(function: str, cols: Iterable[Col]) -> Col:
     listed = [each for each in cols if each.expr != neutral]
     if len(listed) < 2:
         return listed[0] if listed else constant(function == "and")
-    nested = (it.expr.args if isinstance(it.expr, Call) and it.expr.function == function else [it.expr] for it in listed)
+    nested = (
+        it.expr.args if isinstance(it.expr, Call) and it.expr.function == function else [it.expr]
+        for it in listed
+    )
     found = computed(function, "bool", *listed)
     return replace(found, expr=call(function, *(each for args in nested for each in args)))
 
@@ -231,12 +247,18 @@ def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     variable = [each for each in cols if not isinstance(each.expr, Literal)] or cols
     categories = variable[0].categories if len({each.categories for each in variable}) == 1 else None
     nullable, masked = any(it.nullable for it in cols), any(it.masked for it in cols)
-    return list(cols), Col(NULL, kind, nullable, masked, categories, values, first=variable[0].first, unit=variable[0].unit)
+    return list(cols), Col(
+        NULL, kind, nullable, masked, categories, values, first=variable[0].first, unit=variable[0].unit
+    )
 
 
 def as_time(col: Col) -> Col:
     """A constant string as the time that it names; any other column unchanged."""
-    return constant(pd.Timestamp(value_of(col))) if col.kind == "string" and isinstance(col.expr, Literal) else col
+    return (
+        constant(pd.Timestamp(value_of(col)))
+        if col.kind == "string" and isinstance(col.expr, Literal)
+        else col
+    )
 
 
 def case(branches: Sequence[tuple[Col, Col]], otherwise: Col) -> Col:
@@ -248,7 +270,11 @@ def case(branches: Sequence[tuple[Col, Col]], otherwise: Col) -> Col:
     if not branches:
         return otherwise
     (*values, last), found = harmonised([*(value for _, value in branches), otherwise])
-    args = [it for (test, _), value in zip(branches, values, strict=True) for it in (as_condition(test.expr), value.expr)]
+    args = [
+        it
+        for (test, _), value in zip(branches, values, strict=True)
+        for it in (as_condition(test.expr), value.expr)
+    ]
     return replace(found, expr=call("case", *args, last.expr))
 
 
@@ -265,7 +291,9 @@ def comparable(col: Col, value: Any) -> bool:
     kind = "string" if col.kind == "object" and isinstance(col.first(), str) else col.kind
     if kind in TEXT:
         return kind == "object" or isinstance(value, str) or kind == "mixed"
-    return isinstance(value, str | date | np.datetime64) if kind == "time" else not isinstance(value, str | date)
+    return (
+        isinstance(value, str | date | np.datetime64) if kind == "time" else not isinstance(value, str | date)
+    )
 
 
 def key_for(col: Col, value: Any) -> Col:
@@ -288,7 +316,11 @@ def mapped(col: Col, mapping: Mapping[Any, Any], otherwise: Col | None = None) -
     col, found = once(col), otherwise
     if pairs:
         (*values, last), found = harmonised([*(value for _, value in pairs), otherwise])
-        args = [it for (key, _), value in zip(pairs, values, strict=True) for it in (key_for(col, key).expr, value.expr)]
+        args = [
+            it
+            for (key, _), value in zip(pairs, values, strict=True)
+            for it in (key_for(col, key).expr, value.expr)
+        ]
         found = replace(found, expr=call("map", col.expr, *args, last.expr))
     return case([(is_null(col), each) for each in missing], found)
 

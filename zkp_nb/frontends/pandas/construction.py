@@ -26,12 +26,16 @@ def stand_in(source: Source) -> Table:
     header = source.header
     frame = header if isinstance(header, pd.DataFrame) else header.to_frame()
     index = frame.index.to_frame(index=False, allow_duplicates=True)
-    cols = [_column(source, *each) for each in zip(source.names, [*frame.dtypes, *index.dtypes], strict=False)]
+    cols = [
+        _column(source, *each) for each in zip(source.names, [*frame.dtypes, *index.dtypes], strict=False)
+    ]
     count, levels = len(frame.columns), None
     if cols[count:]:
         levels = [Level(*each) for each in zip(frame.index.names, cols[count:], strict=True)]
     elif not source.numbered:
-        levels = [Level(None, c.present(c.opaque("The row numbers in an unnamed index are not committed.", "int")))]
+        levels = [
+            Level(None, c.present(c.opaque("The row numbers in an unnamed index are not committed.", "int")))
+        ]
     if frame is header:
         return DataFrame(Rows.scan(source), levels, frame.columns.copy(), cols[:count])
     return Series(Rows.scan(source), levels, header.name, cols[0])
@@ -60,7 +64,9 @@ class Blank(Symbolic):
 
     def __setitem__(self, label: Any, value: Any) -> None:
         self.pending[label] = value
-        if isinstance(value, Table | Row) or (isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)):
+        if isinstance(value, Table | Row) or (
+            isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)
+        ):
             made = data_frame(self.pending)
             self.__dict__.clear()
             self.__dict__.update(made.__dict__)
@@ -85,23 +91,39 @@ def _of_columns(data: Mapping[Any, Any], index: Any) -> Any:
         base = tables[0].as_type(DataFrame).renumbered(tables[0].by_position)
         for each in tables[1:]:
             base = base.with_rows_of(each)
-        base = base.but(columns=labels_index(data), cols=[c.guarded(base.column_from, each) for each in values])
+        base = base.but(
+            columns=labels_index(data), cols=[c.guarded(base.column_from, each) for each in values]
+        )
         return _indexed(base, index, tables[0].by_position)
-    labelled = [it.to_dict() if isinstance(it, Row) else it for it in values if isinstance(it, Mapping) or (isinstance(it, Row) and not it.by_position)]
+    labelled = [
+        it.to_dict() if isinstance(it, Row) else it
+        for it in values
+        if isinstance(it, Mapping) or (isinstance(it, Row) and not it.by_position)
+    ]
     if labelled and index is None:
         index = list(dict.fromkeys(label for each in labelled for label in each))
-    count = len(index) if index is not None else max(len(it) for it in values if isinstance(it, list | tuple | Row | pd.Index))
+    count = (
+        len(index)
+        if index is not None
+        else max(len(it) for it in values if isinstance(it, list | tuple | Row | pd.Index))
+    )
 
     def cells(value: Any) -> list[Any]:
         if isinstance(value, Mapping) or (isinstance(value, Row) and not value.by_position):
             return [value.get(each) for each in index]
-        is_list = isinstance(value, Row) or (not isinstance(value, Symbolic) and pd.api.types.is_list_like(value))
+        is_list = isinstance(value, Row) or (
+            not isinstance(value, Symbolic) and pd.api.types.is_list_like(value)
+        )
         return list(value) if is_list else [value] * count
 
-    return of_cells(index, data, [[constant(it) for it in each] for each in zip(*map(cells, values), strict=True)])
+    return of_cells(
+        index, data, [[constant(it) for it in each] for each in zip(*map(cells, values), strict=True)]
+    )
 
 
-def data_frame(data: Any = None, index: Any = None, columns: Any = None, dtype: Any = None, copy: Any = None) -> Any:
+def data_frame(
+    data: Any = None, index: Any = None, columns: Any = None, dtype: Any = None, copy: Any = None
+) -> Any:
     """`pd.DataFrame`."""
     found: Any
     if isinstance(data, Unknown):
@@ -124,10 +146,16 @@ def data_frame(data: Any = None, index: Any = None, columns: Any = None, dtype: 
     elif isinstance(data, list | tuple) and data and all(isinstance(each, Mapping | Row) for each in data):
         if index is None and all(isinstance(each, Row) and isinstance(each.name, str) for each in data):
             index = [each.name for each in data]
-        labels = list(dict.fromkeys(label for each in data for label, _ in each.items())) if columns is None else columns
+        labels = (
+            list(dict.fromkeys(label for each in data for label, _ in each.items()))
+            if columns is None
+            else columns
+        )
         found = of_cells(index, labels, [[constant(each.get(label)) for label in labels] for each in data])
     elif isinstance(data, list | tuple) and data:
-        records = [[constant(it) for it in (each if isinstance(each, list | tuple) else [each])] for each in data]
+        records = [
+            [constant(it) for it in (each if isinstance(each, list | tuple) else [each])] for each in data
+        ]
         found = of_cells(index, range(len(records[0])) if columns is None else columns, records)
     else:
         raise Unsupported("The values come from no table.")

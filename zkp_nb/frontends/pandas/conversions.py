@@ -94,7 +94,9 @@ def _binned(col: Col, edges: Sequence[Col | None], right: bool, labels: Any, clo
     count = len(edges) - 1
     names = range(count) if labels is None or labels is False else [c.plain(each) for each in labels]
     tests = [
-        c.not_null(col) if edge is None else a.compare("<=" if right and (at or not closed) else "<", col, edge)
+        c.not_null(col)
+        if edge is None
+        else a.compare("<=" if right and (at or not closed) else "<", col, edge)
         for at, edge in enumerate(edges)
     ]
     values = [null, *map(constant, names)]
@@ -119,7 +121,9 @@ def cut(
     """`pd.cut`."""
     if isinstance(bins, int):
         low, high = (reduced(name, over(), col) for name in ("min", "max"))
-        steps = (a.divide(a.multiply(a.subtract(high, low), constant(at)), constant(bins)) for at in range(1, bins))
+        steps = (
+            a.divide(a.multiply(a.subtract(high, low), constant(at)), constant(bins)) for at in range(1, bins)
+        )
         return _binned(col, [None, *(a.add(low, each) for each in steps), None], right, labels)
     if isinstance(bins, pd.IntervalIndex):
         labels, right, bins = bins, bins.closed == "right", [*bins.left, bins[-1].right]
@@ -133,7 +137,12 @@ def cut(
 
 
 def qcut(
-    over: Callable[[], Over], col: Col, q: Any, labels: Any = None, precision: int = 3, duplicates: str = "raise"
+    over: Callable[[], Over],
+    col: Col,
+    q: Any,
+    labels: Any = None,
+    precision: int = 3,
+    duplicates: str = "raise",
 ) -> Col:
     """`pd.qcut`, if no two edges are equal."""
     fractions = [at / q for at in range(q + 1)] if isinstance(q, int) else list(q)

@@ -22,10 +22,9 @@ class DataFrame(Table):
     dimensions: ClassVar[float] = 2
     ndim = 2
 
-    def __getattr__(self, name: str) -> Any:
-        if not name.startswith("_") and name in self.columns and not hasattr(pd.DataFrame, name):
-            return self.column(name)
-        return super().__getattr__(name)
+    def attribute(self, name: str) -> Any:
+        is_column = name in self.columns and not hasattr(pd.DataFrame, name)
+        return self.column(name) if is_column else getattr(self, name)
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name == "columns":
@@ -66,7 +65,7 @@ class DataFrame(Table):
         """The column with a label, or the frame of several."""
         found = self.picked(self.ruler()[key])
         if isinstance(found, Series):
-            found.origin = self, key
+            found.taken_from = self, key
         return found
 
     def header(self) -> pd.DataFrame:

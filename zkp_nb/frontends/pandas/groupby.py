@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any, Final
 
 import pandas as pd
+from pandas.api.typing import DataFrameGroupBy
 
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -80,9 +81,11 @@ class GroupBy(Symbolic):
             return lambda *args, **options: self.apply(name, *args, **options)
         if name in ("rolling", "expanding", "ewm"):
             return lambda *args, **options: getattr(self.inside(), name)(*args, **options).then(self._stacked)
-        if not name.startswith("_") and name in self.whole.columns:
-            return self[name]
         return super().__getattr__(name)
+
+    def attribute(self, name: str) -> Any:
+        is_column = name in self.whole.columns and not hasattr(DataFrameGroupBy, name)
+        return self[name] if is_column else getattr(self, name)
 
     def __iter__(self) -> Iterator[tuple[Any, Any]]:
         (key,) = self.by
@@ -111,7 +114,9 @@ class GroupBy(Symbolic):
 
     def inside(self, table: Table | None = None) -> Any:
         """The table as it is inside each group."""
-        return (self.table if table is None else table).but(group_scope=Scope(self.whole.rows, self._partition))
+        return (self.table if table is None else table).but(
+            group_scope=Scope(self.whole.rows, self._partition)
+        )
 
     def _counts(self, keys: list[Level]) -> Col:
         return c.logic("and", (c.not_null(each.col) for each in keys if self.drops_nulls))
@@ -131,10 +136,11 @@ class GroupBy(Symbolic):
                     return shared(moved(inner))
                 case deferred.Measured(of) if not Rows(of).key:
                     return expr
-                case deferred.Windowed(rows, partition, measure) if (
-                    (rows, partition, measure.frame) == (self.whole.rows.members, self._partition, (None, None))
-                    and measure.function not in _RANKS
-                ):
+                case deferred.Windowed(rows, partition, measure) if (rows, partition, measure.frame) == (
+                    self.whole.rows.members,
+                    self._partition,
+                    (None, None),
+                ) and measure.function not in _RANKS:
                     options = {name: getattr(measure, name) for name in ("distinct", "fraction", "order")}
                     return groups.measure(measure.function, measure.arg, **options)
             raise _DiffersInGroup
@@ -149,9 +155,13 @@ class GroupBy(Symbolic):
         if self.whole.group_scope:
             raise Unsupported("A group-by inside another is not supported.")
         groups = self.whole.rows.group(self._partition)
-        levels = [Level(name, replace(col, expr=key)) for (name, col), key in zip(self.by, groups.key, strict=True)]
+        levels = [
+            Level(name, replace(col, expr=key)) for (name, col), key in zip(self.by, groups.key, strict=True)
+        ]
         first = Col(groups.measure("min", self.whole.rows.sequence()), "int")
-        rows = Rows(groups.members, tuple(sort_keys((it.col for it in levels) if self.is_sorted else [first])))
+        rows = Rows(
+            groups.members, tuple(sort_keys((it.col for it in levels) if self.is_sorted else [first]))
+        )
         rows = rows.filter(self._counts(levels).expr)
         levels = [Level(name, c.present(col)) for name, col in levels] if self.drops_nulls else levels
         found = DataFrame(rows, levels, labels, [self._of_group(groups, each) for each in cols]).as_type(cls)
@@ -165,7 +175,9 @@ class GroupBy(Symbolic):
     def _spread(self, table: Any) -> Any:
         """Values from inside the groups, for every row. A row without a group has none."""
         counts = self._counts(self.by)
-        return table.each(lambda col: c.case([(counts, col)], constant(None))).but(group_scope=self.whole.group_scope)
+        return table.each(lambda col: c.case([(counts, col)], constant(None))).but(
+            group_scope=self.whole.group_scope
+        )
 
     def _left(self, table: Any) -> Any:
         """Rows that were selected inside the groups."""
@@ -179,7 +191,9 @@ class GroupBy(Symbolic):
         if not self.group_keys and table.rows == self.whole.rows:
             return found
         first = Col(self.whole.rows.window("min", self.whole.rows.sequence(), self._partition), "int")
-        found = found.with_rows(found.rows.sort(sort_keys((it.col for it in self.by) if self.is_sorted else [first])))
+        found = found.with_rows(
+            found.rows.sort(sort_keys((it.col for it in self.by) if self.is_sorted else [first]))
+        )
         return found.but(levels=[*self.by, *found.levels]) if self.group_keys and self.as_index else found
 
     # -- aggregations ---------------------------------------------------------------------------------
@@ -190,7 +204,9 @@ class GroupBy(Symbolic):
             label = "size" if not self.as_index else table.name if isinstance(table, Series) else None
             return self.grouped([label], [reduced("size", table.over(), constant(1))], Series)
         table = table.numeric(numeric_only) if isinstance(table, DataFrame) else table
-        if name == "quantile" and isinstance(fractions := args[0] if args else options.get("q"), list | tuple):
+        if name == "quantile" and isinstance(
+            fractions := args[0] if args else options.get("q"), list | tuple
+        ):
             parts = {each: self._reduced(name, each, numeric_only=numeric_only) for each in fractions}
             found = concat(parts)
             return found.reorder_levels([*range(1, len(self.by) + 1), 0]).sort_index()
@@ -205,20 +221,33 @@ class GroupBy(Symbolic):
         is_series = isinstance(table, Series)
         cells: list[tuple[Any, Any, Any]]
         if func is None:
-            pairs = {name: (it.column, it.aggfunc) if isinstance(it, pd.NamedAgg) else it for name, it in options.items()}
-            cells = [(name, table, it) if is_series else (name, whole[it[0]], it[1]) for name, it in pairs.items()]
+            pairs = {
+                name: (it.column, it.aggfunc) if isinstance(it, pd.NamedAgg) else it
+                for name, it in options.items()
+            }
+            cells = [
+                (name, table, it) if is_series else (name, whole[it[0]], it[1]) for name, it in pairs.items()
+            ]
             options = {}
         elif callable(func):
-            cells = [(label, each, func) for label, each in ([(table.name, table)] if is_series else table.items())]
+            cells = [
+                (label, each, func) for label, each in ([(table.name, table)] if is_series else table.items())
+            ]
         elif is_series:
             cells = [(name, table, it) for name, it in _labelled(func)]
         else:
             wanted = func if isinstance(func, Mapping) else dict.fromkeys(table.columns, func)
             cells = [(label, whole[label], it) for label, it in wanted.items()]
             if any(isinstance(it, list | tuple | set) for it in wanted.values()):
-                cells = [((label, name), series, each) for label, series, it in cells for name, each in _labelled(it)]
+                cells = [
+                    ((label, name), series, each)
+                    for label, series, it in cells
+                    for name, each in _labelled(it)
+                ]
         cols = [aggregated(series, function, *args, **options) for _, series, function in cells]
-        return self.grouped([label for label, *_ in cells], cols, Series if is_series and callable(func) else DataFrame)
+        return self.grouped(
+            [label for label, *_ in cells], cols, Series if is_series and callable(func) else DataFrame
+        )
 
     aggregate = agg
 
@@ -228,7 +257,9 @@ class GroupBy(Symbolic):
             cells: Mapping[Any, Col] = description(table, percentiles)
         else:
             each = table.select_dtypes("number").items()
-            cells = {(label, name): col for label, it in each for name, col in description(it, percentiles).items()}
+            cells = {
+                (label, name): col for label, it in each for name, col in description(it, percentiles).items()
+            }
         return self.grouped(list(cells), list(cells.values()))
 
     def ohlc(self) -> Any:
@@ -236,7 +267,9 @@ class GroupBy(Symbolic):
 
     def apply(self, func: Any, *args: Any, include_groups: bool = False, **options: Any) -> Any:
         table = self.inside()
-        if include_groups or (not c.COPY_ON_WRITE and self.table.__dict__.get("unselected") is self.table.cols):
+        if include_groups or (
+            not c.COPY_ON_WRITE and self.table.__dict__.get("unselected") is self.table.cols
+        ):
             table = self.inside(self.whole)
         found = attempted(invoked, func, table, *args, **options)
         if isinstance(found, Table):
@@ -248,16 +281,29 @@ class GroupBy(Symbolic):
             raise Unsupported(found.reason)
         return self.grouped([table.name if isinstance(table, Series) else None], [constant(found)], Series)
 
-    def value_counts(self, subset: Any = None, normalize: bool = False, sort: bool = True, **options: Any) -> Any:
+    def value_counts(
+        self, subset: Any = None, normalize: bool = False, sort: bool = True, **options: Any
+    ) -> Any:
         table = self.table if subset is None else self.whole[listed(subset)]
         counted = [Level(name, col) for name, col in zip(table.columns, table.cols, strict=True)]
-        wider = replace(self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by))
+        wider = replace(
+            self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by)
+        )
         found = wider.size()
         keys = found.levels[: len(self.by)]
-        tested = [*(keys if self.drops_nulls else []), *(found.levels[len(keys) :] if options.get("dropna", True) else [])]
+        tested = [
+            *(keys if self.drops_nulls else []),
+            *(found.levels[len(keys) :] if options.get("dropna", True) else []),
+        ]
         found = found.kept(c.logic("and", (c.not_null(each.col) for each in tested)))
-        found = found.but(levels=[Level(new.name, old.col) for new, old in zip(found.levels, wider.size().levels, strict=True)])
-        order = sort_keys(each.col for each in keys) + sort_keys([found.col] * sort, options.get("ascending", False))
+        found = found.but(
+            levels=[
+                Level(new.name, old.col) for new, old in zip(found.levels, wider.size().levels, strict=True)
+            ]
+        )
+        order = sort_keys(each.col for each in keys) + sort_keys(
+            [found.col] * sort, options.get("ascending", False)
+        )
         found = found.with_rows(found.rows.sort(order, stable=False)) if order else found
         if normalize:
             total = found.rows.window("sum", found.col.expr, [each.col.expr for each in keys])
@@ -267,7 +313,11 @@ class GroupBy(Symbolic):
 
     def resample(self, rule: Any, on: Any = None) -> GroupBy:
         inner = resample(self.whole, rule, on=on)
-        table = self.table.drop(columns=listed(on), errors="ignore") if isinstance(self.table, DataFrame) else self.table
+        table = (
+            self.table.drop(columns=listed(on), errors="ignore")
+            if isinstance(self.table, DataFrame)
+            else self.table
+        )
         return replace(self, table=table, by=[*self.by, *inner.by])
 
     # -- one result for each row ----------------------------------------------------------------------
@@ -286,7 +336,9 @@ class GroupBy(Symbolic):
             found: Col = series.column_from(attempted(invoked, func, series, *args, **options))
             return found
 
-        return self._spread(table.but(cols=[c.guarded(one, *it) for it in zip(table.columns, table.cols, strict=True)]))
+        return self._spread(
+            table.but(cols=[c.guarded(one, *it) for it in zip(table.columns, table.cols, strict=True)])
+        )
 
     def _numbers(self, col: Col) -> Any:
         return self._spread(self.table.as_type(Series, columns=labels_index([None]), cols=[col]))
@@ -304,7 +356,9 @@ class GroupBy(Symbolic):
     # -- selections -----------------------------------------------------------------------------------
 
     def _with_keys(self) -> Any:
-        return self.inside(self.whole if self.table.__dict__.get("unselected") is self.table.cols else self.table)
+        return self.inside(
+            self.whole if self.table.__dict__.get("unselected") is self.table.cols else self.table
+        )
 
     def head(self, n: int = 5) -> Any:
         return self._left(self._with_keys().head(n))
@@ -327,7 +381,10 @@ def _labelled(functions: Any) -> list[tuple[Any, Any]]:
     given = list(functions) if isinstance(functions, list | tuple | set) else [functions]
     pairs = [each if isinstance(each, tuple) else (name_of(each), each) for each in given]
     numbers = iter(range(len(pairs)))
-    return [(f"<lambda_{next(numbers)}>" if name == "<lambda>" and len(pairs) > 1 else name, it) for name, it in pairs]
+    return [
+        (f"<lambda_{next(numbers)}>" if name == "<lambda>" and len(pairs) > 1 else name, it)
+        for name, it in pairs
+    ]
 
 
 def _key(table: Table, key: Any) -> Level:
@@ -350,12 +407,21 @@ def groupby(
     observed: bool = True,
     dropna: bool = True,
 ) -> GroupBy:
-    given = by if isinstance(by, list) else [by] if by is not None else [Grouper(level=it) for it in listed(level)]
+    given = (
+        by
+        if isinstance(by, list)
+        else [by]
+        if by is not None
+        else [Grouper(level=it) for it in listed(level)]
+    )
     keys, table = [_key(self, each) for each in given], self.but()
     if isinstance(self, DataFrame):
         named = [each.key for each in given if isinstance(each, Grouper)]
         used = [(name, col.expr) for name, col in keys]
-        left = [label not in named and (label, col.expr) not in used for label, col in zip(self.columns, self.cols, strict=True)]
+        left = [
+            label not in named and (label, col.expr) not in used
+            for label, col in zip(self.columns, self.cols, strict=True)
+        ]
         table = self.picked(self.ruler().loc[:, left])
         table.__dict__["unselected"] = table.cols
     return GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys)
@@ -381,7 +447,9 @@ def value_counts(
     if bins is not None:
         raise Unsupported("`value_counts` with bins is not supported.")
     found = GroupBy(self, self, []).value_counts(subset, normalize, **options)
-    by_value = options.get("sort") is False and (isinstance(self, DataFrame) or self.col.categories or self.col.kind == "bins")
+    by_value = options.get("sort") is False and (
+        isinstance(self, DataFrame) or self.col.categories or self.col.kind == "bins"
+    )
     return found.sort_index() if by_value else found
 
 

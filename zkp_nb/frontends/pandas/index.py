@@ -21,7 +21,7 @@ _ABSENT: Final[Any] = object()
 
 
 class Index(Array):
-    """The levels of an index as columns. Its `origin` is the table that has it."""
+    """The levels of an index as columns. Its `taken_from` is the table that has it."""
 
     def __getattr__(self, name: str) -> Any:
         if name in times.PROPERTIES or name in times.METHODS or name == "isocalendar":
@@ -36,8 +36,8 @@ class Index(Array):
         if name not in ("name", "names"):
             return super().__setattr__(name, value)
         self.columns = labels_index([value] if name == "name" else value)
-        if self.origin is not None:
-            self.origin.index = self
+        if self.taken_from is not None:
+            self.taken_from.index = self
         return None
 
     def become(self, other: Any) -> None:
@@ -79,7 +79,7 @@ def _rename_index(self: Index, name: Any) -> Any:
 def _index(self: Table) -> Any:
     names, cols = zip(*self.levels, strict=True)
     found = self.as_type(Index, columns=labels_index(names), cols=list(cols))
-    found.origin = self
+    found.taken_from = self
     return found
 
 
@@ -89,7 +89,9 @@ def levels_from(self: Table, value: Any) -> list[Level]:
         cols = self.brought(value.as_type(Array)).cols
         return [Level(name, col) for name, col in zip(value.columns, cols, strict=True)]
     if isinstance(value, pd.MultiIndex):
-        return [Level(name, self.column_from(value.get_level_values(at))) for at, name in enumerate(value.names)]
+        return [
+            Level(name, self.column_from(value.get_level_values(at))) for at, name in enumerate(value.names)
+        ]
     return [Level(value.name if isinstance(value, pd.Index) else None, c.guarded(self.column_from, value))]
 
 
@@ -101,17 +103,24 @@ Table.index = property(_index, _set_index)  # type: ignore[attr-defined]
 
 
 @method(DataFrame)
-def set_index(self: DataFrame, keys: Any, drop: bool = True, append: bool = False, verify_integrity: bool = False) -> Any:
+def set_index(
+    self: DataFrame, keys: Any, drop: bool = True, append: bool = False, verify_integrity: bool = False
+) -> Any:
     keys = keys if isinstance(keys, list) else [keys]
     given = [isinstance(key, Symbolic) or not pd.api.types.is_hashable(key) for key in keys]
-    parts = [levels_from(self, key) if values else [self.named(key)] for key, values in zip(keys, given, strict=True)]
+    parts = [
+        levels_from(self, key) if values else [self.named(key)]
+        for key, values in zip(keys, given, strict=True)
+    ]
     labels = [key for key, values in zip(keys, given, strict=True) if drop and not values]
     levels = [*(self.levels if append else []), *(each for part in parts for each in part)]
     return self.picked(self.ruler().drop(columns=labels)).but(levels=levels)
 
 
 @method(Table)
-def reset_index(self: Table, level: Any = None, drop: bool = False, name: Any = _ABSENT, names: Any = None) -> Any:
+def reset_index(
+    self: Table, level: Any = None, drop: bool = False, name: Any = _ABSENT, names: Any = None
+) -> Any:
     numbers = sorted(map(self.level_at, listed(level))) or range(len(self.levels))
     kept = [each for at, each in enumerate(self.levels) if at not in numbers]
     found = self.but(levels=kept) if kept else self.renumbered()
@@ -162,11 +171,17 @@ def rename(
 
 @method(Series, names="rename")
 def rename_series(self: Series, index: Any = None, level: Any = None) -> Any:
-    return _relabelled(self, index, level) if callable(index) or isinstance(index, Mapping) else self.called(index)
+    return (
+        _relabelled(self, index, level)
+        if callable(index) or isinstance(index, Mapping)
+        else self.called(index)
+    )
 
 
 @method(Table)
-def rename_axis(self: Table, mapper: Any = _ABSENT, index: Any = _ABSENT, columns: Any = _ABSENT, axis: Any = 0) -> Any:
+def rename_axis(
+    self: Table, mapper: Any = _ABSENT, index: Any = _ABSENT, columns: Any = _ABSENT, axis: Any = 0
+) -> Any:
     if mapper is not _ABSENT:
         index, columns = (_ABSENT, mapper) if is_columns(axis) else (mapper, _ABSENT)
     found = self.but() if columns is _ABSENT else self.picked(self.ruler().rename_axis(columns=columns))

@@ -27,7 +27,9 @@ from zkp_nb.plan.expressions import NULL, TRUE, Unsupported
 def _is_mask(key: Any) -> bool:
     if isinstance(key, Series):
         kind = key.col.kind
-        return kind == "bool" or (kind == "object" and not isinstance(key.col.first(), str) and type(key) is not Index)
+        return kind == "bool" or (
+            kind == "object" and not isinstance(key.col.first(), str) and type(key) is not Index
+        )
     if isinstance(key, list | np.ndarray):
         return len(key) > 0 and all(isinstance(each, bool | np.bool_) for each in key)
     return False
@@ -77,7 +79,9 @@ def condition(self: Table, key: Any, by_place: bool) -> Col:
         if isinstance(key, Index) and key.cols == [it.col for it in key.levels] and self.has_index_of(key):
             return c.definite(self.brought(key.as_type(Series, cols=[constant(True)])).col)
         keys = key if isinstance(key, tuple) else (key,)
-        return c.logic("and", (_label_test(it.col, each) for it, each in zip(self.levels, keys, strict=False)))
+        return c.logic(
+            "and", (_label_test(it.col, each) for it, each in zip(self.levels, keys, strict=False))
+        )
     places = self.places()
     if isinstance(key, Series) or _is_all(key):
         return _label_test(places, key)
@@ -98,7 +102,11 @@ def sliced(self: Table, key: slice) -> Any:
     start, stop, rows = key.start, key.stop, self.rows
     if key.step == -1 and start is stop is None:
         return self.with_rows(rows.reverse())
-    if key.step is None and not self.group_scope and not any(isinstance(it, Symbolic) for it in (start, stop)):
+    if (
+        key.step is None
+        and not self.group_scope
+        and not any(isinstance(it, Symbolic) for it in (start, stop))
+    ):
         if rows.count is not None:
             start, stop, _ = key.indices(rows.count)
         start = start or 0
@@ -123,7 +131,12 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
     if by_place and isinstance(key, slice):
         return sliced(self, key)
     if isinstance(key, Series) and not _is_mask(key):
-        if not by_place and self.has_index_of(key) and key.rows.is_within(self.rows) and isinstance(key, Index):
+        if (
+            not by_place
+            and self.has_index_of(key)
+            and key.rows.is_within(self.rows)
+            and isinstance(key, Index)
+        ):
             return self.with_rows(key.rows)
         return _taken(self.renumbered(by_place), key)
     if (grid := grid_of(self)) and isinstance(key, str) and key in grid[0] and grid[0].nlevels == 1:
@@ -133,7 +146,9 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
         found = self.kept(test)
         if isinstance(key, slice | Symbolic) or _is_mask(key):
             return found
-        order = c.mapped(self.places() if by_place else self.levels[0].col, {it: at for at, it in enumerate(key)})
+        order = c.mapped(
+            self.places() if by_place else self.levels[0].col, {it: at for at, it in enumerate(key)}
+        )
         return found.with_rows(found.rows.sort(sort_keys([order])))
     if by_place:
         ends = isinstance(key, int) and key in (0, -1) and not any(each.nullable for each in self.cols)
@@ -225,7 +240,10 @@ def _written(table: Table, old: Col, test: Col, value: Any) -> Col:
     selected = table.kept(test)
     new = selected.column_from(value)
     new = new.moved(table.rows.aligned(new.expr, selected.rows))
-    if getattr(new.expr, "function", "") == "case" and new.expr.args[0] == selected.rows.members.step.predicate:  # type: ignore[union-attr]
+    if (
+        getattr(new.expr, "function", "") == "case"
+        and new.expr.args[0] == selected.rows.members.step.predicate
+    ):  # type: ignore[union-attr]
         new = replace(new, expr=new.expr.args[1])  # type: ignore[union-attr]
     if isinstance(value, Symbolic | Col) or pd.api.types.is_list_like(value):
         return c.case([(test, new)], old)
@@ -259,7 +277,9 @@ for _name in ("loc", "at", "iloc", "iat"):
 def _indexer(self: Table, key: Any) -> Indexer:
     """What plain `[]` means for rows."""
     if isinstance(key, slice):
-        return Indexer(self, all(isinstance(each, int | np.integer | Scalar | None) for each in (key.start, key.stop)))
+        return Indexer(
+            self, all(isinstance(each, int | np.integer | Scalar | None) for each in (key.start, key.stop))
+        )
     return Indexer(self, isinstance(key, int) and self.levels[0].col.kind in ("string", "time"))
 
 
@@ -339,7 +359,12 @@ def xs(self: Table, key: Any, axis: Any = 0, level: Any = None, drop_level: bool
 
 @method(Table)
 def reindex(
-    self: Table, labels: Any = None, index: Any = None, columns: Any = None, axis: Any = 0, fill_value: Any = None
+    self: Table,
+    labels: Any = None,
+    index: Any = None,
+    columns: Any = None,
+    axis: Any = 0,
+    fill_value: Any = None,
 ) -> Any:
     if labels is not None:
         index, columns = (index, labels) if is_columns(axis) else (labels, columns)

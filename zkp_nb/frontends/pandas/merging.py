@@ -60,20 +60,32 @@ def merge(
     if how != "cross" and on is left_on is right_on is None and not left_index:
         on = [each for each in sides[0].columns if each in sides[1].columns]
     given = [listed(on if each is None else each) for each in (left_on, right_on)]
-    keys = [it.levels if index else [*map(it.named, own)] for it, index, own in zip(sides, by_index, given, strict=True)]
+    keys = [
+        it.levels if index else [*map(it.named, own)]
+        for it, index, own in zip(sides, by_index, given, strict=True)
+    ]
     if left_index and right_index and len(keys[0]) != len(keys[1]):
         keys = [[it.named(name) for name, _ in min(keys, key=len)] for it in sides]
     if len(keys[0]) != len(keys[1]):
         raise Unsupported("The two sides of a join have different numbers of keys.")
-    count, kind = len(keys[0]), {"outer": "full", "cross": "inner", "left_anti": "left", "right_anti": "right"}.get(how, how)
+    count, kind = (
+        len(keys[0]),
+        {"outer": "full", "cross": "inner", "left_anti": "left", "right_anti": "right"}.get(how, how),
+    )
 
     def condition(ours: list[Expr], theirs: list[Expr]) -> Expr:
-        tests = ["not_distinct" if x.col.nullable and y.col.nullable else "=" for x, y in zip(*keys, strict=True)]
+        tests = [
+            "not_distinct" if x.col.nullable and y.col.nullable else "=" for x, y in zip(*keys, strict=True)
+        ]
         return all_of(call(*each) for each in zip(tests, ours, theirs, strict=False))
 
     marked = bool(indicator) or how.endswith("anti")
     inputs = [
-        [*((str(name or "key"), col.expr) for name, col in own), *it.for_plan(), *[("matched", TRUE)] * marked]
+        [
+            *((str(name or "key"), col.expr) for name, col in own),
+            *it.for_plan(),
+            *[("matched", TRUE)] * marked,
+        ]
         for it, own in zip(sides, keys, strict=True)
     ]
     rows, *exprs = combining.join(kind, sides[0].rows, inputs[0], sides[1].rows, inputs[1], condition)
@@ -82,21 +94,37 @@ def merge(
         padded = kind in ("full", ("right", "left")[at])
         own_keys.append([col.moved(next(moved), nullable=padded) for _, col in keys[at]])
         levels.append([Level(name, col.moved(next(moved), nullable=padded)) for name, col in side.levels])
-        columns.append([(it, col.moved(next(moved), nullable=padded)) for it, col in zip(side.columns, side.cols, strict=True)])
+        columns.append(
+            [
+                (it, col.moved(next(moved), nullable=padded))
+                for it, col in zip(side.columns, side.cols, strict=True)
+            ]
+        )
         marks.append(Col(next(moved, TRUE), "bool"))
     merged = [_either(kind, *pair) for pair in zip(*own_keys, strict=True)]
     index: list[Level] | None = None
     if left_index and right_index:
         index = max(levels, key=len)
         if len(index) == count:
-            names = [x.name if kind != "right" and (x.name == y.name or kind == "left") else y.name if kind == "right" else None for x, y in zip(*keys, strict=True)]
+            names = [
+                x.name
+                if kind != "right" and (x.name == y.name or kind == "left")
+                else y.name
+                if kind == "right"
+                else None
+                for x, y in zip(*keys, strict=True)
+            ]
             index = [Level(*each) for each in zip(names, merged, strict=True)]
     elif left_index or right_index:
         at, index = int(left_index), levels[int(left_index)]
         labels = dict(zip((name for name, _ in keys[at]), merged, strict=True))
         columns[at] = [(label, labels.get(label, col)) for label, col in columns[at]]
     else:
-        same = {x.name: col for x, y, col in zip(*keys, merged, strict=True) if x.name == y.name and x.name is not None}
+        same = {
+            x.name: col
+            for x, y, col in zip(*keys, merged, strict=True)
+            if x.name == y.name and x.name is not None
+        }
         lacking = [(name, col) for name, col in same.items() if name not in sides[0].columns]
         if lacking and not any(name in sides[1].columns for name, _ in lacking):
             index, lacking = [Level(*each) for each in lacking], []
@@ -111,7 +139,12 @@ def merge(
     if indicator:
         texts = [constant(each) for each in ("left_only", "right_only", "both")]
         source = c.case([(c.is_null(marks[1]), texts[0]), (c.is_null(marks[0]), texts[1])], texts[2])
-        named.append((indicator if isinstance(indicator, str) else "_merge", replace(source, categories=tuple(map(c.value_of, texts)))))
+        named.append(
+            (
+                indicator if isinstance(indicator, str) else "_merge",
+                replace(source, categories=tuple(map(c.value_of, texts))),
+            )
+        )
     if how.endswith("anti"):
         rows = rows.filter(c.is_null(marks[kind == "left"]).expr)
     if (sort or kind == "full") and merged:
@@ -137,19 +170,29 @@ def join(
     other = _frame(other)
     if on is None and how == "left" and not sort and self.is_aligned_with(other):
         twice = {*self.columns} & {*other.columns}
-        own, its = ([f"{it}{suffix}" if it in twice else it for it in side.columns] for side, suffix in ((self, lsuffix), (other, rsuffix)))
+        own, its = (
+            [f"{it}{suffix}" if it in twice else it for it in side.columns]
+            for side, suffix in ((self, lsuffix), (other, rsuffix))
+        )
         return self.but(columns=labels_index([*own, *its]), cols=[*self.cols, *self.brought(other).cols])
     return merge(self, other, how, None, on, None, on is None, True, sort, (lsuffix, rsuffix))
 
 
 def stacked(parts: Sequence[tuple[Rows, Sequence[Col]]], names: Sequence[Any]) -> tuple[Rows, list[Col]]:
     """The rows of one part after those of another."""
-    columns, shapes = zip(*(c.harmonised(each) for each in zip(*(cols for _, cols in parts), strict=True)), strict=True)
+    columns, shapes = zip(
+        *(c.harmonised(each) for each in zip(*(cols for _, cols in parts), strict=True)), strict=True
+    )
     records = [[col.expr for col in each] for each in zip(*columns, strict=True)]
     titles = ["value" if each is None else str(each) for each in names]
-    rows, exprs = combining.union(titles, [(own, record) for (own, _), record in zip(parts, records, strict=True)])
+    rows, exprs = combining.union(
+        titles, [(own, record) for (own, _), record in zip(parts, records, strict=True)]
+    )
     exact = [all(col.exact for col in each) for each in columns]
-    return rows, [replace(shape, expr=expr, exact=whole) for shape, expr, whole in zip(shapes, exprs, exact, strict=True)]
+    return rows, [
+        replace(shape, expr=expr, exact=whole)
+        for shape, expr, whole in zip(shapes, exprs, exact, strict=True)
+    ]
 
 
 def listed_rows(table: Table, labels: pd.Index[Any]) -> Series:
@@ -163,10 +206,15 @@ def _side_by_side(tables: list[Table], how: str, keys: Any) -> DataFrame:
     for each in tables[1:]:
         base = base.with_rows_of(each, how)
     numbers = iter(range(len(tables)))
-    labels = [[next(numbers)] if isinstance(it, Series) and it.name is None else list(it.columns) for it in tables]
+    labels = [
+        [next(numbers)] if isinstance(it, Series) and it.name is None else list(it.columns) for it in tables
+    ]
     if keys is not None:
         alone = all(isinstance(each, Series) for each in tables)
-        labels = [[key] if alone else [(key, *(it if isinstance(it, tuple) else [it])) for it in own] for key, own in zip(keys, labels, strict=True)]
+        labels = [
+            [key] if alone else [(key, *(it if isinstance(it, tuple) else [it])) for it in own]
+            for key, own in zip(keys, labels, strict=True)
+        ]
     cols = [col for each in tables for col in base.brought(each).cols]
     found: DataFrame = base.but(columns=labels_index(label for own in labels for label in own), cols=cols)
     return found
@@ -186,8 +234,14 @@ def concat(
     """`pd.concat`."""
     if isinstance(objs, Mapping):
         keys, objs = list(objs), objs.values()
-    given = [each for each in objs if each is not None and not (isinstance(each, Symbolic) and each.__dict__.get("pending") == {})]
-    if is_columns(axis) and all(isinstance(each, Row) and each.columns.equals(given[0].columns) for each in given):
+    given = [
+        each
+        for each in objs
+        if each is not None and not (isinstance(each, Symbolic) and each.__dict__.get("pending") == {})
+    ]
+    if is_columns(axis) and all(
+        isinstance(each, Row) and each.columns.equals(given[0].columns) for each in given
+    ):
         numbers = iter(range(len(given)))
         labels = keys if keys is not None else [next(numbers) if it.name is None else it.name for it in given]
         return of_cells(given[0].columns, labels, list(zip(*(each.cols for each in given), strict=True)))
@@ -203,11 +257,17 @@ def concat(
     if keys is not None and not ignore_index:
         for key, own in zip(keys, levels, strict=True):
             own[:0] = [Level(None, constant(each)) for each in (key if isinstance(key, tuple) else [key])]
-    titles = [each[0].name if len({it.name for it in each}) == 1 else None for each in zip(*levels, strict=True)]
+    titles = [
+        each[0].name if len({it.name for it in each}) == 1 else None for each in zip(*levels, strict=True)
+    ]
     titles[: len(listed(names))] = [] if ignore_index else listed(names)
-    parts = [(it.rows, [*(level.col for level in own), *it.cols]) for it, own in zip(frames, levels, strict=True)]
+    parts = [
+        (it.rows, [*(level.col for level in own), *it.cols]) for it, own in zip(frames, levels, strict=True)
+    ]
     rows, cols = stacked(parts, [*titles, *labels])
-    found = DataFrame(rows, [Level(*each) for each in zip(titles, cols, strict=False)] or None, labels, cols[len(titles) :])
+    found = DataFrame(
+        rows, [Level(*each) for each in zip(titles, cols, strict=False)] or None, labels, cols[len(titles) :]
+    )
     if not are_series:
         return found
     return found.series(tables[0].name if len({each.name for each in tables}) == 1 else None, found.col)

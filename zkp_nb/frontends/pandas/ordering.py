@@ -61,7 +61,11 @@ def sort_index(
     if is_columns(axis):
         return self.picked(self.ruler().sort_index(axis=1, level=level, ascending=ascending, key=key))
     first = [self.level_at(each) for each in listed(level)]
-    rest = [] if isinstance(ascending, list) and first else [at for at in range(len(self.levels)) if at not in first]
+    rest = (
+        []
+        if isinstance(ascending, list) and first
+        else [at for at in range(len(self.levels)) if at not in first]
+    )
     keys = [self.levels[at] for at in (*first, *rest)]
     return _sorted(self, keys, ascending, kind, na_position, key).renumbered(ignore_index)
 
@@ -93,7 +97,11 @@ method(Table, names="nsmallest")(lambda self, *args, **options: _extreme(self, T
 def _is_first(self: Table, subset: Any, keep: Any) -> Col:
     keys = [*self.partition_keys, *(each.expr for each in _keys(self, subset))]
     order = (self.rows.reverse() if keep == "last" else self.rows).order
-    number = self.rows.window("row_number", None, keys, order=order) if keep else self.rows.window("count", None, keys)
+    number = (
+        self.rows.window("row_number", None, keys, order=order)
+        if keep
+        else self.rows.window("count", None, keys)
+    )
     return a.compare("=", Col(number, "int", False), constant(1))
 
 
@@ -127,7 +135,9 @@ def dropna(
         return _without_null_columns(self, how == "any" and thresh is None)
     cols = _keys(self, subset)
     if thresh is not None:
-        return self.kept(a.compare(">=", across("count", (), cols), constant(thresh))).renumbered(ignore_index)
+        return self.kept(a.compare(">=", across("count", (), cols), constant(thresh))).renumbered(
+            ignore_index
+        )
     found = self.kept(c.logic("and" if how == "any" else "or", map(c.not_null, cols)))
     if how == "any":
         pairs = zip(self.cols, found.cols, strict=True)
@@ -141,4 +151,6 @@ def _without_null_columns(self: Table, every: bool) -> Any:
     if every and self.rows.count is not None:
         return self.picked(self.ruler().loc[:, [not each.nullable for each in self.cols]])
     left = [label in shown or not col.nullable for label, col in zip(self.columns, self.cols, strict=True)]
-    return self.picked(self.ruler().loc[:, left]) if all(each in self.columns for each in shown) else self.but()
+    return (
+        self.picked(self.ruler().loc[:, left]) if all(each in self.columns for each in shown) else self.but()
+    )

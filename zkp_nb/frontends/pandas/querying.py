@@ -46,7 +46,9 @@ class _Reader:
 
     def _name(self, name: str) -> Any:
         if variable := self._escaped.get(name, (None, None))[1]:
-            return self._variables[variable] if variable in self._variables else CONTEXT.get().variable(variable)
+            return (
+                self._variables[variable] if variable in self._variables else CONTEXT.get().variable(variable)
+            )
         label, frame = self.label(name), self._frame
         if label == "inf" and label not in frame.columns:
             return float("inf")
@@ -80,7 +82,7 @@ class _Reader:
             case ast.Call(ast.Name(name), [arg], []) if name in arithmetic.UNARY:
                 return self.value(arg).each(arithmetic.UNARY[name])
             case ast.Attribute(owner, name) if not name.startswith("_"):
-                return getattr(self._stand_in(owner), name)
+                return self._stand_in(owner).attribute(name)
             case ast.Subscript(owner, key):
                 return self._stand_in(owner)[self.value(key)]
             case ast.Call(ast.Attribute() as function, args, keywords):

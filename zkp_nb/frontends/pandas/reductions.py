@@ -87,7 +87,9 @@ def _all(over: Over, col: Col) -> Col:
 
 def _best(descending: bool, over: Over, col: Col, shown: Col | None = None) -> Col:
     shown = c.case([(c.not_null(col), over.label if shown is None else shown)], constant(None))
-    return over.of("first", shown, order=(SortKey(expr=c.codes(col).expr, descending=descending), *over.order))
+    return over.of(
+        "first", shown, order=(SortKey(expr=c.codes(col).expr, descending=descending), *over.order)
+    )
 
 
 def _extreme(function: str, over: Over, col: Col) -> Col:
@@ -137,7 +139,9 @@ def reduced(name: str, over: Over, col: Col, *args: Any, skipna: bool = True, **
     if name not in REDUCTIONS:
         raise Unsupported(f"`{name}` is not supported.")
     found = REDUCTIONS[name](over, col, *args, **options)
-    return found if skipna or not col.nullable else c.case([(_any(over, c.is_null(col)), constant(None))], found)
+    return (
+        found if skipna or not col.nullable else c.case([(_any(over, c.is_null(col)), constant(None))], found)
+    )
 
 
 def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool = True, **options: Any) -> Col:
@@ -177,5 +181,7 @@ def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool =
         case "idxmin" | "idxmax", _:
             best = c.once(across(name[3:], labels, cols))
             tests = [a.compare("=", each, best) for each in cols]
-            return c.case([(test, constant(it)) for test, it in zip(tests, labels, strict=True)], constant(None))
+            return c.case(
+                [(test, constant(it)) for test, it in zip(tests, labels, strict=True)], constant(None)
+            )
     raise Unsupported(f"`{name}` across columns is not supported.")

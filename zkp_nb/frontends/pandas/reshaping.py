@@ -38,8 +38,18 @@ def _occurring(col: Col, others: Sequence[Any] = ()) -> list[Any]:
     CONTEXT.get().computed = True
     known, shown = col.categories or col.values(), [each for each in _shown() if each not in others]
     if known is None or col.kind in ("period", "bins"):
-        kinds: Any = str if col.kind in c.TEXT else (pd.Period, pd.Interval, pd.Timestamp) if col.kind not in c.NUMERIC else object
-        found = [it for it in shown if isinstance(it, kinds) and it != "" and (col.kind in c.TEXT or not isinstance(it, str))]
+        kinds: Any = (
+            str
+            if col.kind in c.TEXT
+            else (pd.Period, pd.Interval, pd.Timestamp)
+            if col.kind not in c.NUMERIC
+            else object
+        )
+        found = [
+            it
+            for it in shown
+            if isinstance(it, kinds) and it != "" and (col.kind in c.TEXT or not isinstance(it, str))
+        ]
         if not found:
             raise Unsupported("The labels of the new columns are not known.")
         return found
@@ -67,7 +77,9 @@ def _pivoted(
     labels, cols = [], []
     for (label, series), combination in product(table.as_type(DataFrame).items(), combinations):
         tests = (_is_label(key.col, own, it) for key, own, it in zip(keys, values, combination, strict=True))
-        labels.append((*(label if isinstance(label, tuple) else [label]), *combination) if outer else combination)
+        labels.append(
+            (*(label if isinstance(label, tuple) else [label]), *combination) if outer else combination
+        )
         cols.append(c.filled(c.guarded(cell, series.kept(c.logic("and", tests))), constant(fill_value)))
     names = [*(table.columns.names if outer else []), *(each.name for each in keys)]
     index = pd.MultiIndex.from_tuples(labels, names=names)
@@ -76,7 +88,9 @@ def _pivoted(
 
 def _only(series: Series) -> Col:
     """The value of at most one row."""
-    return reduced("max" if series.col.kind in ("int", "float", "time") else "first", series.over(), series.col)
+    return reduced(
+        "max" if series.col.kind in ("int", "float", "time") else "first", series.over(), series.col
+    )
 
 
 @method(Table)
@@ -84,8 +98,12 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
     if len(self.levels) == 1:
         return stack(self, by_row=False).swaplevel()
     moved = [self.level_at(each) for each in listed(level)]
-    groups = GroupBy(self, self, [it for at, it in enumerate(self.levels) if at not in moved], drops_nulls=False)
-    return _pivoted(groups, [self.levels[at] for at in moved], _only, fill_value, outer=isinstance(self, DataFrame))
+    groups = GroupBy(
+        self, self, [it for at, it in enumerate(self.levels) if at not in moved], drops_nulls=False
+    )
+    return _pivoted(
+        groups, [self.levels[at] for at in moved], _only, fill_value, outer=isinstance(self, DataFrame)
+    )
 
 
 @method(DataFrame)
@@ -113,12 +131,18 @@ def pivot_table(
     index, columns = listed(index), listed(columns)
     if isinstance(aggfunc, list):
         options = fill_value, margins, dropna, margins_name, observed, sort
-        return concat({name_of(it): pivot_table(data, values, index, columns, it, *options) for it in aggfunc}, axis=1)
+        return concat(
+            {name_of(it): pivot_table(data, values, index, columns, it, *options) for it in aggfunc}, axis=1
+        )
     if not index:
         return pivot_table(data, values, columns, None, aggfunc, fill_value).T
     keys = groupby(data, [*index, *columns])
-    data = data.kept(c.logic("and", (c.not_null(each.col) for each in keys.by[len(index) :] + keys.by * margins)))
-    labels = sorted(aggfunc if isinstance(aggfunc, Mapping) else keys.table.columns if values is None else listed(values))
+    data = data.kept(
+        c.logic("and", (c.not_null(each.col) for each in keys.by[len(index) :] + keys.by * margins))
+    )
+    labels = sorted(
+        aggfunc if isinstance(aggfunc, Mapping) else keys.table.columns if values is None else listed(values)
+    )
     counts = isinstance(aggfunc, str) and aggfunc == "size"
     table = data.series(0, constant(1)).to_frame() if counts else data[labels]
     outer = not counts and (values is None or isinstance(values, list | tuple))
@@ -145,7 +169,12 @@ def pivot_table(
     if not margins:
         return part(keys.by[: len(index)])
     names = [constant(margins_name), *[constant("")] * (len(index) - 1)]
-    return concat([part(keys.by[: len(index)]), part([Level(it.name, col) for it, col in zip(keys.by, names, strict=False)])])
+    return concat(
+        [
+            part(keys.by[: len(index)]),
+            part([Level(it.name, col) for it, col in zip(keys.by, names, strict=False)]),
+        ]
+    )
 
 
 def crosstab(
@@ -164,11 +193,22 @@ def crosstab(
     base = table_of(listed(index)[0])
     keys = []
     for given, names, stem in ((index, rownames, "row"), (columns, colnames, "col")):
-        names = names or [f"{stem}_{at}" if it.name is None else it.name for at, it in enumerate(listed(given))]
-        keys.append([base.as_type(Series, cols=[base.column_from(it)]).called(name) for it, name in zip(listed(given), names, strict=True)])
-    data = base.as_type(DataFrame, columns=labels_index(["value"]), cols=[base.column_from(1 if values is None else values)])
+        names = names or [
+            f"{stem}_{at}" if it.name is None else it.name for at, it in enumerate(listed(given))
+        ]
+        keys.append(
+            [
+                base.as_type(Series, cols=[base.column_from(it)]).called(name)
+                for it, name in zip(listed(given), names, strict=True)
+            ]
+        )
+    data = base.as_type(
+        DataFrame, columns=labels_index(["value"]), cols=[base.column_from(1 if values is None else values)]
+    )
     fill = 0 if values is None or normalize is not False else None
-    found = pivot_table(data, "value", keys[0], keys[1], aggfunc or "size", fill, margins, dropna, margins_name)
+    found = pivot_table(
+        data, "value", keys[0], keys[1], aggfunc or "size", fill, margins, dropna, margins_name
+    )
     if normalize is False:
         return found
     if normalize is True or normalize == "all":
@@ -195,18 +235,27 @@ def melt(
 ) -> Any:
     ids, wanted = (list(each) if isinstance(each, tuple) else listed(each) for each in (id_vars, value_vars))
     wanted = [each for each in wanted or frame.columns if each not in ids]
-    default = [it or ("variable" if frame.columns.nlevels == 1 else f"variable_{at}") for at, it in enumerate(frame.columns.names)]
+    default = [
+        it or ("variable" if frame.columns.nlevels == 1 else f"variable_{at}")
+        for at, it in enumerate(frame.columns.names)
+    ]
     labels = [*ids, *(listed(var_name) or default), value_name]
     kept = [*(each.col for each in frame.levels), *(frame[each].col for each in ids)]
     names = [each.name for each in frame.levels]
-    rows, cols = stacked([(frame.rows, [*kept, *_label_parts(it), frame[it].col]) for it in wanted], [*names, *labels])
+    rows, cols = stacked(
+        [(frame.rows, [*kept, *_label_parts(it), frame[it].col]) for it in wanted], [*names, *labels]
+    )
     levels = [Level(*each) for each in zip(names, cols, strict=False)]
     return DataFrame(rows, levels, labels, cols[len(levels) :]).renumbered(ignore_index)
 
 
 @method(DataFrame)
 def stack(
-    self: Any, level: Any = -1, dropna: bool | None = None, future_stack: bool = c.COPY_ON_WRITE, by_row: bool = True
+    self: Any,
+    level: Any = -1,
+    dropna: bool | None = None,
+    future_stack: bool = c.COPY_ON_WRITE,
+    by_row: bool = True,
 ) -> Any:
     columns = self.columns
     alone = columns.nlevels == 1
@@ -219,7 +268,9 @@ def stack(
     names = [*(each.name for each in self.levels), moved.name]
     rows, cols = stacked(parts, [*names, *labels])
     rows = Rows(rows.members, rows.order[::-1]) if by_row else rows
-    found = DataFrame(rows, [Level(*each) for each in zip(names, cols, strict=False)], labels, cols[len(names) :])
+    found = DataFrame(
+        rows, [Level(*each) for each in zip(names, cols, strict=False)], labels, cols[len(names) :]
+    )
     found = found.dropna(how="all") if by_row and not future_stack and dropna is not False else found
     return found.as_type(Series) if alone else found
 
@@ -253,17 +304,26 @@ def _dummies(col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tu
         return f"{prefix}{value}" if prefix else value
 
     if known is None:
-        values = [each.removeprefix(prefix) for each in shown if prefix and isinstance(each, str) and each.startswith(prefix)]
+        values = [
+            each.removeprefix(prefix)
+            for each in shown
+            if prefix and isinstance(each, str) and each.startswith(prefix)
+        ]
         if not values or col.kind not in (*c.TEXT, "int", "float"):
             raise Unsupported("The labels of the new columns are not known.")
         with suppress(ValueError):
-            values = [{"int": int, "float": float}.get(col.kind, str)(each) for each in values if each != "nan"]
+            values = [
+                {"int": int, "float": float}.get(col.kind, str)(each) for each in values if each != "nan"
+            ]
     else:
         values = [float(it) if col.kind == "float" else it for it in known if not pd.isna(it)]
         values = values if col.categories else sorted(values)
         found = [each for each in values if label(each) in shown]
         values = found if found and not col.exact and not col.categories else values[drop_first:]
-    flags = [(label(each), c.definite(c.filled(a.compare("=", col, constant(each)), constant(False)))) for each in values]
+    flags = [
+        (label(each), c.definite(c.filled(a.compare("=", col, constant(each)), constant(False))))
+        for each in values
+    ]
     return [*flags, *[(label(float("nan")), c.is_null(col))] * dummy_na]
 
 
@@ -284,12 +344,25 @@ def get_dummies(
     else:
         if columns is None:
             dtypes = table.dtypes
-            columns = [it for it, col in zip(table.columns, table.cols, strict=True) if col.kind in c.TEXT or dtypes[it] == "category"]
+            columns = [
+                it
+                for it, col in zip(table.columns, table.cols, strict=True)
+                if col.kind in c.TEXT or dtypes[it] == "category"
+            ]
         rest = table.drop(columns=columns)
         named = list(zip(rest.columns, rest.cols, strict=True))
-        prefixes = prefix if isinstance(prefix, list) else [prefix[it] if isinstance(prefix, Mapping) else it if prefix is None else prefix for it in columns]
+        prefixes = (
+            prefix
+            if isinstance(prefix, list)
+            else [
+                prefix[it] if isinstance(prefix, Mapping) else it if prefix is None else prefix
+                for it in columns
+            ]
+        )
         encoded = [(own, table[label].col) for own, label in zip(prefixes, columns, strict=True)]
     for own, col in encoded:
         flags = _dummies(c.once(col), "" if own is None else f"{own}{prefix_sep}", dummy_na, drop_first)
         named += [(label, conversions.cast(flag, dtype or bool)) for label, flag in flags]
-    return table.as_type(DataFrame, columns=labels_index(label for label, _ in named), cols=[col for _, col in named])
+    return table.as_type(
+        DataFrame, columns=labels_index(label for label, _ in named), cols=[col for _, col in named]
+    )

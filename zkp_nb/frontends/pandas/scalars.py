@@ -107,9 +107,17 @@ class Scalar(Values):
                 pairs = dict(enumerate(table) if isinstance(table, Sequence) else table.items())
                 return Scalar(c.mapped(col, pairs, *map(c.constant, default)))
             case "isinstance", (types,):
-                kind = type(col.first()) if col.kind == "object" and col.first() is not None else _TYPES[col.kind]
+                kind = (
+                    type(col.first())
+                    if col.kind == "object" and col.first() is not None
+                    else _TYPES[col.kind]
+                )
                 present, missing = (c.constant(issubclass(each, types)) for each in (kind, float))
-                return c.value_of(present) if not col.nullable else Scalar(c.case([(c.is_null(col), missing)], present))
+                return (
+                    c.value_of(present)
+                    if not col.nullable
+                    else Scalar(c.case([(c.is_null(col), missing)], present))
+                )
         return super().as_argument_of(builtin)
 
 
@@ -159,9 +167,10 @@ class Row(Values):
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
-        if name in self.columns and not hasattr(pd.Series, name):
-            return self[name]
         return getattr(self.to_series(), name)
+
+    def attribute(self, name: str) -> Any:
+        return self[name] if name in self.columns and not hasattr(pd.Series, name) else getattr(self, name)
 
     def to_series(self) -> Series:
         """It as a table with one row for each label."""
@@ -248,7 +257,11 @@ class Row(Values):
     def spread(self, other: Any) -> list[Col]:
         if isinstance(other, Row):
             by_place = self.by_position or other.by_position
-            return other.cols if by_place else [other.cells().get(each, c.constant(None)) for each in self.columns]
+            return (
+                other.cols
+                if by_place
+                else [other.cells().get(each, c.constant(None)) for each in self.columns]
+            )
         if not isinstance(other, Symbolic) and pd.api.types.is_list_like(other):
             return [c.constant(each) for each in other]
         return super().spread(other)
@@ -261,22 +274,37 @@ class Row(Values):
         return getattr(self, builtin)() if builtin in ("min", "max") else super().as_argument_of(builtin)
 
 
-def of_cells(index: Iterable[Any] | None, labels: Iterable[Any], records: Sequence[Sequence[Col]]) -> DataFrame:
+def of_cells(
+    index: Iterable[Any] | None, labels: Iterable[Any], records: Sequence[Sequence[Col]]
+) -> DataFrame:
     """A frame of scalars, row by row."""
     labels, real = labels_index(labels), None if index is None else labels_index(index)
     names = [] if real is None else list(real.names)
-    keys = [[c.constant(it) for it in real.get_level_values(at)] for at in range(len(names)) if real is not None]
+    keys = [
+        [c.constant(it) for it in real.get_level_values(at)] for at in range(len(names)) if real is not None
+    ]
     parts, shapes = zip(*map(c.harmonised, (*keys, *zip(*records, strict=True))), strict=True)
     titles = [str("value" if each is None else each) for each in (*names, *labels)]
-    rows, exprs = combining.of_scalars(titles, [[it.expr for it in each] for each in zip(*parts, strict=True)])
+    rows, exprs = combining.of_scalars(
+        titles, [[it.expr for it in each] for each in zip(*parts, strict=True)]
+    )
     cols = [replace(shape, expr=expr, exact=True) for shape, expr in zip(shapes, exprs, strict=True)]
     levels = [Level(name, col) for name, col in zip(names, cols, strict=False)]
     found = DataFrame(rows, levels or None, labels, cols[len(names) :])
-    found.__dict__["grid"] = (found.cols, found.levels, range(len(records)) if real is None else real, records)
+    found.__dict__["grid"] = (
+        found.cols,
+        found.levels,
+        range(len(records)) if real is None else real,
+        records,
+    )
     return found
 
 
 def grid_of(table: Table) -> tuple[Any, Sequence[Sequence[Col]]] | None:
     """The index and the records that `of_cells` made a table of, unless it has changed since."""
     cols, levels, index, records = table.__dict__.get("grid", (None,) * 4)
-    return (index, records) if cols is table.cols and levels is table.levels and not table.rows.order[2:] else None
+    return (
+        (index, records)
+        if cols is table.cols and levels is table.levels and not table.rows.order[2:]
+        else None
+    )

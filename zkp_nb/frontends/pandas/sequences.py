@@ -46,7 +46,9 @@ def _shift(table: Table, col: Col, periods: int = 1, fill_value: Any = None) -> 
     return c.case([(c.is_null(Col(lag(constant(1).expr))), fill)], found)
 
 
-def _pct_change(table: Table, col: Col, periods: int = 1, fill_method: Any = None if c.COPY_ON_WRITE else "pad") -> Col:
+def _pct_change(
+    table: Table, col: Col, periods: int = 1, fill_method: Any = None if c.COPY_ON_WRITE else "pad"
+) -> Col:
     col = col if fill_method is None else _fill(True, table, col)
     return a.subtract(a.divide(col, _shift(table, col, periods)), constant(1))
 
@@ -57,14 +59,23 @@ def _fill(forward: bool, table: Table, col: Col, limit: int | None = None) -> Co
 
 
 def _rank(
-    table: Table, col: Col, method: str = "average", ascending: bool = True, pct: bool = False, na_option: str = "keep"
+    table: Table,
+    col: Col,
+    method: str = "average",
+    ascending: bool = True,
+    pct: bool = False,
+    na_option: str = "keep",
 ) -> Col:
     rows, partition = table.rows, table.partition_keys
     order = tuple(sort_keys([col], ascending, na_option == "top"))
     function = {"first": "row_number", "dense": "dense_rank"}.get(method, "rank")
-    found = Col(rows.window(function, None, partition, order=order + rows.order * (method == "first")), "float", False)
+    found = Col(
+        rows.window(function, None, partition, order=order + rows.order * (method == "first")), "float", False
+    )
     if method in ("average", "max"):
-        others = a.subtract(Col(rows.window("count", None, [*partition, col.expr]), "int", False), constant(1))
+        others = a.subtract(
+            Col(rows.window("count", None, [*partition, col.expr]), "int", False), constant(1)
+        )
         found = a.add(found, others if method == "max" else a.divide(others, constant(2)))
     if pct:
         total = "nunique" if method == "dense" else "count" if na_option == "keep" else "size"
@@ -94,7 +105,9 @@ def _across(name: str, cols: list[Col], periods: int = 1) -> list[Col]:
         case "pct_change":
             return [a.subtract(a.divide(*pair), constant(1)) for pair in zip(cols, shifted, strict=True)]
         case "ffill" | "bfill":
-            return [reduce(c.filled, cols[at::-1] if name == "ffill" else cols[at:]) for at in range(len(cols))]
+            return [
+                reduce(c.filled, cols[at::-1] if name == "ffill" else cols[at:]) for at in range(len(cols))
+            ]
         case "cumsum":
             zeros = [c.filled(c.number(each), constant(0)) for each in cols]
             return [_where_present(each, reduce(a.add, zeros[: at + 1])) for at, each in enumerate(cols)]
@@ -127,7 +140,11 @@ class Rolling(Symbolic):
     """
 
     def __init__(
-        self, table: Table, frame: tuple[int | None, int] | None, least: int, finish: Callable[[Any], Any] = lambda it: it
+        self,
+        table: Table,
+        frame: tuple[int | None, int] | None,
+        least: int,
+        finish: Callable[[Any], Any] = lambda it: it,
     ) -> None:
         self._table, self._frame, self._least, self._finish = table, frame, least, finish
 
@@ -141,7 +158,11 @@ class Rolling(Symbolic):
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
-        return self[name] if name in self._table.columns and name not in ("count", "sum", "mean") else partial(self.agg, name)
+        return (
+            self[name]
+            if name in self._table.columns and name not in ("count", "sum", "mean")
+            else partial(self.agg, name)
+        )
 
     def agg(self, func: Any, *args: Any, **options: Any) -> Any:
         name = func if isinstance(func, str) else getattr(func, "__name__", "")
@@ -149,13 +170,17 @@ class Rolling(Symbolic):
 
         def one(col: Col) -> Col:
             if self._frame is None:
-                raise Unsupported("Only moving windows with a number of rows and equal weights are supported.")
+                raise Unsupported(
+                    "Only moving windows with a number of rows and equal weights are supported."
+                )
             over = _framed(table, self._frame)
             if name in ("corr", "cov"):
                 found = covariance(over, col, table.column_from(*args), normalised=name == "corr")
             else:
                 found = reduced(name, over, col, *args, **options)
-            enough = a.compare(">=", reduced("size" if name == "count" else "count", over, col), constant(self._least))
+            enough = a.compare(
+                ">=", reduced("size" if name == "count" else "count", over, col), constant(self._least)
+            )
             if self._least > (0 if col.nullable else 1):
                 found = c.case([(enough, found)], constant(None))
             return replace(found, kind="float")
@@ -166,7 +191,9 @@ class Rolling(Symbolic):
 
 
 @method(Table)
-def rolling(self: Table, window: Any, min_periods: int | None = None, center: bool = False, **others: Any) -> Rolling:
+def rolling(
+    self: Table, window: Any, min_periods: int | None = None, center: bool = False, **others: Any
+) -> Rolling:
     if not isinstance(window, int) or any(each is not None for each in others.values()):
         return Rolling(self, None, 0)
     after = (window - 1) // 2 if center else 0

@@ -18,7 +18,7 @@ class Series(Table):
     """One column with an index.
 
     Attributes:
-        origin: the frame and label that it was taken from. Before pandas 3, changing it changes that frame.
+        taken_from: the frame and label that it was taken from. Before pandas 3, changing it changes that frame.
     """
 
     dimensions: ClassVar[float] = 1
@@ -50,10 +50,10 @@ class Series(Table):
         return self.but(columns=labels_index([name]))
 
     def become(self, other: Values) -> None:
-        origin = self.origin
+        taken_from = self.taken_from
         super().become(other)
-        if origin and not c.COPY_ON_WRITE and origin[0].rows == self.rows:
-            origin[0][origin[1]] = self
+        if taken_from and not c.COPY_ON_WRITE and taken_from[0].rows == self.rows:
+            taken_from[0][taken_from[1]] = self
 
     def widened(self, other: Values) -> Self:
         if other.dimensions != 1 or other is self:

@@ -40,10 +40,16 @@ def _test(function: str, col: Col, *args: Any, na: Any = _DEFAULT) -> Col:
     return c.definite(found) if col.kind == "string" and c.COPY_ON_WRITE else found
 
 
-def _contains(col: Col, pat: Any, case: bool = True, flags: int = 0, na: Any = _DEFAULT, regex: bool = True) -> Col:
+def _contains(
+    col: Col, pat: Any, case: bool = True, flags: int = 0, na: Any = _DEFAULT, regex: bool = True
+) -> Col:
     if regex and (flags or not isinstance(pat, str) or re.search(r"[][\\.^$*+?{}|()]", pat)):
         return _test("regexp_matches", col, pattern_of(pat, case, flags), na=na)
-    return _test("contains", col, pat, na=na) if case else _test("contains", _string("lower", col), pat.lower(), na=na)
+    return (
+        _test("contains", col, pat, na=na)
+        if case
+        else _test("contains", _string("lower", col), pat.lower(), na=na)
+    )
 
 
 def _match(col: Col, pat: Any, case: bool = True, flags: int = 0, na: Any = _DEFAULT) -> Col:
@@ -55,11 +61,19 @@ def _fullmatch(col: Col, pat: Any, case: bool = True, flags: int = 0, na: Any = 
 
 
 def _affix(function: str, col: Col, pat: Any, na: Any = _DEFAULT) -> Col:
-    return c.logic("or", (_test(function, col, each, na=na) for each in (pat if isinstance(pat, tuple) else [pat])))
+    return c.logic(
+        "or", (_test(function, col, each, na=na) for each in (pat if isinstance(pat, tuple) else [pat]))
+    )
 
 
 def replaced(
-    col: Col, pat: Any, repl: Any = None, n: int = -1, case: bool | None = None, flags: int = 0, regex: bool = False
+    col: Col,
+    pat: Any,
+    repl: Any = None,
+    n: int = -1,
+    case: bool | None = None,
+    flags: int = 0,
+    regex: bool = False,
 ) -> Col:
     """Every match replaced."""
     if isinstance(pat, dict):
@@ -177,7 +191,11 @@ def applied(name: str, col: Col, *args: Any, **options: Any) -> Col:
 
     def values() -> list[Any] | None:
         known = col.values()
-        return None if known is None else list(dict.fromkeys(real(each) for each in known if isinstance(each, str)))
+        return (
+            None
+            if known is None
+            else list(dict.fromkeys(real(each) for each in known if isinstance(each, str)))
+        )
 
     found = _METHODS[name](c.once(col), *args, **options)
     constants = all(isinstance(each, str | int | None) for each in (*args, *options.values()))

@@ -34,7 +34,9 @@ def _reduction(name: str) -> Callable[..., Any]:
         elif axis is None:
             found = getattr(as_array(frame).ravel(), name)(**options)
         else:
-            found = Row(frame.columns, [c.guarded(reduced, name, frame.over(), it, **options) for it in frame.cols])
+            found = Row(
+                frame.columns, [c.guarded(reduced, name, frame.over(), it, **options) for it in frame.cols]
+            )
         return as_array(found) if self.by_position else found
 
     return operation
@@ -62,7 +64,9 @@ def length(self: Table) -> Scalar:
 _PROPERTIES: dict[str, Callable[[Any], Any]] = {
     "shape": lambda self: (length(self), len(self.cols))[: self.ndim],
     "size": lambda self: length(self) * len(self.cols) if self.ndim == 2 else length(self),  # type: ignore[operator]
-    "empty": lambda self: length(self) == 0 if self.rows.count is None or self.group_scope else not self.rows.count,
+    "empty": lambda self: (
+        length(self) == 0 if self.rows.count is None or self.group_scope else not self.rows.count
+    ),
 }
 for _name, _function in _PROPERTIES.items():
     setattr(Table, _name, property(_function))
@@ -110,7 +114,10 @@ def quantile(self: Table, q: Any = 0.5, numeric_only: bool = False, axis: Any = 
     if is_columns(axis):
         raise Unsupported("`quantile` across columns is not supported.")
     table = self.numeric(numeric_only) if isinstance(self, DataFrame) else self
-    records = [[c.guarded(reduced, "quantile", self.over(), it, each, **options) for it in table.cols] for each in listed(q)]
+    records = [
+        [c.guarded(reduced, "quantile", self.over(), it, each, **options) for it in table.cols]
+        for each in listed(q)
+    ]
     if pd.api.types.is_scalar(q):
         return Row(table.columns, records[0], q) if isinstance(self, DataFrame) else Scalar(records[0][0])
     return _summary(table, listed(q), records)
@@ -149,17 +156,24 @@ def agg(self: Table, func: Any = None, axis: Any = 0, *args: Any, **options: Any
     if callable(func):
         return self.apply(func, axis, args=args, **options)
     if is_columns(axis):
-        return self.but(columns=labels_index(map(name_of, func)), cols=[agg(self, each, 1).col for each in func])
+        return self.but(
+            columns=labels_index(map(name_of, func)), cols=[agg(self, each, 1).col for each in func]
+        )
     if func is None:
         cells = {(name, label): function for name, (label, function) in options.items()}
     else:
         wanted = func if isinstance(func, Mapping) else dict.fromkeys(self.columns, func)
         if not any(isinstance(each, list) for each in wanted.values()):
             return Row(wanted, [aggregated(self[label], each) for label, each in wanted.items()])
-        cells = {(name_of(each), label): each for label, functions in wanted.items() for each in listed(functions)}
+        cells = {
+            (name_of(each), label): each for label, functions in wanted.items() for each in listed(functions)
+        }
     index, labels = (list(dict.fromkeys(each)) for each in zip(*cells, strict=True))
     records = [
-        [aggregated(self[label], cells[name, label]) if (name, label) in cells else constant(None) for label in labels]
+        [
+            aggregated(self[label], cells[name, label]) if (name, label) in cells else constant(None)
+            for label in labels
+        ]
         for name in index
     ]
     return of_cells(index, labels, records)
@@ -171,7 +185,12 @@ def description(series: Series, percentiles: Any = None) -> dict[str, Col]:
     if col.kind not in ("int", "float") or col.categories is not None:
         top = constant(mode(series).iloc[0])
         frequency = reduced("sum", over, a.compare("=", col, top))
-        return {"count": reduced("count", over, col), "unique": reduced("nunique", over, col), "top": top, "freq": frequency}
+        return {
+            "count": reduced("count", over, col),
+            "unique": reduced("nunique", over, col),
+            "top": top,
+            "freq": frequency,
+        }
     labels = pd.Series([0.0]).describe(percentiles).index
     return {
         label: reduced("quantile", over, col, round(float(label[:-1]) / 100, 12))
@@ -193,7 +212,9 @@ def describe(self: Table, percentiles: Any = None, include: Any = None, exclude:
     frame = frame if frame.cols else self
     columns = [description(each, percentiles) for _, each in frame.items()]
     index = list(dict.fromkeys(label for each in sorted(columns, key=len) for label in each))
-    return of_cells(index, frame.columns, [[each.get(label, constant(None)) for each in columns] for label in index])
+    return of_cells(
+        index, frame.columns, [[each.get(label, constant(None)) for each in columns] for label in index]
+    )
 
 
 @method(Table)
@@ -203,7 +224,9 @@ def mode(self: Table, dropna: bool = True, numeric_only: bool = False) -> Any:
     found = self.dropna() if dropna else self
     rows, partition = found.rows, found.partition_keys
     count = rows.window("count", None, [*partition, found.col.expr])
-    found = found.kept(a.compare("=", Col(count, "int", False), Col(rows.window("max", count, partition), "int", False)))
+    found = found.kept(
+        a.compare("=", Col(count, "int", False), Col(rows.window("max", count, partition), "int", False))
+    )
     found = found.drop_duplicates()
     return found.with_rows(found.rows.sort(sort_keys(found.cols))).renumbered()
 
@@ -225,7 +248,10 @@ def _pairwise(name: str) -> Callable[..., Any]:
         cols = (frame := self.numeric(numeric_only)).cols
         places = range(len(cols))
         records = [
-            [c.guarded(_paired, frame, cols[min(i, j)], cols[max(i, j)], name, *args, **options) for j in places]
+            [
+                c.guarded(_paired, frame, cols[min(i, j)], cols[max(i, j)], name, *args, **options)
+                for j in places
+            ]
             for i in places
         ]
         return of_cells(frame.columns, frame.columns, records)

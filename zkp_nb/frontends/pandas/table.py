@@ -55,7 +55,7 @@ def sort_keys(cols: Iterable[Col], ascending: Any = True, nulls_first: bool = Fa
 
 def listed(value: Any) -> list[Any]:
     """One label, or several, as a list."""
-    if isinstance(value, Symbolic) or isinstance(value, tuple) or not pd.api.types.is_list_like(value):
+    if isinstance(value, Symbolic | tuple) or not pd.api.types.is_list_like(value):
         return [] if value is None else [value]
     return list(value)
 
@@ -71,12 +71,19 @@ class Table(Values):
     rows: Rows
     levels: list[Level]
     group_scope: Scope | None
-    origin: Any
+    taken_from: Any
 
-    def __init__(self, rows: Rows, index: Sequence[Level] | None, labels: Iterable[Any], cols: Iterable[Col]) -> None:
+    def __init__(
+        self, rows: Rows, index: Sequence[Level] | None, labels: Iterable[Any], cols: Iterable[Col]
+    ) -> None:
         levels = numbered(rows) if index is None else list(index)
         self.__dict__.update(
-            rows=rows, levels=levels, columns=labels_index(labels), cols=list(cols), group_scope=None, origin=None
+            rows=rows,
+            levels=levels,
+            columns=labels_index(labels),
+            cols=list(cols),
+            group_scope=None,
+            taken_from=None,
         )
 
     def as_type(self, cls: type, **changes: Any) -> Any:
@@ -184,7 +191,9 @@ class Table(Values):
             if self._by_place(other):
                 ours, theirs = [own.position()], [rows.position()]
             else:
-                shared_names = [name for name, _ in other.levels] if len(other.levels) < len(self.levels) else []
+                shared_names = (
+                    [name for name, _ in other.levels] if len(other.levels) < len(self.levels) else []
+                )
                 levels = [self.levels[self.level_at(name)] for name in shared_names] or self.levels
                 ours, theirs = [it.col.expr for it in levels], [it.col.expr for it in other.levels]
             whole = self._by_place(other) or (own.count == rows.count and self._counts() and other._counts())
@@ -201,7 +210,9 @@ class Table(Values):
             return self if how == "full" else self.with_rows(replace(self.rows, members=other.rows.members))
         if self.has_index_of(other) and self.rows.is_within(other.rows):
             return other.brought(self).as_type(type(self)) if how == "full" else self  # type: ignore[no-any-return]
-        if self._by_place(other) or (self._counts() and other._counts() and self.rows.count == other.rows.count):
+        if self._by_place(other) or (
+            self._counts() and other._counts() and self.rows.count == other.rows.count
+        ):
             return self
         if len(self.levels) != len(other.levels):
             wider = self if len(self.levels) > len(other.levels) else other.brought(self)
@@ -220,14 +231,18 @@ class Table(Values):
             _, merged = c.harmonised([own.col, its.col])
             expr = call("coalesce", left, right) if how == "full" else left
             levels.append(Level(own.name if own.name == its.name else None, replace(merged, expr=expr)))
-        cols = [col.moved(expr, nullable=how == "full") for col, expr in zip(self.cols, ours[count:], strict=True)]
+        cols = [
+            col.moved(expr, nullable=how == "full") for col, expr in zip(self.cols, ours[count:], strict=True)
+        ]
         rows = rows.sort(sort_keys(each.col for each in levels)) if how == "full" else rows
         return self.but(rows=rows, levels=levels, cols=cols)
 
     def for_plan(self) -> list[tuple[str, Expr]]:
         """The levels and then the columns, with names for an operator that makes new rows."""
         named = [*self.levels, *zip(self.columns, self.cols, strict=True)]
-        return [("value" if name is None else str(name_text(name)) or "value", col.expr) for name, col in named]
+        return [
+            ("value" if name is None else str(name_text(name)) or "value", col.expr) for name, col in named
+        ]
 
     def column_from(self, value: Any) -> Col:
         """A series, an array, a list or a scalar as a column over these rows."""
@@ -238,7 +253,11 @@ class Table(Values):
         if isinstance(value, range | np.ndarray | pd.RangeIndex) and len(value) > 1:
             steps = np.diff(value) if np.asarray(value).dtype.kind in "iuf" else np.arange(2)
             if steps.ndim == 1 and (steps == steps[0]).all():
-                moved = self.places() if steps[0] == 1 else arithmetic.multiply(self.places(), c.constant(steps[0]))
+                moved = (
+                    self.places()
+                    if steps[0] == 1
+                    else arithmetic.multiply(self.places(), c.constant(steps[0]))
+                )
                 first = c.constant(value[0])
                 return first if steps[0] == 0 else arithmetic.add(moved, first) if value[0] else moved
         if isinstance(value, list | tuple) and len(value) > 1 and all(each is value[0] for each in value):

@@ -154,7 +154,9 @@ def _as_kind(kind: str, col: Col) -> Col:
 
 
 PROPERTIES: Final[dict[str, Callable[[Col], Col]]] = {
-    **{name: partial(_part, name) for name in ("year", "month", "day", "hour", "minute", "second", "quarter")},
+    **{
+        name: partial(_part, name) for name in ("year", "month", "day", "hour", "minute", "second", "quarter")
+    },
     **dict.fromkeys(("weekday", "dayofweek", "day_of_week"), partial(_part, "weekday")),
     **dict.fromkeys(("dayofyear", "day_of_year"), partial(_part, "day_of_year")),
     **dict.fromkeys(("week", "weekofyear"), _iso_week),

@@ -25,7 +25,9 @@ def labels_index(labels: Iterable[Any]) -> pd.Index[Any]:
     listed = list(labels)
     if any(isinstance(each, Symbolic) for each in listed):
         raise Unsupported("The labels of columns depend on the data.")
-    found: pd.Index[Any] = pd.Index(listed, dtype=None if listed and all(type(it) is tuple for it in listed) else object)
+    found: pd.Index[Any] = pd.Index(
+        listed, dtype=None if listed and all(type(it) is tuple for it in listed) else object
+    )
     return found
 
 
@@ -45,12 +47,12 @@ class Values(Symbolic):
     def but(self, **changes: Any) -> Self:
         """A copy with other attributes."""
         found = object.__new__(type(self))
-        found.__dict__.update(self.__dict__, origin=None, **changes)
+        found.__dict__.update(self.__dict__, taken_from=None, **changes)
         return found
 
     def become(self, other: Values) -> None:
         """Changes it in place."""
-        self.__dict__.update(other.__dict__, origin=None)
+        self.__dict__.update(other.__dict__, taken_from=None)
 
     def each(self, function: Callable[..., Col], *args: Any, **options: Any) -> Self:
         """A function applied to every column."""
@@ -97,7 +99,9 @@ def elementwise(function: Callable[..., Col], *operands: Any, align: bool = True
     """A function of stand-ins and constants. Without `align` the result has the rows and columns of the first."""
     symbolic = [each for each in operands if isinstance(each, Values)]
     if not symbolic:
-        raise Unsupported(next((it.reason for it in operands if isinstance(it, Symbolic)), "No operand is a column."))
+        raise Unsupported(
+            next((it.reason for it in operands if isinstance(it, Symbolic)), "No operand is a column.")
+        )
     leader = max(symbolic, key=lambda each: each.dimensions) if align else symbolic[0]
     for each in symbolic if align else ():
         leader = leader.widened(each)

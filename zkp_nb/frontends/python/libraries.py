@@ -93,4 +93,4 @@ def attribute(value: Any, name: str) -> Any:
     is_pure = module.partition(".")[0] in _PURE_TYPES and not _WRITES.match(name)
     if name.startswith("_") or not (is_pure or module.startswith("zkp_nb.frontends.")):
         raise Unsupported(f"`{name}` is not supported.")
-    return getattr(value, name)
+    return value.attribute(name) if isinstance(value, Symbolic) else getattr(value, name)
