@@ -25,10 +25,8 @@ def stand_in(source: Source) -> Table:
     """The stand-in for a frame or a series that the code reads."""
     header = source.header
     frame = header if isinstance(header, pd.DataFrame) else header.to_frame()
-    index = frame.index.to_frame(index=False, allow_duplicates=True)
-    cols = [
-        _column(source, *each) for each in zip(source.names, [*frame.dtypes, *index.dtypes], strict=False)
-    ]
+    index = frame.index.dtypes if isinstance(frame.index, pd.MultiIndex) else [frame.index.dtype]
+    cols = [_column(source, *each) for each in zip(source.names, [*frame.dtypes, *index], strict=False)]
     count, levels = len(frame.columns), None
     if cols[count:]:
         levels = [Level(*each) for each in zip(frame.index.names, cols[count:], strict=True)]

@@ -1,0 +1,44 @@
+"""Runs code on real frames and on stand-ins, and fits the plan to the real result without making proofs."""
+
+from __future__ import annotations
+
+import ast
+import warnings
+
+from tests.statements.frames import committed
+from zkp_nb.frontends.python.slicing import Moment
+from zkp_nb.frontends.python.translation import Anchor, Code, translate
+from zkp_nb.notebook.derivations import Layout, _source
+from zkp_nb.planner.search import Search
+from zkp_nb.table import from_frame
+from zkp_nb.table.frames import as_frame
+
+IMPORTS = "import math, re\nimport numpy as np\nimport pandas as pd"
+
+
+class Followed:
+    """The last expression of some code, or else its variable `t`."""
+
+    def __init__(self, code: str, frames: dict) -> None:
+        *first, last = ast.parse(code).body
+        ending = (
+            [*first, ast.parse(f"out = {ast.unparse(last)}")]
+            if isinstance(last, ast.Expr)
+            else [*first, last]
+        )
+        code = "\n".join(map(ast.unparse, ending))
+        name = "out" if isinstance(last, ast.Expr) else "t"
+        variables = {key: each.copy() for key, each in frames.items()}
+        with warnings.catch_warnings(action="ignore"):
+            exec(f"{IMPORTS}\n{code}", variables)  # noqa: S102
+        self.real = variables[name]
+        self.tables = {key: committed(each, key) for key, each in frames.items()}
+        sources = {key: _source(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()}
+        anchors = [Anchor(key, Moment(2, 0), each) for key, each in sources.items()]
+        session = Code([IMPORTS, code], Moment(3, 0), variables, anchors)
+        self.result = translate(session, name, list(as_frame(self.real).columns), None)[0].result
+
+    def fit(self, real=None, *, partial=False):
+        """Raises a `StatementError` unless the plan gives the table."""
+        table = from_frame(self.real if real is None else real)
+        return Search(self.result, self.tables, table, partial=partial).run()
