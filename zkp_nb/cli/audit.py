@@ -25,12 +25,17 @@ if TYPE_CHECKING:
     metavar="FILE",
     help="A TOML file with the setups and keys that you trust, and the claims that you require.",
 )
+@click.option(
+    "--report", type=data_file, metavar="FILE", help="Also write an HTML report that holds the receipts."
+)
 @verifier_option
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
-def audit(paths: Sequence[Path], policy: Path | None, verifier: Verifier, as_json: bool) -> int:
+def audit(
+    paths: Sequence[Path], policy: Path | None, report: Path | None, verifier: Verifier, as_json: bool
+) -> int:
     """Decide whether to believe a set of receipts.
 
-    PATH is a receipt or a folder of receipts. The exit code is 0 only if every receipt verifies under a setup that
+    PATH is a receipt, a folder or a report. The exit code is 0 only if every receipt verifies under a setup that
     you trust, no column type is assumed, every step is proven exactly, and the policy is met.
     """
     defer_data_libraries()
@@ -41,6 +46,10 @@ def audit(paths: Sequence[Path], policy: Path | None, verifier: Verifier, as_jso
     except auditing.PolicyError as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code
+    if report is not None:
+        from zkp_nb.notebook.views.report import write_report
+
+        say(f"Wrote {write_report(result, report)}.", err=as_json)
     if as_json:
         click.echo(json.dumps(result.to_json(), indent=2))
     else:

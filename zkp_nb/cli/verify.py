@@ -133,11 +133,12 @@ def verify(
 ) -> int:
     """Verify receipts offline, without the data.
 
-    PATH is a receipt or a folder of receipts. The exit code is 0 only if all of them verify. An asserted receipt
-    has no proof, and fails unless you pass --allow-asserted.
+    PATH is a receipt, a folder of receipts or an HTML report. The exit code is 0 only if all of them verify. An
+    asserted receipt has no proof, and fails unless you pass --allow-asserted.
     """
     defer_data_libraries()
-    from zkp_nb.provenance.reading import receipt_files
+    from zkp_nb.ledger.embedded import is_html
+    from zkp_nb.provenance.reading import receipts_at
     from zkp_nb.statements.naming import fenced
     from zkp_nb.verification.openings import SUFFIX
     from zkp_nb.verification.verdict import called_alike, verify_together, with_pins
@@ -149,9 +150,10 @@ def verify(
     if reading and table is None:
         raise click.UsageError("Options for reading a file go with --table.")
     held = None if table is None else reading.file(table)
-    files = [file for path in paths for file in receipt_files(path)]
+    given = [each for path in paths for each in receipts_at(path).items()]
+    files, receipts = [name for name, _ in given], [receipt for _, receipt in given]
     found = verify_together(
-        files, verifier=verifier, ledger_keys=keys, table=held, opening=opening, query=query
+        receipts, verifier=verifier, ledger_keys=keys, table=held, opening=opening, query=query
     )
     verdicts = list(zip(files, with_pins(found, pins), strict=True))
     if as_json:
@@ -162,6 +164,10 @@ def verify(
         for name, about in called_alike(verdict for _, verdict in verdicts).items():
             say(
                 f"Note: what {len(about)} receipts call {fenced(name)} is not one table; the ids tell which is meant."
+            )
+        if any(map(is_html, paths)):
+            say(
+                "Note: the receipts in the HTML file were verified, not its text. Rely on the sentences above."
             )
     complaints = [(file, _complaint(verdict, allow_asserted)) for file, verdict in verdicts]
     for file, complaint in complaints:
@@ -182,13 +188,13 @@ def page(receipts: Sequence[Path], out: Path) -> None:
     verified when the page opens.
     """
     from zkp_nb.page.writing import write_page
-    from zkp_nb.provenance.reading import receipt_files
+    from zkp_nb.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import read_receipt
 
     held = []
-    for file in (file for path in receipts for file in receipt_files(path)):
+    for file, receipt in (each for path in receipts for each in receipts_at(path).items()):
         try:
-            held.append((file.name, read_receipt(file).to_bytes()))
+            held.append((Path(file).name, read_receipt(receipt).to_bytes()))
         except ReceiptError as error:
             raise ReceiptError(f"{file}: {error.what}", why=error.why, todo=error.todo) from None
     written, digest = write_page(out, held)
@@ -261,7 +267,7 @@ def _say_within(indent: int, text: str) -> None:
         say(part)
 
 
-def _print_verdict(file: Path, verdict: Verdict) -> None:
+def _print_verdict(file: str, verdict: Verdict) -> None:
     from zkp_nb.statements.naming import fenced
 
     grade = grade_of_verdict(verdict)
@@ -310,13 +316,13 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
         ],
         "tables": tables,
         "remarks": [*remarks(trace)],
-        "receipts": [_verdict_document(Path(each.name), each.verdict) for each in trace.receipts],
+        "receipts": [_verdict_document(each.name, each.verdict) for each in trace.receipts],
     }
 
 
-def _verdict_document(file: Path, verdict: Verdict) -> dict[str, Any]:
+def _verdict_document(file: str, verdict: Verdict) -> dict[str, Any]:
     return {
-        "file": str(file),
+        "file": file,
         "ok": verdict.ok,
         "trusted": verdict.trusted,
         "status": verdict.status,

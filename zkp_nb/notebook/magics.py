@@ -16,7 +16,7 @@ import sys
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from IPython.core.magic import Magics, cell_magic, line_magic, magics_class, no_var_expand
 from IPython.core.magic_arguments import argument, magic_arguments
@@ -37,6 +37,9 @@ from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import claims
 from zkp_nb.util.suggestions import did_you_mean
 from zkp_nb.verification.verdict import Verdict, verify
+
+if TYPE_CHECKING:
+    from zkp_nb.notebook.reporting import Report
 
 Shown = TypeVar("Shown")
 
@@ -301,6 +304,33 @@ class ZkpMagics(Magics):
         """
         given = _read(self.zkp_graph, line)
         return self._shown(session.graph(None if given.frame is None else self._variable(given.frame)))
+
+    @no_var_expand
+    @magic_arguments()
+    @argument("about", nargs="*", metavar="FRAME", help="frames or receipts; by default the whole project")
+    @argument("--out", metavar="FILE", help="by default report.html")
+    @argument("--policy", metavar="FILE", help="a TOML file, as for zkp audit")
+    @argument("--title", help="the heading of the report")
+    @line_magic
+    def zkp_report(self, line: str) -> Report:
+        """Writes an audit report, as one HTML file that holds the receipts.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = %zkp_prove loans mean("age")
+            >>> written = %zkp_report loans --out loans.html
+            >>> written.path.name
+            'loans.html'
+        """
+        from zkp_nb.notebook.reporting import report
+
+        given = _read(self.zkp_report, line)
+        out, policy, title = (each and unquoted(each) for each in (given.out, given.policy, given.title))
+        names = [*given.about]
+        if out is None and names and unquoted(names[-1]).lower().endswith(".html"):
+            out = unquoted(names.pop())
+        about = [self._variable(each) for each in read_frames(names)] if names else None
+        return self._shown(report(about, out or "report.html", policy=policy, title=title))
 
     @property
     def _shell(self) -> Any:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from os import PathLike
 from pathlib import Path
 from typing import cast
 
 from zkp_nb.errors import ReceiptError
+from zkp_nb.ledger.embedded import embedded_receipts, is_html
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, SUFFIX, ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance.tables import Checked, Trace
@@ -25,8 +27,8 @@ def trace(
     """Verifies receipts, offline and without the data, and returns the provenance of their tables.
 
     Args:
-        receipts: one or several receipt objects, paths of receipts or folders of receipts; or a mapping from display
-            names to receipts.
+        receipts: one or several receipt objects, paths of receipts, folders or HTML reports; or a mapping from
+            display names to receipts.
         verifier, ledger_keys: as in `zkp_nb.verify`.
 
     Raises:
@@ -61,14 +63,32 @@ def trace(
 def _named(receipts: Iterable[AnyReceipt]) -> Iterator[tuple[str, AnyReceipt]]:
     """Each receipt with its name. Files are read once, so that what is verified is what is told."""
     for number, each in enumerate(receipts, 1):
-        if not isinstance(each, (str, Path)):
+        if not isinstance(each, (str, PathLike)):
             yield f"receipt {number}", each
             continue
-        for file in receipt_files(Path(each)):
-            try:
-                yield str(file), beginning(file, MAX_RECEIPT_BYTES, "The receipt")
-            except ReceiptError:
-                yield str(file), file  # the verdict says why
+        yield from receipts_at(Path(each)).items()
+
+
+def receipts_at(path: Path) -> dict[str, bytes | Path]:
+    """The receipts in a file, a folder or an HTML report, by name. A file that cannot be read stays a path.
+
+    Raises:
+        ReceiptError: a folder or a report holds none, or a report cannot be read.
+    """
+    found: dict[str, bytes | Path] = {}
+    if is_html(path):
+        for number, (given, data) in enumerate(embedded_receipts(path), 1):
+            name = given
+            while f"{path}#{name}" in found:
+                name = f"{number}-{name}"
+            found[f"{path}#{name}"] = data
+        return found
+    for file in receipt_files(path):
+        try:
+            found[str(file)] = beginning(file, MAX_RECEIPT_BYTES, "The receipt")
+        except ReceiptError:
+            found[str(file)] = file  # the verdict says why
+    return found
 
 
 def receipt_files(path: Path) -> list[Path]:

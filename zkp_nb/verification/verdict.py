@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Literal, Protocol, TypeAlias
 
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, ZkpError
+from zkp_nb.ledger.embedded import embedded_receipts, is_html
 from zkp_nb.ledger.known import Head, KnownLogs, forked
 from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
@@ -387,6 +388,14 @@ def _load(receipt: AnyReceipt) -> tuple[ReceiptFile, Written]:
             raise ReceiptError(
                 f"{receipt} is a folder.", todo=f"Name the receipts in it: {Path(receipt) / '*.zkp'}."
             )
+        if is_html(receipt):
+            (_, first), *others = embedded_receipts(receipt)
+            if others:
+                raise ReceiptError(
+                    f"{receipt} holds {len(others) + 1:,} receipts, and a verdict is about one.",
+                    todo="Check them together with zkp.audit(...) or zkp.trace(...).",
+                )
+            return ReceiptFile.read(first)
         return ReceiptFile.read(beginning(receipt, MAX_RECEIPT_BYTES, "The receipt"))
     file = receipt if isinstance(receipt, ReceiptFile) else receipt.file
     return file, file.written()

@@ -17,6 +17,7 @@ from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.verdict import Verdict
 
 if TYPE_CHECKING:
+    from zkp_nb.auditing import Audit
     from zkp_nb.provenance import Trace
 
 
@@ -27,13 +28,15 @@ def register_formatters(shell: Any) -> None:
         formatter.for_type(shown, bundle)
     # Named, so that nobody pays for what few ask for.
     formatter.for_type_by_name("zkp_nb.provenance.tables", "Trace", _trace_bundle)
+    formatter.for_type_by_name("zkp_nb.auditing.findings", "Audit", _audit_bundle)
 
 
 def show_in_marimo() -> None:
     """Lets marimo show these types as cards: it asks the objects themselves."""
+    from zkp_nb.auditing import Audit
     from zkp_nb.provenance import Trace
 
-    for shown, bundle in (*_CARDS, (Trace, _trace_bundle)):
+    for shown, bundle in (*_CARDS, (Trace, _trace_bundle), (Audit, _audit_bundle)):
         shown._repr_html_ = lambda self, bundle=bundle: bundle(self)["text/html"]  # type: ignore[attr-defined]
 
 
@@ -41,6 +44,12 @@ def _trace_bundle(trace: Trace) -> Bundle:
     from zkp_nb.notebook.views.traceview import trace_bundle
 
     return trace_bundle(trace)
+
+
+def _audit_bundle(audit: Audit) -> Bundle:
+    from zkp_nb.notebook.views.report import audit_bundle
+
+    return audit_bundle(audit)
 
 
 _CARDS: Final[tuple[tuple[type, Callable[[Any], Bundle]], ...]] = (

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.ledger.lineage import MAX_DATASETS
@@ -15,8 +16,9 @@ from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
 from zkp_nb.statements.exactness import Chain, parts_of
+from zkp_nb.statements.lineage import Step, broken
 from zkp_nb.statements.naming import printable
-from zkp_nb.statements.statement import Statement, names_of, parse
+from zkp_nb.statements.statement import Statement, listed, names_of, parse, quoted
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import made_by, sentence_of
 
@@ -26,10 +28,12 @@ if TYPE_CHECKING:
     from zkp_nb.project import Project
 
 State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]
-Lineage = Literal["unbroken", "broken"]
-"""Whether every step from the sources is proven, or one is only asserted."""
+Lineage = Literal["unbroken", "partial", "broken"]
+"""Whether the chain from the sources is exact for every column, is not for some, or has an asserted step."""
 
 _BEST_FIRST: Final = ("proven", "weak", "asserted")
+
+_MAX_NAMED: Final = 12
 
 MAX_ENTRIES: Final = 500
 """The newest entries of the ledger that the graph of a project shows, beside the lineage of its own tables."""
@@ -50,6 +54,7 @@ class Node:
         entry: index of the step's entry in the ledger, None where it is not logged.
         dev: whether the makers of its set-up could have forged the proof.
         absorbed: names of the earlier versions and intermediate tables that are folded into it.
+        unlinked: the columns whose chain from the sources is not proven exactly.
     """
 
     id: str
@@ -64,6 +69,7 @@ class Node:
     dev: bool = False
     kind: str = ""
     absorbed: tuple[str, ...] = ()
+    unlinked: tuple[str, ...] = ()
 
     @property
     def standing(self) -> str:
@@ -126,11 +132,11 @@ class Graph:
             for node in self.nodes
             if node.state == "pending" or any(each not in children for each in node.parents)
         ]
-        broken, open_ = (_reached(each, children.__getitem__) for each in (asserted, unknown))
+        behind, open_ = (_reached(each, children.__getitem__) for each in (asserted, unknown))
         return {
-            node.id: "broken" if node.id in broken else "unbroken"
+            node.id: "broken" if node.id in behind else "partial" if node.unlinked else "unbroken"
             for node in self.nodes
-            if node.state in ("proven", "weak") and (node.id in broken or node.id not in open_)
+            if node.state in ("proven", "weak") and (node.id in behind or node.id not in open_)
         }
 
 
@@ -141,6 +147,15 @@ def _reached(starts: Iterable[str], onward: Callable[[str], Iterable[str]]) -> s
             found.add(each)
             waiting += onward(each)
     return found
+
+
+def unlinked_words(unlinked: Sequence[str], columns: int) -> str:
+    """Says which of a table's columns lack an exact chain from the sources."""
+    if len(unlinked) == columns:
+        return "No column has an exact chain of proofs from the sources."
+    names = [*map(quoted, unlinked[:_MAX_NAMED])]
+    names += [f"{len(unlinked) - _MAX_NAMED:,} more"] if len(unlinked) > _MAX_NAMED else []
+    return f"Every column has an exact chain of proofs from the sources, except {listed(names)}."
 
 
 def operations_of(statements: Iterable[Statement]) -> str:
@@ -185,17 +200,24 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     entries = [each for each in found if isinstance(each, tuple)]
     steps: dict[str, tuple[int | None, State, str, tuple[str, ...], str]] = {}
     facts: dict[str, list[str]] = {}
+    links_to: dict[str, list[Step]] = {}
     proven = (entry.statement for _, entry, _ in entries if isinstance(entry, ProofEntry))
     chain = Chain((part for each in proven for part in parts_of(each)), records, names)
     for number, entry, said in entries:
         named = entry.named()
         state: State = "asserted"
         weak: list[str] = []
+        made, kind = made_by(entry), ""
+        links = [Step(None, made)]
         if isinstance(entry, ProofEntry):
-            weak = [*filter(None, map(chain.add, parts_of(entry.statement)))]
-            state = "weak" if weak else "proven"
+            statement, links = parse(entry.statement), []
+            for document, part in zip(parts_of(entry.statement), statement.parts, strict=True):
+                links += (
+                    [Step(None if chain.row_weakness(document) else part, part.made)] if part.made else []
+                )
+                weak += filter(None, [chain.add(document)])
+            state, kind = "weak" if weak else "proven", operations_of([statement])
         sentence = " ".join([said, *weak])
-        made = made_by(entry)
         parents = tuple(each for each in named["inputs"] if each not in made)
         if not made:
             for each in named["inputs"]:
@@ -203,10 +225,13 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         for each in made:
             before = steps.get(each)
             if before is None or _BEST_FIRST.index(state) < _BEST_FIRST.index(before[1]):
-                steps[each] = (number, state, sentence, parents, _kind(entry))
+                steps[each] = (number, state, sentence, parents, kind)
+                links_to[each] = links
             else:
                 facts.setdefault(each, []).append(sentence)
     nodes = []
+    order = _parents_first({each: step[3] for each, step in steps.items()})
+    lost = broken((link for each in order for link in links_to[each]), records)
     used = {parent for _, _, _, parents, _ in steps.values() for parent in parents}
     setups = {record.srs_id for record in records.values()}
     forgeable = {each for each in setups if project.origin_of_setup(each) in FORGEABLE}
@@ -235,6 +260,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 entry=index,
                 dev=state != "asserted" and record.srs_id in forgeable,
                 kind=kind,
+                unlinked=tuple(it.name for it in record.columns if (each, it.name) in lost),
             )
         )
     nodes += _on_the_way(versions, {node.id for node in nodes})
@@ -266,8 +292,11 @@ def columns_of(record: DatasetRecord) -> tuple[tuple[str, str], ...]:
     )
 
 
-def _kind(entry: ProofEntry | AssertedEntry) -> str:
-    return operations_of([parse(entry.statement)]) if isinstance(entry, ProofEntry) else ""
+def _parents_first(parents: Mapping[str, Sequence[str]]) -> list[str]:
+    try:
+        return [each for each in TopologicalSorter(parents).static_order() if each in parents]
+    except CycleError:  # a table that was changed and changed back
+        return [*parents]
 
 
 def _on_the_way(versions: Sequence[Version], known: Collection[str]) -> list[Node]:

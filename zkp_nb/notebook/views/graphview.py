@@ -15,7 +15,7 @@ from zkp_nb.notebook.views.cards import Bundle, card
 from zkp_nb.notebook.views.folding import FOLD_ABOVE, folded_graph, opening_graph
 from zkp_nb.notebook.views.graph import Graph, Node
 from zkp_nb.notebook.views.markup import Content, element, folded, prose, table
-from zkp_nb.notebook.views.picture import CHAIN_WORDS, graph_svg, legend
+from zkp_nb.notebook.views.picture import chain_words, graph_svg, legend
 from zkp_nb.notebook.views.words import SHAPES
 
 GRAPH_TYPE: Final = "application/vnd.zkp.graph+json"
@@ -133,7 +133,7 @@ def graph_json(graph: Graph, down: bool = False) -> dict[str, Any]:
 
 def _details(node: Node, graph: Graph) -> dict[str, Any]:
     chain = graph.chains.get(node.id)
-    notes = [CHAIN_WORDS[chain]] if chain else []
+    notes = [chain_words(node, chain)] if chain else []
     notes += [f"Folded into it: {'; '.join(node.absorbed)}."] if node.absorbed else []
     return {
         "id": node.id,
@@ -145,7 +145,7 @@ def _details(node: Node, graph: Graph) -> dict[str, Any]:
         "absorbed": list(node.absorbed),
         "text": [
             *(element("p", prose(each)) for each in (node.sentence, *node.facts)),
-            *(element("p", each, class_="zkp-graph-quiet") for each in notes),
+            *(element("p", prose(each), class_="zkp-graph-quiet") for each in notes),
         ],
         "columns": [list(each) for each in node.columns],
         "entry": node.entry,

@@ -14,7 +14,7 @@ from textwrap import wrap
 from typing import Final
 from unicodedata import east_asian_width
 
-from zkp_nb.notebook.views.graph import Graph, Lineage, Node
+from zkp_nb.notebook.views.graph import Graph, Lineage, Node, unlinked_words
 from zkp_nb.notebook.views.layout import Point, laid_out
 from zkp_nb.notebook.views.markup import Element, element, minified, without_fences
 from zkp_nb.notebook.views.words import SHAPES, grade_words
@@ -33,11 +33,6 @@ MAX_EDGES: Final = 1500
 
 TITLE: Final = "Where the frames came from"
 
-CHAIN_WORDS: Final = {
-    "unbroken": "Every step from its sources is proven.",
-    "broken": "An earlier step is only asserted, so its link to the sources is not proven.",
-}
-
 _LEGEND: Final = {
     "committed": "source",
     "proven": "proven step",
@@ -46,8 +41,12 @@ _LEGEND: Final = {
     "pending": "being proven",
     "failed": "failed",
     "unbroken": "proven back to the sources",
+    "partial": "not exact for every column",
     "broken": "after an asserted step (~ upstream)",
 }
+
+_PAGE_WIDTH: Final = 1300
+"""Pixels of a picture that is still readable when it is shrunk to the width of a report."""
 
 _LABEL_LENGTH: Final = 15
 """Characters of an operation that fit between two layers."""
@@ -81,6 +80,26 @@ def graph_svg(graph: Graph, down: bool = False) -> str:
     labels = "".join(_operation(node, corner, down) for node, corner in placed if node.kind and node.parents)
     boxes = "".join(_node(node, corner, graph.chains.get(node.id)) for node, corner in placed)
     return _svg(width, height, lines + labels + boxes)
+
+
+def page_svg(graph: Graph) -> str:
+    """The picture in the direction that needs less shrinking to fit the width of a page."""
+    across = graph_svg(graph)
+    if len(graph.nodes) > MAX_NODES or len(graph.edges) > MAX_EDGES:
+        return across
+    width = laid_out(len(graph.nodes), graph.edges, (WIDTH, HEIGHT)).width
+    if width <= _PAGE_WIDTH or width <= laid_out(len(graph.nodes), graph.edges, (HEIGHT, WIDTH)).height:
+        return across
+    return graph_svg(graph, down=True)
+
+
+def chain_words(node: Node, chain: Lineage) -> str:
+    """Says how a node is linked to its sources."""
+    if chain == "partial":
+        return unlinked_words(node.unlinked, len(node.columns))
+    if chain == "broken":
+        return "An earlier step is only asserted, so its link to the sources is not proven."
+    return "Every step from its sources is proven."
 
 
 def legend(graph: Graph) -> Element:
@@ -167,12 +186,14 @@ def _operation(node: Node, corner: str, down: bool) -> str:
 def _node(node: Node, corner: str, chain: Lineage | None) -> str:
     rows = "" if node.rows is None else f"{node.rows:,} rows, "
     words = [f"{node.name}, {rows}{node.standing_words}.", without_fences(node.sentence)]
-    words += [CHAIN_WORDS[chain]] if chain else []
+    words += [without_fences(chain_words(node, chain))] if chain else []
     words += [f"{len(node.facts)} more said about it."] if node.facts else []
     label = escape(" ".join(words))
     foot = [] if node.rows is None else [f"{_short(node.rows)} rows"]
     if chain == "broken":
         foot.append("~ upstream")
+    elif chain == "partial":
+        foot.append(f"{len(node.columns) - len(node.unlinked)}/{len(node.columns)} columns")
     if node.absorbed:
         foot.append(f"+{len(node.absorbed)} folded")
     if node.facts:

@@ -64,7 +64,9 @@ def summarize(statements: Sequence[Statement], records: Records, names: Mapping[
     profile = {"null-count", "min-max"} <= {part.kind for part in parts}
     drawn = [part for part in parts if _is_drawn(part, names) or (profile and part.kind == "unique")]
     others = [part for part in parts if not any(part is each for each in drawn)]
-    sentences = [prose(sentence_with_notes(part, records, names)) for part in others]
+    sentences = [
+        prose(sentence_with_notes(part, records, names) + _proven_columns(part, records)) for part in others
+    ]
     if len(parts) == 1 and others:
         return Summary(element("span", sentences), element("div"))
     listing = element("ul", (element("li", each) for each in sentences)) if sentences else None
@@ -79,6 +81,14 @@ def summarize(statements: Sequence[Statement], records: Records, names: Mapping[
     ]
     headline = _figure_headline(drawn, results, profile)
     return Summary(element("span", prose(headline[0].upper() + headline[1:])), element("div", body), False)
+
+
+def _proven_columns(part: Statement, records: Records) -> str:
+    """For a step that only asserts some columns, how many it proves. Its weakness names the others."""
+    if not part.unproven:
+        return ""
+    columns = len(records[part.outputs[0]].columns)
+    return f" It proves {columns - len(part.unproven):,} of {count_of(columns, 'column')}."
 
 
 def _is_drawn(part: Statement, names: Mapping[str, str]) -> bool:

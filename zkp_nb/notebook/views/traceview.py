@@ -37,7 +37,7 @@ def trace_graph(trace: Trace) -> Graph:
     """Tables as nodes, and how they came from each other as edges."""
     held = (each.file for each in trace.receipts if each.file and each.verdict.origin in FORGEABLE)
     forgeable = {record.srs_id for file in held for record in file.records().values()}
-    return Graph(tuple(_node(table, table.record.srs_id in forgeable) for table in trace.tables))
+    return Graph(tuple(_node(trace, table, table.record.srs_id in forgeable) for table in trace.tables))
 
 
 def weakest_origin(trace: Trace) -> str:
@@ -52,7 +52,8 @@ def _grade(answer: Answer) -> str:
     return "proven" if answer.exact else "weak" if answer.ok else "asserted"
 
 
-def _node(table: Table, forgeable: bool) -> Node:
+def _node(trace: Trace, table: Table, forgeable: bool) -> Node:
+    intact = trace.unbroken(table.id)
     return Node(
         id=table.id,
         name=printable(table.name),
@@ -64,4 +65,5 @@ def _node(table: Table, forgeable: bool) -> Node:
         facts=tuple(map(told, table.facts)),
         dev=table.grade in ("proven", "weak") and forgeable,
         kind=operations_of(step.statement for step in table.steps if step.statement),
+        unlinked=tuple(each.name for each in table.record.columns if each.name not in intact),
     )

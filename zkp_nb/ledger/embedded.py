@@ -1,0 +1,51 @@
+"""Receipts inside an HTML file: an audit report, or a verifier page. Each is base64 in a `data-receipt` element."""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import re
+from html import unescape
+from os import PathLike
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.errors import ReceiptError
+from zkp_nb.util.files import beginning
+
+MAX_HTML_BYTES: Final = 2**28
+
+_EMBEDDED: Final = re.compile(rb' data-receipt="([^"]*)"(?:>| href="data:[^,"]*,)([^<"]*)')
+"""The content of a script element in a page, or the address of a download link in a report."""
+
+
+def is_html(path: str | PathLike[str]) -> bool:
+    """Whether a path names an HTML file."""
+    return Path(path).suffix.lower() in (".html", ".htm") and not Path(path).is_dir()
+
+
+def embedded_receipts(path: str | PathLike[str]) -> list[tuple[str, bytes]]:
+    """Returns the name and the bytes of each receipt in an HTML file. Nothing else in it is read or verified.
+
+    Raises:
+        ReceiptError: it cannot be read, is too long, or holds no receipts.
+    """
+    html = beginning(path, MAX_HTML_BYTES, "The report")
+    if len(html) > MAX_HTML_BYTES:
+        raise ReceiptError(f"{path} is longer than {MAX_HTML_BYTES // 2**20} MiB.")
+    found = [
+        (unescape(name.decode(errors="replace")), _decoded(data)) for name, data in _EMBEDDED.findall(html)
+    ]
+    if not found:
+        raise ReceiptError(
+            f"There are no receipts in {path}.",
+            todo="Ask for the HTML file as zkp-nb wrote it, or for the .zkp files.",
+        )
+    return found
+
+
+def _decoded(data: bytes) -> bytes:
+    try:
+        return base64.b64decode(data)
+    except binascii.Error:
+        return b""  # refused like any damaged receipt, while the others are still checked

@@ -1,0 +1,132 @@
+"""`zkp.report`: from frames or receipts to an audit report."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from os import PathLike
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from zkp_nb.auditing import Audit, audit
+from zkp_nb.errors import ReceiptError
+from zkp_nb.ledger.embedded import is_html
+from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
+from zkp_nb.notebook.views.cards import card, quiet
+from zkp_nb.notebook.views.governance import check_notes
+from zkp_nb.notebook.views.report import overview, verdict_banner, write_report
+from zkp_nb.provenance.reading import receipts_at
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.verification.verdict import made_by
+
+if TYPE_CHECKING:
+    from zkp_nb.auditing.policy import AnyPolicy
+
+
+@dataclass(frozen=True, repr=False)
+class Report:
+    """A report that was written, and the audit that it describes. It can be used as a path."""
+
+    path: Path
+    audit: Audit = field(compare=False)
+
+    def __fspath__(self) -> str:
+        return str(self.path)
+
+    def __repr__(self) -> str:
+        return f"Wrote {self.path}. {self.audit.summary}"
+
+    def _repr_html_(self) -> str:
+        return card(verdict_banner(self.audit, 3), overview(self.audit.trace), quiet([f"Wrote {self.path}."]))
+
+
+def report(
+    about: object = None,
+    path: str | PathLike[str] | None = None,
+    *,
+    policy: AnyPolicy | None = None,
+    title: str | None = None,
+    notes: Mapping[str, str] | None = None,
+) -> Report:
+    """Audits receipts, and writes the result as one HTML file that holds them. A failed audit is written too.
+
+    Args:
+        about: a frame, a receipt, the path of a receipt, a folder or a report, or a list of these. A frame stands for
+            the receipts about it and its ancestors. By default, every table that this project has committed.
+        path: by default "report.html". It may also be the only argument.
+        policy: as in `zkp_nb.audit`.
+        title: the heading of the report.
+        notes: your own statements for the data-governance section, by point of Article 10: {"2b": "Collected by ..."}.
+
+    Raises:
+        ReceiptError: there are no receipts, a frame was never committed, or the file cannot be written.
+        PolicyError: the policy is unreadable or invalid.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> receipt = loans.zkp.prove(zkp.mean("age"))
+        >>> written = zkp.report(loans, "loans.html", title="Loans")
+        >>> written.path.name, [each.rule for each in written.audit.failures]
+        ('loans.html', ['setup'])
+    """
+    check_notes(notes or {})
+    if path is None and isinstance(about, str | PathLike) and is_html(about):
+        about, path = None, about
+    receipts: dict[str, Any] = {}
+    for each in about if isinstance(about, list | tuple) else [about]:
+        if isinstance(each, str | PathLike):
+            receipts |= receipts_at(Path(each))
+        elif isinstance(each, bytes | ReceiptFile):
+            receipts[f"receipt-{len(receipts) + 1}{SUFFIX}"] = each
+        else:
+            found = [each] if isinstance(each, Receipt) else lineage_receipts(each)
+            receipts |= {f"{it.ledger_id}/entry-{it.index}{SUFFIX}": it for it in found}
+    done = audit(receipts, policy)
+    return Report(write_report(done, path or "report.html", title=title, notes=notes), done)
+
+
+def lineage_receipts(frame: object | None) -> list[Receipt]:
+    """Returns the session's receipts about a frame and its ancestors, oldest first; for None, about all its tables.
+
+    It waits for tracking to finish.
+
+    Raises:
+        ReceiptError: the frame, or every frame, was never committed.
+    """
+    from zkp_nb.notebook import session
+
+    if session.tracking is not None:
+        session.tracking.wait()
+    with session.lock:
+        if frame is None and not session.log_size():
+            raise ReceiptError(
+                "Nothing is committed yet.", todo="Prove something first, or name a folder of receipts."
+            )
+        project = session.project()
+        if frame is None:
+            # The vault's tables, because a shared log also has those of colleagues.
+            waiting = project.newest_ids(project.ledger.size)
+        elif dataset := frame if isinstance(frame, Dataset) else project.dataset(frame):
+            waiting = [dataset.id]
+        else:
+            raise ReceiptError("The frame is not committed, so it has no receipts.", todo="Prove it first.")
+        found, seen = set[int](), set(waiting)
+        while waiting:
+            table = waiting.pop()
+            entries = project.ledger.find(table, ("inputs", "outputs"))
+            own = [each for each in entries if table in (made_by(each.entry) or [table])]
+            # A table that no other receipt mentions is represented by its commitment.
+            alone = not entries if frame is None else not own and not found
+            if alone and not project.ledger.dataset(table).made_for_a_proof:
+                own = project.ledger.find(table, ("dataset",))[:1]
+            found |= {each.index for each in own}
+            inputs = {parent for each in own for parent in each.entry.named().get("inputs", ())}
+            waiting += inputs - seen
+            seen |= inputs
+        return _without_steps([project.receipt(index) for index in sorted(found)])
+
+
+def _without_steps(receipts: list[Receipt]) -> list[Receipt]:
+    """Leaves out the receipts that a later one holds as its steps."""
+    held = {step.inclusion.index for each in receipts for step in each.file.steps}
+    return [each for each in receipts if each.index not in held]
