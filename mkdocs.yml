@@ -72,6 +72,7 @@ nav:
   - What a receipt discloses: disclosure.md
   - For auditors:
       - Auditing receipts: audit.md
+      - report.md
       - Receipts: receipt.md
       - The ledger: ledger.md
       - Security: security.md

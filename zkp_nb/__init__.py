@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from zkp_nb.disclosure.source import RevealedSource
     from zkp_nb.errors import ZkpError
     from zkp_nb.notebook import load_ipython_extension
+    from zkp_nb.notebook.reporting import report
     from zkp_nb.notebook.session import connect, reveal, set_disclosure
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.project import Project
@@ -52,6 +53,7 @@ _HOMES = {
     "col": "zkp_nb.statements",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
+    "report": "zkp_nb.notebook.reporting",
     "reveal": "zkp_nb.notebook.session",
     "sample_rows": "zkp_nb.statements.rows.sampling",
     "set_disclosure": "zkp_nb.notebook.session",
@@ -76,6 +78,7 @@ __all__ = [
     "connect",
     "load_ipython_extension",
     "of",
+    "report",
     "reveal",
     "sample_rows",
     "set_disclosure",
