@@ -121,6 +121,13 @@ def test_another_log_or_source_fails(release, policy):
     assert failed(zkp.audit(release.receipts, policy(patients=release.ids["train"]))) == ["source"]
 
 
+def test_a_made_up_parent_of_a_trusted_source_is_not_trusted(project):
+    padded, known = project.commit(PATIENTS, "padded"), PATIENTS.head(10)
+    receipt = project.prove(known, [zkp.slice(0, 10)], name="known", parents=padded)
+    audit = zkp.audit(receipt, lenient(trust={"sources": project.dataset(known).id}))
+    assert failed(audit) == ["source"]
+
+
 def test_a_missing_step_fails(release, policy):
     audit = zkp.audit([release.receipts / "leakage.zkp", release.receipts / "model.zkp"], policy())
     assert failed(audit) == ["source", "source", "table"]

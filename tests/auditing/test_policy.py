@@ -35,6 +35,7 @@ def test_encodings_and_line_ends(tmp_path, encoding, newline):
     ("content", "message"),
     [
         ("", "is empty"),
+        (f"```toml\n{CLAIM}```", "Remove the lines with ```"),
         (CLAIM.encode("cp1252"), "Save it as UTF-8"),
         (CLAIM.replace('"test"', "\u201ctest\u201d"), "typographic quotes"),
         (CLAIM.replace("0.9", "90%"), "Write a number like 0.9"),

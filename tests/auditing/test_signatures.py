@@ -77,6 +77,10 @@ def test_a_reviewer_adds_a_signature(release, tmp_path, capsys):
     assert signed_by(path, release.signer)
     assert run(["verify", str(path), "--verifier", "native"]) == 0
     assert "Signed by `ada@example.org` and `bo@example.org`" in capsys.readouterr().out
+    policy = {"allow": {"untrusted_setup": True}, "tables": {"test": {"signed_by": reviewer}}}
+    assert not zkp.audit(path, policy)
+    assert run(["sign", str(path), "--tables"]) == 0
+    assert zkp.audit(path, policy)
 
 
 def test_a_signature_holds_for_one_entry_and_one_key(release):

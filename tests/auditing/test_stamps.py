@@ -4,18 +4,27 @@ from __future__ import annotations
 
 import base64
 import subprocess
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pandas as pd
 import pytest
+from cryptography import x509
 
 import zkp_nb as zkp
 from tests.auditing.services import answering, program, timestamp_authority, witness_vkey
+from tests.server.conftest import JWT_SECRET, serving, token
 from zkp_nb.cli import run
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.endorsements import WitnessKey, cosignatures
+from zkp_nb.ledger.keys import create_key
+from zkp_nb.ledger.timestamps import read_timestamp
+from zkp_nb.server import Settings, create_app
+from zkp_nb.verification.verdict import read_receipt
 
 FRAME = pd.DataFrame({"age": [17, 40, 65]})
+STORED = Path(__file__).parents[1] / "compatibility" / "endorsed"
 TOMORROW = datetime.now(UTC) + timedelta(days=1)
 
 
@@ -58,6 +67,49 @@ def test_saved_receipts_are_updated_and_openssl_accepts_the_stamp(project, autho
     (tmp_path / "tsr").write_bytes(stamps[0].responses()[0])
     verify = [program("openssl"), "ts", "-verify", "-data", "data", "-in", "tsr", "-CAfile", authority.root]
     subprocess.run(verify, cwd=tmp_path, check=True, capture_output=True)
+
+
+def test_a_project_on_a_server_keeps_its_own_signatures_and_stamps(authority, tmp_path):
+    settings = Settings(
+        server={"data_folder": tmp_path / "node"},
+        monitoring={"prometheus_port": 0},
+        secrets={"jwt_secret": JWT_SECRET},
+    )
+    key = create_key("ada@example.org")
+    with serving(create_app(settings)) as url:
+        project = zkp.Project.connect(url, token(), folder=tmp_path / "project")
+        project.commit(FRAME, "test")
+        project.stamp(timestamp=authority.url)
+        receipt = project.prove(FRAME, [zkp.sum("age")]).to_bytes()
+        project.close()
+    assert (
+        failed(receipt, authority.root, tables={"test": {"signed_by": key, "committed_before": TOMORROW}})
+        == []
+    )
+
+
+def test_a_stored_receipt_of_version_3_keeps_passing():
+    audit = zkp.audit(STORED, STORED / "policy.toml")
+    assert audit.ok, audit
+    (found,) = audit.endorsements.values()
+    assert {(each.kind, each.trusted) for each in found} == {
+        (kind, True) for kind in ("signature", "cosignature", "timestamp")
+    }
+
+
+@pytest.mark.filterwarnings("ignore")  # of odd certificates
+def test_no_damaged_timestamp_is_a_crash_or_moves_the_time():
+    (stamp,) = (each for each in read_receipt(STORED / "test.zkp").stamps if each.timestamps)
+    head, (response,) = stamp.head, stamp.responses()
+    roots = x509.load_pem_x509_certificates((STORED / "tsa-root.pem").read_bytes())
+    genuine = read_timestamp(response, head.text().encode(), roots)
+    assert genuine.trusted
+    for at in range(len(response)):
+        for bit in (1, 128):
+            damaged = response[:at] + bytes([response[at] ^ bit]) + response[at + 1 :]
+            with suppress(LedgerError):
+                read = read_timestamp(damaged, head.text().encode(), roots)
+                assert not read.trusted or read == genuine
 
 
 def test_another_authority_or_checkpoint_dates_nothing(project, authority, tmp_path):

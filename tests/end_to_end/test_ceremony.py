@@ -244,6 +244,7 @@ def test_receipts_are_redone_after_a_change_of_setup(
     assert "`loans`, `adults` and `minors` are under another setup" in capsys.readouterr().out
     assert run(["setup", "redo", "adults.csv", "loans.csv"]) == 1
     said = capsys.readouterr()
+    assert said.err.count("the trusted setup has changed, so `loans` was committed again") == 1
     assert "Left, entry 5: `minors` is exactly" in said.out
     assert run(["setup", "redo", "adults.csv", "loans.csv", "minors.csv"]) == 0
     old = {verify(each).sentence for each in Path().glob("*.zkp") if each.is_file()}

@@ -39,6 +39,7 @@ PUBLIC: Final = "public"
 
 _MAX_BYTES: Final = 1024 * 1024
 _MAX_EXPONENT: Final = 400
+_KINDS: Final = " `zkp verify --json` prints those of a receipt."
 _TYPOGRAPHIC: Final = "\u201c\u201d\u201e\u2018\u2019\u00a0"
 _EXPECTED: Final = {
     "string_type": "must be a string in quotes",
@@ -96,7 +97,7 @@ def _kind(text: str) -> str:
     kind = text.replace("_", "-")
     if kind not in MODULE_OF or kind == "all":
         hint = " Accuracy is a result of the kind confusion." if kind == "accuracy" else ""
-        raise ValueError(f"is not a kind of statement.{hint or _suggestion(kind, MODULE_OF)}")
+        raise ValueError(f"is not a kind of statement.{hint or _suggestion(kind, MODULE_OF) or _KINDS}")
     return kind
 
 
@@ -339,6 +340,8 @@ def _syntax_hint(error: str, data: bytes) -> str:
     line = lines[int(number[1]) - 1] if number else ""
     if any(each in line for each in _TYPOGRAPHIC):
         return 'That line has typographic quotes or spaces: type plain ones, as in "text".'
+    if line.startswith("```"):
+        return "Remove the lines with ```."
     if "\\" in line:
         return "Write a path with / or in single quotes."
     return "Write a number like 0.9." if re.search(r"\d[,%]\d|\d ?%", line) else ""

@@ -211,10 +211,8 @@ class _Auditor:
     def _sources(self) -> Iterator[Finding]:
         if not (known := self._policy.trust.sources):
             return
-        parents = {parent for each in self._trace.tables for parent in each.parents}
-        last = (each.id for each in self._trace.tables if each.id not in parents)
-        roots = dict.fromkeys(root for each in last for root in self._trace.roots(each, *known))
-        unknown = [each for each in roots if each not in known]
+        # Also those behind a trusted table: anyone can make up a parent for one, and prove claims about that.
+        unknown = [each.id for each in self._trace.sources if each.id not in known]
         for each in unknown:
             name = name_of(self._trace.names, each)
             yield Finding(

@@ -45,7 +45,8 @@ def show() -> None:
 
 @click.command()
 @click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
-def sign(paths: Sequence[Path]) -> None:
+@click.option("--tables", is_flag=True, help="Also sign the commitments of the tables that they name.")
+def sign(paths: Sequence[Path], tables: bool) -> None:
     """Add your signature to saved receipts.
 
     Use it for receipts from before you had a key, or to vouch for somebody else's. PATH is a receipt or a folder.
@@ -56,8 +57,12 @@ def sign(paths: Sequence[Path]) -> None:
 
     signer = required_signer()
     for path, file in _valid_receipts(paths).items():
-        signature = Signature.of(signer, file.ledger_id, file.inclusion.index, file.entry.leaf())
-        _replace(path, file.endorsed([signature]))
+        signatures = [
+            Signature.of(signer, file.ledger_id, index, entry.leaf())
+            for index, entry in file.leaves().items()
+            if index == file.inclusion.index or (tables and entry.kind == "dataset")
+        ]
+        _replace(path, file.endorsed(signatures))
         say(f"{path} is signed by {signer.name}.")
 
 
