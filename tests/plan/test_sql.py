@@ -138,6 +138,30 @@ select hour(m), minute(m), second(m), day(m::date), date_diff('hour', d, m) from
 select d + interval (a) month, d - interval (a) day, d + interval 2 week, interval 1 quarter + d from t
 select date_diff('day', d, date '2020-02-01'), datediff('month', d, date '2021-02-01'), date_diff('week', d, date '2020-02-01') from t
 select * replace (a + 1 as a) rename (b as c) from t
+select k, median(a), quantile_cont(a, 0.25), percentile_cont(0.75) within group (order by a), mean(a) from t group by k
+select k, stddev(a), stddev_pop(a), variance(a), var_pop(a), count_if(a > 0), bool_and(a > 0), bool_or(a > 0) from t group by k
+select corr(a, b), covar_pop(a, b), covar_samp(a, b), regr_slope(a, b), regr_intercept(a, b) from t
+select k, arg_max(a + 1, a), min_by(a, a), first(a order by a nulls first), last(a order by a), any_value(a order by a desc) from t group by k
+select a, row_number() over (order by a), rank() over (order by a desc), dense_rank() over w from t window w as (order by a)
+select a, ntile(7) over w, percent_rank() over w, cume_dist() over w from t window w as (order by a)
+select a, lag(a) over w, lead(a, 2, 9) over w, first_value(a) over w, last_value(a) over w from t window w as (partition by k order by a)
+select a, sum(b) over (w order by a), count(b) over (order by a), min(b) over (order by a), avg(b) over (order by a) from t window w as (partition by k)
+select a, sum(a) over (order by a rows between 2 preceding and 1 following), max(a) over (order by a rows 1 preceding) from t
+select a, sum(a) over (order by a rows between 3 preceding and 1 preceding), last_value(a ignore nulls) over (order by a rows unbounded preceding) from t
+select k, rank() over (order by sum(a) desc) r from t group by k qualify r < 3
+select k, a from t qualify row_number() over (partition by k order by a) = 1
+select distinct on (k) k, a from t order by k, a desc
+select a from t order by a limit 3 offset 7
+select count(*) from (select a from t offset 30)
+select count(*) from (from t limit 3)
+select k, a from t except select k, x from u
+select k, a from t intersect select k, x from u
+select a from t except all select x from u
+select a from t intersect all select x from u order by 1 limit 4
+select a, k from t union all by name select k, x from u
+select t.k, a, x from t asof join u on t.k = u.k and a >= x
+select a, x from t asof left join u on x > a
+select k, a from t asof left join (select k, x a from u) using (k, a)
 """.strip().splitlines()
 
 REFUSALS = [

@@ -68,6 +68,7 @@ SQL_FUNCTIONS: Final[Mapping[str, tuple[str, int]]] = {
 """The functions that DuckDB has too, each with its name there and its number of arguments. Queries may call them."""
 
 _SAME_NAME: Final = (
+    "timezone", "to_seconds",
     "coalesce", "least", "greatest", "round", "round_even", "date_trunc", "substring", "trim", "ltrim", "rtrim",
 )  # fmt: skip
 
@@ -149,6 +150,8 @@ def _literal(literal: Literal) -> Sql:
         return Sql(value, Level.SIGN if value.startswith("-") else Level.ATOM)
     if literal.type == "number" and value in ("inf", "-inf"):
         return Sql(f"CAST('{value}' AS DOUBLE)")
+    if literal.type == "timestamp" and re.search("(Z|[+-][0-9]{2}:[0-9]{2})$", value):
+        return Sql(f"TIMESTAMPTZ {_string(value)}")
     if literal.type == "bool" and value in ("true", "false"):
         return Sql(value.upper())
     return Sql("NULL" if literal == NULL else f"{literal.type.upper()} {_string(value)}")

@@ -18,7 +18,9 @@ from zkp_nb.table import from_frame
 def run(query: str, frames: dict[str, pd.DataFrame]) -> pd.DataFrame:
     with duckdb.connect(config={"threads": 1}) as connection:
         for name, frame in frames.items():
-            connection.register(name, frame)
+            connection.register("frame", frame)
+            connection.execute(f'CREATE TABLE "{name}" AS FROM frame')  # Only a table has row numbers.
+            connection.unregister("frame")
         return connection.sql(query).df()
 
 

@@ -150,7 +150,7 @@ def test_empty_group(false, lies, kind):
 
 @cases(
     with_no_gap=([1, 1, 1], {}, Zero),
-    with_a_negative_gap=([1, 1, 1], {"ordered 0": {0: -1}}, Nonnegative),
+    with_a_negative_gap=([1, 1, 1], {"ties 0": {0: -1}}, Nonnegative),
 )
 def test_split_group_of_two_keys(false, lies, kind):
     plan, inputs = (
@@ -171,7 +171,7 @@ def test_distinct(false, lies, kind):
     smaller_row=([10, 30], {"subset 1": [1, 0]}, Nonnegative),
     sum_of_two_rows=([30, 30], {"subset 1": [1, 1]}, Zero),
     value_of_no_row=([25, 30], {"total 2": {0: 25}}, Balance),
-    other_bound_for_the_larger_row=([10, 30], {"subset 1": [1, 0], "copied 0": {1: 20}}, Balance),
+    other_bound_for_the_larger_row=([10, 30], {"subset 1": [1, 0], "copied 0": {1: -20}}, Balance),
 )
 def test_maximum(false, lies, kind):
     check(grouped(T, "max"), ROWS, table(k=[1, 2], m=[20, 30]), table(k=[1, 2], m=false), lies, kind)
@@ -188,14 +188,14 @@ END = 2**63
 
 
 @cases(
-    partner_denied=([7, None, None], {"ordered 0": {2: 0}}, Nonnegative),
+    partner_denied=([7, None, None], {"ties 0": {2: 0}}, Nonnegative),
     partner_hidden_behind_its_neighbour=(
         [7, None, None],
         FIRST_ROW_FOR_ALL | {"neighbour 1": [3] * 3},
         Nonnegative,
     ),
     partner_left_out_of_the_chain=([7, None, None], FIRST_ROW_FOR_ALL | {"chain 0": [END] * 2}, Balance),
-    neighbour_taken_for_a_partner=([7, 7, 9], {"ordered 0": {1: 1}}, Zero),
+    neighbour_taken_for_a_partner=([7, 7, 9], {"ties 0": {1: 1}}, Zero),
     cell_of_the_partner_changed=([8, None, 9], {"neighbour 3": {0: 8}}, Balance),
 )
 def test_join_by_lookup(false, lies, kind):
@@ -222,7 +222,7 @@ def test_join_by_pairs(false, lies, kind):
     check(select(join("inner"), y=Y), REPEATED, table(y=[7, 8, 9]), table(y=false), lies, kind, [0, 2])
 
 
-@cases(partner_denied=([1, 2], {"ordered 0": {0: 0}}, Nonnegative))
+@cases(partner_denied=([1, 2], {"ties 0": {0: 0}}, Nonnegative))
 def test_anti_join(false, lies, kind):
     inputs = {"t": table(k=[1, 2]), "u": table(j=[1, 1])}
     check(join("anti"), inputs, table(k=[2]), table(k=false), lies, kind)

@@ -1,78 +1,202 @@
-"""Aggregates of groups, and of the partitions of a window."""
+"""Aggregates of groups, and of the frames of a window."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from fractions import Fraction
+from functools import cache
+from typing import Final
 
 import numpy as np
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.plan.operators import Measure
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.functions import check_orderable
-from zkp_nb.statements.plans.keys import Groups
-from zkp_nb.statements.plans.relation import Relation
-from zkp_nb.statements.plans.terms import ONE, ZERO, Term
+from zkp_nb.statements.plans.calls import evaluate
+from zkp_nb.statements.plans.frames import Frame
+from zkp_nb.statements.plans.guide import Guide
+from zkp_nb.statements.plans.integers import Places
+from zkp_nb.statements.plans.keys import Groups, look_up
+from zkp_nb.statements.plans.numbering import Numbering
+from zkp_nb.statements.plans.ordering import Order
+from zkp_nb.statements.plans.relation import Relation, null_unless
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
 from zkp_nb.statements.plans.values import Value, as_number, key_of
 from zkp_nb.statements.programs.compare import Mask
 
+RANKS: Final = ("row_number", "rank", "dense_rank")
+SUMS: Final = ("count", "sum", "avg", "var_samp", "var_pop")
+PICKS: Final = ("min", "max", "first", "last")
 
-def aggregate(
-    relation: Relation, keys: Sequence[Value], measures: Sequence[Measure]
-) -> tuple[Groups, dict[str, Value]]:
-    """The groups, and the value of each measure on their representatives."""
-    groups = Groups.of(relation.rows, key_of(keys, nulls=True) if keys else None)
-    found = {each.name: _measure(relation, groups, keys, each) for each in measures}
-    return groups, found
+_FRACTION: Final = re.compile(r"0(\.[0-9]{1,18})?|1(\.0{1,18})?")
 
 
-def _measure(relation: Relation, groups: Groups, keys: Sequence[Value], measure: Measure) -> Value:
-    function = measure.function
-    if function not in ("count", "sum", "avg", "min", "max") or measure.frame != (None, None):
-        raise Unsupported(f"The aggregate {function} is not supported.")
+def check_measure(measure: Measure, *, in_window: bool) -> None:
+    """Refuses a measure with a field that means nothing for its function, since its text would show the field."""
+    function, is_framed = measure.function, measure.frame != (None, None)
+    is_positional = function in (*RANKS, "lag")
+    if (is_positional or is_framed) and not in_window:
+        raise Unsupported(f"Only a window can have {'a frame' if is_framed else function}.")
+    if measure.arg is None and (measure.distinct or function not in (*RANKS, "count")):
+        raise Unsupported(f"The aggregate {function} needs an argument.")
+    if function == "quantile" and not _FRACTION.fullmatch(measure.fraction):
+        raise Unsupported("The fraction of a quantile must be from 0 to 1, with at most 18 digits.")
+    unused = {
+        "argument": measure.arg is not None and function in RANKS,
+        "DISTINCT": measure.distinct and (is_positional or function in ("first", "last")),
+        "fraction": measure.fraction and function != "quantile",
+        "offset": measure.offset and function != "lag",
+        "frame": is_framed and is_positional,
+    }
+    if field := next((name for name, is_set in unused.items() if is_set), None):
+        raise Unsupported(f"The aggregate {function} takes no {field}.")
+
+
+def grouped(rows: Rows, keys: Sequence[Value]) -> Groups:
+    """The groups of rows with equal values, among them null."""
+    return Groups.of(rows, key_of(keys, nulls=True) if keys else None)
+
+
+def aggregate(relation: Relation, keys: Sequence[Value], measure: Measure, guide: Guide) -> Value:
+    """A measure on the representatives of the groups."""
+    function, groups = measure.function, grouped(relation.rows, keys)
     if measure.arg is None:
-        if function != "count" or measure.distinct:
-            raise Unsupported(f"The aggregate {function} needs an argument.")
         return Value("number", groups.size)
     value = relation.value(measure.arg)
-    counted = value.present
-    if measure.distinct and function not in ("min", "max"):
-        distinct = Groups(relation.rows.where(counted), key_of([*keys, value], nulls=True))
-        counted = distinct.heads.live
-    count = groups.size if counted == ONE else groups.total(counted)
-    if function == "count":
-        return Value("number", count)
+    rows = relation.rows.where(value.present)
+    if measure.distinct and function not in PICKS:
+        rows = grouped(rows, [*keys, without_nulls(value)]).heads
+        value = replace(value, null=1 - rows.live, clean=False)
+    if function in SUMS:
+        return summed(groups, relation.rows, function, value)
+    count, null = counted(groups, value)
+    if function == "quantile":
+        found = _quantile(groups, rows, without_nulls(value), count, null, Fraction(measure.fraction))
+        return null_unless(1 - null, found)
+    order = Order.total(relation, measure.order) if function in ("first", "last") else Order.of(rows, value)
+
+    def preferred(tied: Places) -> Places:
+        if function in ("min", "max"):
+            return tied
+        tied = tied[::-1] if function == "last" else tied
+        return tied[np.argsort(~guide.including({measure.name: value}, tied).is_shown()[tied], kind="stable")]
+
+    return _least(
+        groups, rows, order.reversed() if function in ("max", "last") else order, value, null, preferred
+    )
+
+
+def without_nulls(value: Value) -> Value:
+    """The value for rows on which it is known not to be null."""
+    return replace(value, null=ZERO)
+
+
+def counted(scope: Groups | Frame, value: Value) -> tuple[Term, Term]:
+    """How many values are not null, and the bit that there is none."""
+    count = scope.size if value.null == ZERO else scope.total(value.present)
+    return count, ZERO if count.low > 0 else scope.heads.is_zero(count)
+
+
+def summable(rows: Rows, value: Value, function: str) -> Value:
+    """The value as a multiple of a unit, with the divisor 1."""
     if value.divisor != ONE:
         raise Unsupported(
             f"The aggregate {function} is not supported for quotients.", todo="Round them first."
         )
-    null = ZERO if count.low > 0 else groups.heads.is_zero(count)
-    if function in ("min", "max"):
-        check_orderable(value)
-        extreme = _extreme(groups, value, null, -1 if function == "min" else 1)
-        return replace(value, number=extreme, null=null, clean=True, literal=None)
-    value = value if value.kind == "duration" else as_number(value, f"The aggregate {function}")
-    total = groups.total(value.number * counted if measure.distinct else value.cleaned().number)
-    divisor = (count + null).within(1, max(count.high, 1)) if function == "avg" else ONE
-    return Value(value.kind, total, null, value.unit, divisor, clean=True)
+    is_time = value.kind == "duration" and function in ("sum", "avg")
+    is_time |= value.kind in ("time", "zoned time") and function == "avg"
+    return value if is_time else as_number(value, f"The aggregate {function}")
 
 
-def _extreme(groups: Groups, value: Value, null: Term, sign: int) -> Term:
-    """The value of one row of each group that no other row of it exceeds; 0 for a group without values."""
-    rows, number = groups.rows.where(value.present), value.number.flat()
+def summed(scope: Groups | Frame, rows: Rows, function: str, value: Value) -> Value:
+    """One of `SUMS`."""
+    if function == "count":
+        return Value("number", scope.size if value.null == ZERO else scope.total(value.present))
+    value, heads = summable(rows, value, function), scope.heads
+    (count, null), number = counted(scope, value), value.cleaned().number.flat()
+    total, nonzero = scope.total(number), (count + null).within(1, max(count.high, 1))
+    if function in ("sum", "avg"):
+        divisor = nonzero if function == "avg" else ONE
+        return replace(value, number=total, null=null, divisor=divisor, clean=True, literal=None)
+    spread = heads.times(count, scope.total(rows.times(number, number))) - heads.times(total, total)
+    if function == "var_pop":
+        divisor = nonzero * nonzero
+    else:
+        null = heads.is_zero(nonzero - 1)
+        divisor = nonzero * (nonzero - 1) + null
+    spread, divisor = spread.within(0, spread.high), divisor.within(1, max(divisor.high, 1))
+    return Value("number", spread, null, value.unit**2, divisor, clean=True)
+
+
+def _least(
+    groups: Groups, rows: Rows, order: Order, value: Value, null: Term, preferred: Callable[[Places], Places]
+) -> Value:
+    """The value of one of the rows of each group that none of them comes before.
+
+    Args:
+        preferred: puts tied rows into the order in which the prover picks them.
+    """
 
     def best() -> Mask:
         live = np.flatnonzero(rows.mask)
-        places, ranks = groups.places()[live], integers.ranks([rows.values(number)[live]], len(live))
-        order = np.lexsort((-sign * ranks, places))
+        places, ranks = groups.places()[live], order.ranks(rows)[live]
+        least = np.full(rows.count, rows.count)
+        np.minimum.at(least, places, ranks)
+        tied = live[ranks == least[places]]
+        if len(tied) > (least < rows.count).sum():
+            tied = preferred(tied)
         found = np.zeros(rows.count, np.bool_)
-        found[live[order[np.unique(places[order], return_index=True)[1]]]] = True
+        found[tied[np.unique(groups.places()[tied], return_index=True)[1]]] = True
         return found
 
     picked = rows.subset(best).live
     groups.heads.zero(groups.total(picked) + null - 1)
-    extreme = groups.total(picked * number).within(min(number.low, 0), max(number.high, 0))
-    (spread,) = groups.spread([extreme])
-    rows.nonnegative((spread - number) * sign)
-    return extreme
+
+    def of_picked(term: Term) -> Term:
+        if term.constant is not None:
+            return term
+        term = term.flat()
+        if term.linear[0][0][1] < 0:  # A descending key shares the column of its value.
+            return -of_picked(-term)
+        return groups.total(picked * term).within(min(term.low, 0), max(term.high, 0))
+
+    found = value.of_terms(map(of_picked, without_nulls(value).terms))
+    bound = order.of_terms(groups.spread([*map(of_picked, order.terms())]))
+    rows.not_below(order.minus(rows, bound))
+    divisor = found.divisor
+    if divisor.constant is None:
+        divisor = (divisor + null).within(1, divisor.high)
+    clean = found.number.constant is None and (found.tail is None or found.tail.constant is None)
+    return replace(found, null=null, divisor=divisor, clean=clean, literal=None)
+
+
+def _quantile(groups: Groups, rows: Rows, value: Value, count: Term, null: Term, fraction: Fraction) -> Value:
+    """Interpolates between two values that are looked up by their numbers, for the groups that have values."""
+    if value.kind not in ("time", "zoned time", "duration", "float64"):
+        value = as_number(value, "A quantile")
+    heads, key = groups.heads.where(1 - null), groups.key.parts if groups.key else ()
+    numbering = Numbering.of(rows, groups.key, Order.of(rows, value))
+    before = (count - 1).within(0, max(count.high - 1, 0))
+    skipped, rest = heads.divide(before * fraction.numerator, lift(fraction.denominator))
+
+    def after(skipped: Term) -> Value:
+        @cache
+        def places() -> Places:
+            own, starts = np.unique(groups.places()[numbering.sorted], return_index=True)
+            first = np.full(heads.count, -1)
+            first[own] = starts
+            at = np.where(heads.mask, first + heads.values(skipped), -1)
+            return integers.take(numbering.sorted, np.minimum(at, len(numbering.sorted)), -1)
+
+        terms = look_up(heads, [*key, skipped + 1], rows, [*key, numbering.number], value.terms, places)
+        return replace(value.of_terms(iter(terms)), literal=None)
+
+    lower = after(skipped)
+    if rest == ZERO:
+        return lower
+    upper = after(skipped + (rest if fraction.denominator == 2 else 1 - heads.is_zero(rest)))
+    share = Value("number", rest, unit=Fraction(1, fraction.denominator))
+    return evaluate(heads, "+", [lower, evaluate(heads, "*", [evaluate(heads, "-", [upper, lower]), share])])

@@ -101,7 +101,7 @@ class Circuit:
         at = len(self.choices)
         chosen = pick() if self._given is None else self._given[at] if at < len(self._given) else -1
         if not 0 <= chosen < options:
-            raise StatementError("The join strategies of the statement do not fit its plan.")
+            raise StatementError("The choices of the statement do not fit its plan.")
         self.choices.append(chosen)
         return chosen
 

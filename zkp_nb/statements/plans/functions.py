@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import calendar
 from collections.abc import Callable
 from dataclasses import replace
-from datetime import timedelta
 from fractions import Fraction
-from functools import partial, reduce
+from functools import reduce
 from inspect import signature
 from typing import Final, TypeAlias
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
-from zkp_nb.statements.plans.values import DAY, EPOCH, Value, as_number, described, of_time, unified
+from zkp_nb.statements.plans.values import Value, as_number, described, unified
 
 Function: TypeAlias = Callable[..., Value]
 
@@ -209,51 +207,6 @@ def _remainder(rows: Rows, a: Value, b: Value) -> Value:
     return Value("number", sign * rows.divide(size, divisor)[1], any_bit([a.null, b.null, zero]), a.unit)
 
 
-# -- dates --------------------------------------------------------------------------------------------
-
-
-def _as_time(value: Value) -> Value:
-    if value.kind != "time":
-        raise Unsupported(f"Calendar functions are not supported for {described(value)}.")
-    return value
-
-
-def _calendar(part: str, rows: Rows, value: Value) -> Value:
-    """The Gregorian calendar by the algorithm of Neri and Schneider (2022), whose years begin in March."""
-    days = _whole(rows, _as_time(value), DAY) + 719_468
-    century, rest = rows.divide(4 * days + 3, lift(146_097))
-    year, rest = rows.divide(4 * rows.divide(rest, lift(4))[0] + 3, lift(1461))
-    next_year = rows.is_nonnegative(rest - 4 * 306)
-    if part == "year":
-        return Value("number", 100 * century + year + next_year, value.null)
-    month, rest = rows.divide(2141 * rows.divide(rest, lift(4))[0] + 197_913, lift(65_536))
-    found = month - 12 * next_year if part == "month" else rows.divide(rest, lift(2141))[0] + 1
-    return Value("number", found, value.null)
-
-
-def _add_days(_: Rows, value: Value, count: Value) -> Value:
-    days = Value("time", lift(_constant_integer(count, "The length of an interval")), unit=DAY)
-    value, days = unified(_as_time(value), days)
-    return replace(value, number=value.number + days.number, clean=False)
-
-
-def _add_months(factor: int, _: Rows, value: Value, count: Value) -> Value:
-    if _as_time(value).number.constant is None or value.null != ZERO:
-        raise Unsupported("Months and years can be added only to constant dates.")
-    try:
-        moment = EPOCH + timedelta(microseconds=int(value.number.linear[1] * value.unit * 10**6))
-        months = (
-            moment.year * 12
-            + moment.month
-            - 1
-            + factor * _constant_integer(count, "The length of an interval")
-        )
-        year, month = months // 12, months % 12 + 1
-        return of_time(moment.replace(year, month, min(moment.day, calendar.monthrange(year, month)[1])))
-    except (OverflowError, ValueError):
-        raise Unsupported("A date of the plan lies outside of the years 1 to 9999.") from None
-
-
 FUNCTIONS: Final[dict[str, Function]] = {
     "and": _and,
     "or": _or,
@@ -278,10 +231,4 @@ FUNCTIONS: Final[dict[str, Function]] = {
     "floor": _floor,
     "ceil": lambda rows, value: _negate(rows, _floor(rows, _negate(rows, value))),
     "round": _round,
-    "year": partial(_calendar, "year"),
-    "month": partial(_calendar, "month"),
-    "day": partial(_calendar, "day"),
-    "add_days": _add_days,
-    "add_months": partial(_add_months, 1),
-    "add_years": partial(_add_months, 12),
 }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 
 import numpy as np
@@ -23,20 +23,36 @@ class Guide:
     Args:
         columns: values of the rows, by name.
         shown: the output column that each name ends up as.
+        is_sorted: the plan sorts its output, whose order then tells nothing about ties.
     """
 
-    def __init__(self, rows: Rows, columns: Mapping[str, Value], shown: Mapping[str, SourceColumn]) -> None:
-        self._rows, self._columns, self._shown = rows, columns, shown
+    def __init__(
+        self,
+        rows: Rows,
+        columns: Mapping[str, Value],
+        shown: Mapping[str, SourceColumn],
+        *,
+        is_sorted: bool = True,
+    ) -> None:
+        self._rows, self._columns, self._shown, self._is_sorted = rows, columns, shown, is_sorted
+        self._among: Places | None = None
 
-    def including(self, columns: Mapping[str, Value]) -> Guide:
-        """A guide that compares these values too."""
-        return Guide(self._rows, {**self._columns, **columns}, self._shown)
+    def including(self, columns: Mapping[str, Value], among: Places) -> Guide:
+        """A guide that compares these values too, and pairs only these rows."""
+        found = Guide(self._rows, {**self._columns, **columns}, self._shown)
+        found._among = among
+        return found
+
+    def tie_break(self, row_numbers: Sequence[str]) -> list[Integers]:
+        """Sort keys for tied rows: those in the output come first, by the row numbers that it has for them."""
+        numbers = [each for name in row_numbers if (each := self._numbers(name)) is not None]
+        return [self.places < 0, *numbers, *([] if self._is_sorted else [self.places])]
 
     def is_shown(self) -> Mask:
         """The rows that have a partner."""
         return self.places >= 0
 
-    def numbers(self, name: str) -> Integers | None:
+    def _numbers(self, name: str) -> Integers | None:
         """The cells that the partners have in the column of that name, if it is shown; 0 without a partner."""
         column = self._shown.get(name)
         if column is None or column.type.kind not in ("int", "decimal") or not column.source.extent.rows:
@@ -52,7 +68,8 @@ class Guide:
         found = np.full(rows.count, -1)
         if not count:
             return found
-        space, parts = rows.circuit.space(count), [np.append(rows.mask, np.ones(count, np.bool_))]
+        mask = rows.mask if self._among is None else np.isin(np.arange(rows.count), self._among)
+        space, parts = rows.circuit.space(count), [np.append(mask, np.ones(count, np.bool_))]
         for name, column in self._shown.items():
             for ours, theirs in self._compared(name, column, count):
                 present = 1 - rows.values(self._columns[name].null)

@@ -7,6 +7,7 @@ Otherwise the pairs are listed in a space of their own. Which of the two is used
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 from functools import cache
 from itertools import permutations
 from typing import NamedTuple
@@ -19,7 +20,7 @@ from zkp_nb.statements.plans.integers import Places
 from zkp_nb.statements.plans.keys import Groups, Key, chain, copied, is_unique, key_ranks, look_up, match
 from zkp_nb.statements.plans.relation import Relation, null_unless, union
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.terms import ONE, Term, all_bits
+from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits
 from zkp_nb.statements.plans.values import Value, key_of, of_literal, rebuilt, terms_of, unified
 
 
@@ -50,7 +51,8 @@ class Equijoin:
             sides = _sides(condition, left.columns, right.columns)
             pair = unified(left.value(sides[0]), right.value(sides[1])) if sides else None
             if pair and all(each.divisor == ONE for each in pair):
-                keys.append(pair)
+                is_null_safe = isinstance(condition, Call) and condition.function == "not_distinct"
+                keys += _null_safe(pair) if is_null_safe else [pair]
             else:
                 self.rest.append(condition)
         self.has_keys = bool(keys)
@@ -105,6 +107,12 @@ class Equijoin:
         return Relation(rows, rebuilt(left, copies[1 + len(key) :]) | rebuilt(right, terms)), copies[0]
 
 
+def _null_safe(pair: Sequence[Value]) -> list[list[Value]]:
+    """Keys without nulls that are equal where two values are not distinct."""
+    flags = [[Value("bool", each.null) for each in pair]] if any(each.null != ZERO for each in pair) else []
+    return [[replace(each.cleaned(), null=ZERO) for each in pair], *flags]
+
+
 def _room(pairs: int) -> int:
     """The base-2 logarithm of a space for that many pairs, which tells their number only roughly."""
     bits = max(pairs - 1, 63).bit_length()
@@ -117,7 +125,11 @@ def _room(pairs: int) -> int:
 
 def _sides(condition: Expr, left: Collection[str], right: Collection[str]) -> tuple[Expr, Expr] | None:
     """The left and the right expression of an equality between two relations."""
-    if isinstance(condition, Call) and condition.function == "=" and len(condition.args) == 2:
+    if (
+        isinstance(condition, Call)
+        and condition.function in ("=", "not_distinct")
+        and len(condition.args) == 2
+    ):
         for a, b in (condition.args, condition.args[::-1]):
             if (
                 (ours := columns_of(a))

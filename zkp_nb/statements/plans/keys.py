@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from functools import cache, partial
+from functools import cache, cached_property, partial
 from typing import NamedTuple
 
 import numpy as np
@@ -83,6 +83,8 @@ def constants(circuit: Circuit, table: Sequence[Sequence[int]]) -> tuple[Rows, l
         rows = Rows(circuit.space(len(listed)))
         columns = [
             rows.space.wire(min(cells), max(cells), partial(np.array, cells, object))
+            if len({*cells}) > 1
+            else lift(cells[0])
             for cells in zip(*listed, strict=True)
         ]
         circuit.balance([rows.side(columns)], [Side(1, ONE, tuple(map(lift, each))) for each in listed])
@@ -106,6 +108,33 @@ def look_up(
         [rows.side([*key, *found])], [source.side([*source_key, *terms], [uses(places, source.space)])]
     )
     return found
+
+
+class Lookup:
+    """Like `look_up`, for terms that are asked for one after another. One balance proves them all, at the end."""
+
+    def __init__(
+        self,
+        rows: Rows,
+        key: Sequence[Term],
+        source: Rows,
+        source_key: Sequence[Term],
+        places: Callable[[], Places],
+    ) -> None:
+        self._spaces, self._places = (source.space, rows.space), cache(places)
+        self._found: dict[Term, Term] = {}
+
+        def prove() -> None:
+            theirs = source.side([*source_key, *self._found], [uses(self._places, source.space)])
+            rows.circuit.balance([rows.side([*key, *self._found.values()])], [theirs])
+
+        rows.circuit.defer(prove)
+
+    def get(self, terms: Sequence[Term]) -> list[Term]:
+        """The terms of the row that was found."""
+        new = [each for each in dict.fromkeys(terms) if each.constant is None and each not in self._found]
+        self._found.update(zip(new, copied(new, *self._spaces, self._places), strict=True))
+        return [self._found.get(each, each).within(each.low, each.high) for each in terms]
 
 
 @dataclass(frozen=True)
@@ -247,8 +276,12 @@ class Groups:
 
     def spread(self, terms: Sequence[Term]) -> list[Term]:
         """Terms of the representatives, on every row of their groups."""
+        return [*terms] if all(each.constant is not None for each in terms) else self._lookup.get(terms)
+
+    @cached_property
+    def _lookup(self) -> Lookup:
         key = self.key.parts if self.key else (ZERO,)
-        return look_up(self.rows, key, self.heads, key, terms, self.places)
+        return Lookup(self.rows, key, self.heads, key, self.places)
 
     def close(self) -> None:
         """Proves the sums that are not proven yet, with one balance. The circuit calls it at the end."""

@@ -13,7 +13,7 @@ from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Column, Expr, Opaque, Unsupported, columns_of, conjuncts
 from zkp_nb.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.plan.positions import top_sort
-from zkp_nb.statements.plans.aggregates import aggregate
+from zkp_nb.statements.plans.aggregates import aggregate, check_measure, grouped
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.guide import Guide
 from zkp_nb.statements.plans.joins import inner_join, outer_join
@@ -22,7 +22,8 @@ from zkp_nb.statements.plans.output import require_output
 from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.relation import Relation, union
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of
+from zkp_nb.statements.plans.values import Value, of_column
+from zkp_nb.statements.plans.windows import windowed
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 
 MAX_JOINED: Final = 16
@@ -161,15 +162,18 @@ class Lowering:
 
     def _aggregated(self, plan: op.Aggregate | op.Window, needed: Collection[str]) -> Relation:
         measures = [each for each in plan.measures if each.name in needed]
-        relation = self._lower(plan.input)
-        if isinstance(plan, op.Window) and not measures:
-            return relation
-        exprs = plan.partition if isinstance(plan, op.Window) else [each.expr for each in plan.keys]
-        keys = [*map(relation.value, exprs)]
-        groups, found = aggregate(relation, keys, measures)
+        relation, shown = self._lower(plan.input), self._shown[plan]
+        for each in plan.measures:
+            check_measure(each, in_window=isinstance(plan, op.Window))
         if isinstance(plan, op.Window):
-            return Relation(relation.rows, relation.columns | rebuilt(found, groups.spread(terms_of(found))))
-        return Relation(groups.heads, {it.name: key for it, key in zip(plan.keys, keys, strict=True)} | found)
+            guide = Guide(relation.rows, relation.columns, shown, is_sorted=top_sort(self._plan) is not None)
+            return windowed(
+                relation, [*map(relation.value, plan.partition if measures else ())], measures, guide
+            )
+        keys = {each.name: relation.value(each.expr) for each in plan.keys}
+        guide, values = Guide(relation.rows, keys, shown), [*keys.values()]
+        found = {each.name: aggregate(relation, values, each, guide) for each in measures}
+        return Relation(grouped(relation.rows, values).heads, keys | found)
 
     def _as_named(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
         relation, pairs = self._lower(plan), zip(names, names_of(plan, self._schemas), strict=True)

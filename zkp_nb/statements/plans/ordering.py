@@ -9,6 +9,7 @@ from functools import cache
 
 import numpy as np
 
+from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.plan.operators import SortKey
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.functions import difference
@@ -17,7 +18,7 @@ from zkp_nb.statements.plans.keys import Groups, copied, look_up
 from zkp_nb.statements.plans.relation import Relation
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term
-from zkp_nb.statements.plans.values import Value, rebuilt, terms_of
+from zkp_nb.statements.plans.values import Value, described, rebuilt, terms_of
 from zkp_nb.statements.programs.compare import Mask
 
 
@@ -60,6 +61,22 @@ class Order:
                 break
         return cls(tuple(found), len(keys))
 
+    @classmethod
+    def total(cls, relation: Relation, keys: Sequence[SortKey]) -> Order:
+        """Like `by`, but refuses keys whose order cannot be proven."""
+        order = cls.by(relation, keys)
+        if order.keys < len(keys):
+            raise _unordered(relation.value(keys[order.keys].expr))
+        return order
+
+    @classmethod
+    def of(cls, rows: Rows, value: Value) -> Order:
+        """The order of a value that is not null on these rows."""
+        numbers = ascending(rows, replace(value, null=ZERO))
+        if numbers is None:
+            raise _unordered(value)
+        return cls(tuple(numbers), 1)
+
     def reversed(self) -> Order:
         """The opposite order."""
         return Order(tuple(replace(each, number=-each.number) for each in self.values), self.keys)
@@ -96,6 +113,10 @@ class Order:
             return np.array([places[each] for each in fractions])
 
         return integers.ranks([*map(exact, self.values)], rows.count)
+
+
+def _unordered(value: Value) -> Unsupported:
+    return Unsupported(f"The order of {described(value)} cannot be proven.")
 
 
 def sliced(

@@ -9,7 +9,8 @@ import numpy as np
 
 from zkp_nb.plan.expressions import Column, Expr, Literal, Opaque, Unsupported
 from zkp_nb.srs import MAX_ROWS
-from zkp_nb.statements.plans.functions import apply, is_true
+from zkp_nb.statements.plans.calls import evaluate
+from zkp_nb.statements.plans.functions import is_true
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, Term, all_bits, select
 from zkp_nb.statements.plans.values import Value, of_literal, rebuilt, terms_of, unified
@@ -31,7 +32,7 @@ class Relation:
         if isinstance(expr, Opaque):
             raise Unsupported(expr.reason or "Only a whole output column can be left unproven.")
         if expr not in self._values:
-            self._values[expr] = apply(self.rows, expr.function, [*map(self.value, expr.args)])
+            self._values[expr] = evaluate(self.rows, expr.function, [*map(self.value, expr.args)])
         return self._values[expr]
 
     def holds(self, conditions: Iterable[Expr]) -> Term:

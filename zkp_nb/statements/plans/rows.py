@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import ChainMap
 from collections.abc import Callable, Collection, Hashable, Sequence
 from functools import partial
+from itertools import accumulate
 from typing import Any, Final, cast
 
 import numpy as np
@@ -165,6 +166,12 @@ class Rows:
         Args:
             strict: they must not all be 0.
         """
+        return self.ties(differences, strict=strict)[-1]
+
+    def ties(self, differences: Sequence[Term], *, strict: bool = False) -> list[Term]:
+        """Like `ordered`, but returns for every count from 0 the bit that so many differences are 0."""
+        if not strict and all(each == ZERO for each in differences):
+            return [ONE] * (len(differences) + 1)
         steps = [each.flat() for each in differences if each != ZERO] or [ZERO]
         _check_size(*steps)
 
@@ -182,17 +189,19 @@ class Rows:
         if len(steps) > 1:
             gap = self.space.wire(0, max(1, *(each.high for each in steps)), gaps)
             self.nonnegative(gap)
-        before = ONE
+        bits = [ONE]
         for count, step in enumerate(steps, 1):
             still = ZERO if strict and count == len(steps) else self.space.bit(partial(tied, count))
+            before = bits[-1]
             self.zero(still * step)
             if gap is None:
                 self.nonnegative((step - 1 + still).within(step.low - 1, step.high))
             else:
                 self.zero(still * (1 - before))
                 self.zero((before - still) * (step - 1 - gap))
-            before = still
-        return before
+            bits.append(still)
+        counts = accumulate((each != ZERO for each in differences[:-1]), initial=0)
+        return [*(bits[count] for count in counts), bits[-1]] if differences else bits[-1:]
 
     def not_below(self, differences: Sequence[Term]) -> None:
         """Like `ordered`, for a caller that does not ask whether all are 0."""

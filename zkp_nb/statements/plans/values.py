@@ -23,7 +23,9 @@ DAY: Final = Fraction(86_400)
 EPOCH: Final = datetime(1970, 1, 1)
 
 _NUMBER: Final = re.compile(r"-?[0-9]{1,60}(\.[0-9]{1,60})?", re.ASCII)
-_TIME: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?")
+_TIME: Final = re.compile(
+    r"[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?(Z|[+-][0-9]{2}:[0-9]{2})?)?"
+)
 _SURROGATE: Final = re.compile("[\ud800-\udfff]")
 _KINDS: Final = {"int": "number", "decimal": "number", "date": "time", "timestamp": "time"}
 
@@ -42,6 +44,7 @@ class Value:
         tail: of a hashed value.
         clean: `number` and `tail` are known to be 0 where the value is null.
         literal: what it was written as, if it is a constant.
+        zone: of a zoned time, whose calendar it decides.
     """
 
     kind: str
@@ -52,6 +55,7 @@ class Value:
     tail: Term | None = None
     clean: bool = False
     literal: Literal | None = None
+    zone: str | None = None
 
     @property
     def present(self) -> Term:
@@ -94,7 +98,7 @@ def of_column(column: SourceColumn, space: Space) -> Value:
         return Value(type_.kind, term("head", 0, 2**64 - 1), null, tail=term("tail", 0, 2**184), clean=True)
     kind = "zoned time" if type_.zone else _KINDS.get(type_.kind, type_.kind)
     unit = DAY if type_.kind == "date" else Fraction(1, column.unit)
-    return Value(kind, term("value", *interval), null, unit, clean=True)
+    return Value(kind, term("value", *interval), null, unit, clean=True, zone=type_.zone)
 
 
 def of_literal(literal: Literal) -> Value:
@@ -118,7 +122,7 @@ def of_literal(literal: Literal) -> Value:
         ):
             try:
                 return of_time(datetime.fromisoformat(text))
-            except ValueError:
+            except (ValueError, OverflowError):
                 pass
     raise Unsupported(f"A {literal.type} literal of the plan cannot be read.")
 
@@ -126,6 +130,8 @@ def of_literal(literal: Literal) -> Value:
 def of_time(moment: date) -> Value:
     """A constant date or time, in the coarsest of the units day, second and microsecond that holds it."""
     moment = moment if isinstance(moment, datetime) else datetime.combine(moment, datetime.min.time())
+    if (offset := moment.utcoffset()) is not None:
+        return replace(of_time(moment.replace(tzinfo=None) - offset), kind="zoned time", zone="UTC")
     seconds = Fraction((moment - EPOCH) // timedelta(microseconds=1), 10**6)
     unit = next(each for each in (DAY, Fraction(1), Fraction(1, 10**6)) if not seconds % each)
     return Value("time", lift(int(seconds / unit)), unit=unit)
