@@ -79,14 +79,13 @@ def constants(circuit: Circuit, table: Sequence[Sequence[int]]) -> tuple[Rows, l
     """A public table of at least one row, as witness columns for `look_up`. The prover keeps its order of rows."""
     listed = tuple(map(tuple, table))
 
+    def column(rows: Rows, cells: Sequence[int]) -> Term:
+        low, high = min(cells), max(cells)
+        return lift(low) if low == high else rows.space.wire(low, high, partial(np.array, cells, object))
+
     def make() -> tuple[Rows, list[Term]]:
         rows = Rows(circuit.space(len(listed)))
-        columns = [
-            rows.space.wire(min(cells), max(cells), partial(np.array, cells, object))
-            if len({*cells}) > 1
-            else lift(cells[0])
-            for cells in zip(*listed, strict=True)
-        ]
+        columns = [column(rows, cells) for cells in zip(*listed, strict=True)]
         circuit.balance([rows.side(columns)], [Side(1, ONE, tuple(map(lift, each))) for each in listed])
         return rows, columns
 
