@@ -19,6 +19,9 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 ROOT = Path(__file__).parents[1]
 
+LEFT_OUT = ("zkp_nb/page/runtime.zip",)
+"""The runtime of the page that verifies in a browser."""
+
 DESCRIPTION = """`zkp audit`, `zkp verify` and `zkp trace` from zkp-nb, without the data libraries.
 Both distributions provide the package `zkp_nb`, so install only one of them in an environment.
 """
@@ -58,6 +61,8 @@ def repack(wheel: Path) -> Path:
                 folder = info = folder.replace(old, new, 1)
             # The data folder holds the JupyterLab extension.
             if entry.is_dir() or folder.endswith(".data") or (is_info and inner == "RECORD"):
+                continue
+            if entry.filename in LEFT_OUT:
                 continue
             content = metadata(source.read(entry)) if is_info and inner == "METADATA" else source.read(entry)
             copy = ZipInfo(f"{folder}/{inner}", entry.date_time)

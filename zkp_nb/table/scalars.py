@@ -14,7 +14,8 @@ from zoneinfo import ZoneInfo
 import numpy as np
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.cells import FIELD_MODULUS, float_codes, float_values, hash_scalar, signed
+from zkp_nb.table.cells import FIELD_MODULUS, hash_scalar, signed
+from zkp_nb.util.float_codes import code_of, float_of
 
 if TYPE_CHECKING:
     from zkp_nb.table.types import ColumnType
@@ -129,7 +130,7 @@ def decode_cell(type_: ColumnType, cell: int) -> object:
         case "bool" if cell in (0, 1):
             return bool(cell)
         case "float64" if 0 <= cell < 2**64:
-            value = float(float_values(np.array([cell], np.uint64))[0])
+            value = float_of(cell)
             if not math.isnan(value):
                 return value
         case "date":
@@ -203,7 +204,7 @@ def _floor_float(type_: ColumnType, value: object) -> tuple[int, bool]:
         exact = math.isfinite(near) and Fraction(near) == number
         if near == math.inf or (math.isfinite(near) and Fraction(near) > number):
             near = math.nextafter(near, -math.inf)
-    return int(float_codes(np.array([near]))[0]), exact
+    return code_of(near), exact
 
 
 def _numpy_ns(value: np.datetime64 | np.timedelta64) -> int | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from importlib.metadata import PackageNotFoundError, version
 from typing import Final
 
-_VERIFIER_EXTRAS: Final = {"sqlglot": "query", "py_ecc": "reference", "rfc3161_client": "timestamps"}
+_VERIFIER_EXTRAS: Final = {"sqlglot": "query", "py_ecc": "reference"}
 
 
 def package_version() -> str:
