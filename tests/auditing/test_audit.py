@@ -10,6 +10,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.auditing.conftest import PATIENTS
+from tests.notebook.conftest import notebook as notebook
 from zkp_nb.cli import run
 from zkp_nb.errors import ReceiptError
 from zkp_nb.ledger.keys import create_key
@@ -152,6 +153,37 @@ def test_an_exception_allows_only_what_it_names(release, name, other):
     assert audit
     assert [each.rule for each in audit.findings if each.waived] == ["setup", "lineage"]
     assert audit.summary.endswith("2 exceptions.")
+
+
+def test_an_asserted_column_fails_also_if_it_is_dropped_later(notebook):
+    notebook.run(
+        "import pandas as pd, zlib, zkp_nb as zkp\n"
+        "loans = pd.DataFrame({'age': range(10, 40)})\n"
+        "%zkp_commit loans"
+    )
+    notebook.run(
+        "scored = loans[loans.age >= 18].assign(risk=lambda df: df.age.map(lambda x: zlib.crc32(b'%d' % x)))"
+    )
+    notebook.run("first = scored.zkp.prove()")
+    notebook.run("ages = scored.loc[scored.age < 30, ['age']]")
+    notebook.run("second = ages.zkp.prove()")
+    first, second = (notebook.shell.user_ns[name] for name in ("first", "second"))
+    assert zkp.trace([first, second]).unbroken("scored") == ("age",)
+    for receipts in ([first], [first, second]):
+        for allow in ({}, {"weak": True}):
+            audit = zkp.audit(receipts, lenient(allow=allow))
+            assert failed(audit) == ["lineage"]
+            assert "risk" in audit.failures[0].detail
+        assert zkp.audit(receipts, lenient(allow={"asserted": True})).summary.endswith("2 exceptions.")
+
+
+def test_a_report_of_a_failed_audit_fails_too(release, policy, tmp_path):
+    report = tmp_path / "report.html"
+    arguments = ["--policy", str(policy(accuracy=1))]
+    assert run(["audit", str(release.receipts), *arguments, "--report", str(report)]) == 1
+    assert "which is not at least 1" in report.read_text("utf-8")
+    assert failed(zkp.audit(report, policy(accuracy=1))) == ["threshold"]
+    assert zkp.audit(report, policy())
 
 
 def test_a_weak_step_is_no_required_claim(release):

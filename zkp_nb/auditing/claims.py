@@ -9,7 +9,7 @@ from fractions import Fraction
 from typing import Any, Final, NamedTuple
 
 from zkp_nb.auditing.findings import Finding
-from zkp_nb.auditing.policy import ClaimRule, Threshold
+from zkp_nb.auditing.policy import Allowed, ClaimRule, Threshold
 from zkp_nb.errors import ZkpError
 from zkp_nb.provenance import Table, Trace
 from zkp_nb.results import Result, Results
@@ -43,7 +43,7 @@ class _Match(NamedTuple):
 
 
 def check_claim(
-    rule: ClaimRule, trace: Trace, table_called: Callable[[str], Table], *, allow_weak: bool
+    rule: ClaimRule, trace: Trace, table_called: Callable[[str], Table], allow: Allowed
 ) -> Iterator[Finding]:
     """Yields a finding on a required claim, or one for each of its thresholds."""
     title = f"{rule.name.rstrip('.')}: " if rule.name else ""
@@ -54,7 +54,11 @@ def check_claim(
         return
     edges = [*trace.order.facts, *trace.order.changes]
     fitting = [found for each in edges if each.proven and (found := _match(rule, tables, each, trace))]
-    matches = [each for each in fitting if allow_weak or each.edge.exact]
+    matches = [
+        each
+        for each in fitting
+        if (allow.weak or not each.edge.open_rows) and (allow.asserted or not each.edge.unproven)
+    ]
     if fitting and not matches:
         yield Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")
     elif missing := _missing(rule, matches):

@@ -84,7 +84,7 @@ class _Auditor:
         for name, table in self._policy.tables.items():
             findings += self._table(name, table)
         for claim in self._policy.claims:
-            findings += check_claim(claim, self._trace, self._called, allow_weak=self._policy.allow.weak)
+            findings += check_claim(claim, self._trace, self._called, self._policy.allow)
         return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
 
     def _receipts(self) -> Iterator[Finding]:
@@ -138,7 +138,8 @@ class _Auditor:
             yield Finding("types", True, "No column type is assumed.")
 
     def _lineage(self) -> Iterator[Finding]:
-        findings = [self._derivation("lineage", each.id) for each in self._trace.results]
+        results = self._trace.results
+        findings = [self._derivation("lineage", each.id) for each in results]
         yield from findings
         # A statement that is on no table's derivation can still be asserted, or in doubt.
         edges = [*self._trace.order.changes, *self._trace.order.facts]
@@ -147,7 +148,22 @@ class _Auditor:
         for each in others:
             allowed = self._policy.allow.asserted and not each.doubt
             yield _waivable("lineage", False, f"{each.sentence} {each.doubt}".strip(), allowed)
-        if others or not all(each.ok for each in findings) or len(self._files) < len(self._trace.receipts):
+        # Also where the column is dropped later: a claim may be about the table that has it.
+        partial = [each for each in edges if each.proven and each.unproven]
+        reported = {
+            each.id
+            for each, finding in zip(results, findings, strict=True)
+            if not finding.ok or finding.waived
+        }
+        for each in partial:
+            if reported.isdisjoint(each.outputs):
+                yield _waivable("lineage", False, each.weakness, self._policy.allow.asserted)
+        if (
+            others
+            or partial
+            or not all(each.ok for each in findings)
+            or len(self._files) < len(self._trace.receipts)
+        ):
             return
         if trouble := complaint(self._trace, allow_asserted=self._policy.allow.asserted):
             yield Finding("lineage", False, trouble)
@@ -275,11 +291,11 @@ def _waivable(rule: Rule, ok: bool, detail: str, allowed: bool) -> Finding:
 
 
 def _is_weak(lenient: Answer, strict: Answer) -> bool:
-    """Whether a proven step is weak. Appended rows count as asserted instead."""
+    """Whether a proven step is weak. Appended rows and unproven columns count as asserted instead."""
     if strict.ok:
         return not strict.exact
     steps = (step for table in lenient.tables if table.id not in lenient.begins for step in table.steps)
-    return any(each.proven and each.weakness and not each.grows for each in steps)
+    return any(each.proven and each.open_rows and not each.grows for each in steps)
 
 
 def _is_signed(found: Iterable[Endorsement], signers: Collection[str]) -> bool:
