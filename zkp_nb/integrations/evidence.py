@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from os import PathLike
@@ -161,29 +161,11 @@ def _opened(path: Path) -> str:
 def _from_session(frame: object) -> tuple[str, list[Receipt]]:
     """The id of a frame or dataset, and the receipts of its lineage."""
     from zkp_nb.notebook import session
+    from zkp_nb.notebook.reporting import lineage_receipts
 
-    if session.tracking is not None:
-        session.tracking.wait()
+    receipts = lineage_receipts(frame)
     with session.lock:
-        project = session.project()
-        dataset = frame if isinstance(frame, Dataset) else project.dataset(frame)
-        if dataset is None:
-            raise ReceiptError("The frame is not committed, so it has no receipts.", todo="Prove it first.")
-        found: dict[int, Receipt] = {}
-        waiting, seen = [dataset], {dataset.id}
-        while waiting:
-            table = waiting.pop()
-            for receipt in _about(table, project.history(table)):
-                found[receipt.index] = receipt
-                for record in receipt.datasets:
-                    if record.id in receipt.file.spoken_of and record.id not in seen:
-                        seen.add(record.id)
-                        if not record.made_for_a_proof:
-                            waiting.append(Dataset(record, receipt))
-    return dataset.id, [found[index] for index in sorted(found)]
-
-
-def _about(table: Dataset, history: Sequence[Receipt]) -> Iterator[Receipt]:
-    """Those that derive the table or state a fact about it; its commitment only if there is no other."""
-    own = [it for it in history if table.id in (made_by(it.file.entry) or it.file.spoken_of)]
-    yield from [each for each in own if each.status != "committed"] or own
+        dataset = frame if isinstance(frame, Dataset) else session.project().dataset(frame)
+    if dataset is None:
+        raise ReceiptError("None is not a frame.", todo="Name a frame, a receipt or a folder of receipts.")
+    return dataset.id, receipts

@@ -15,6 +15,7 @@ import pyarrow as pa
 from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.table.readers.options import DataFile, Expected, Reading
 from zkp_nb.table.types import ColumnType
+from zkp_nb.util.suggestions import column_advice
 
 _DELIMITED: Final = {"csv": ",", "txt": ",", "tsv": "\t", "tab": "\t", "psv": "|"}
 _RECORDS: Final = ("jsonl", "ndjson", "json")
@@ -71,7 +72,7 @@ def read(reading: Reading) -> pa.Table:
             several = file.type_option(name, file.types[name]).replace(file.name, "FILE", 1)
             raise TableError(
                 f"The file {file.name!r} has no column {name!r} to declare a type for.",
-                why=f"Its columns are {', '.join(map(repr, table.column_names))}.",
+                why=column_advice(name, table.column_names),
                 todo=f"To declare it for one file only, write {several}." if file.flag_prefix else "",
             )
     return table
