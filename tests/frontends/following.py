@@ -21,13 +21,10 @@ class Followed:
 
     def __init__(self, code: str, frames: dict) -> None:
         *first, last = ast.parse(code).body
-        ending = (
-            [*first, ast.parse(f"out = {ast.unparse(last)}")]
-            if isinstance(last, ast.Expr)
-            else [*first, last]
-        )
+        is_value = isinstance(last, ast.Expr) and "inplace" not in ast.unparse(last)
+        ending = [*first, ast.parse(f"out = {ast.unparse(last)}")] if is_value else [*first, last]
         code = "\n".join(map(ast.unparse, ending))
-        name = "out" if isinstance(last, ast.Expr) else "t"
+        name = "out" if is_value else "t"
         variables = {key: each.copy() for key, each in frames.items()}
         with warnings.catch_warnings(action="ignore"):
             exec(f"{IMPORTS}\n{code}", variables)  # noqa: S102

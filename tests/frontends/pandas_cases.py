@@ -232,6 +232,20 @@ w.index = ["1", "2", "3", "4"]; w.index.name = "n"; w
 w.assign(k=w.index.str.upper())
 """
 
+LOOPS = [
+    "t['y'] = [a * b if a > b else 0 for a, b in zip(t.n, t.g)]",
+    "pd.DataFrame([{'a': r.n, 'b': r.k} for r in t.itertuples() if r.f])",
+    "t['y'] = t.k.map(dict(zip(u.k, u.m)))",
+    "t['y'] = t.g.replace(t.groupby('g').n.max().to_dict())",
+    "t = t[t.f]; t['y'] = np.arange(1, len(t) + 1); t['z'] = ['x'] * len(t); t['e'] = np.zeros(len(t))",
+    "sizes = []\nfor n in t.n:\n if n > 5: sizes.append('big')\n elif n > 0: sizes.append('small')\n"
+    " else: sizes.append(None)\nt['y'] = sizes",
+    "for at, row in t.iterrows():\n if row.n > 5: t.loc[at, 'n'] = 0\n else: t.at[at, 'y'] = row['g'] + t.n[at]",
+    "for at in range(1, len(t)): t.loc[at, 'y'] = t.loc[at, 'n'] - t.n.iloc[at - 1]",
+    "pd.concat([t[t.g == g].head(1) for g in t.g.unique()])",
+    "pd.DataFrame([(k, len(d), d.n.sum()) for k, d in t.groupby('k')], columns=['k', 'rows', 'n'])",
+]
+
 PARTIAL = {
     "t.assign(y=np.sin(t.n), z=t.n + 1)": {"y"},
     "t.assign(y=t.x.ewm(span=2).mean())": {"y"},

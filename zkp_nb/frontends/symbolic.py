@@ -89,6 +89,23 @@ class Symbolic:
     def forget(self, reason: str) -> None:
         """Code that cannot be followed has changed it in place."""
 
+    def is_over_rows(self) -> bool:
+        """Whether a loop over it has one turn for each row of a table, and so is followed by `for_each`."""
+        return False
+
+    def for_each(self, body: Callable[[Any], Sequence[list[Any]]], changed: Sequence[Symbolic]) -> list[Any]:
+        """Follows a loop over rows, and returns a stand-in for each list that it builds.
+
+        Args:
+            body: runs one turn for an item, and returns what that added to each list.
+            changed: the stand-ins that it assigns into.
+        """
+        raise Unsupported("The code loops over values of the data.")
+
+    def iterated_by(self, builtin: str, *args: Any) -> Any:
+        """The result of `zip`, `enumerate` or `range`, of whose arguments it is the first stand-in."""
+        raise Unsupported(f"`{builtin}` is not supported here.")
+
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         """The result of an operation that Python does not let a class answer with a stand-in.
 

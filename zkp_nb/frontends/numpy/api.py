@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial, reduce
 from typing import Any, Final
 
@@ -118,12 +119,15 @@ def _unique(value: Any, return_counts: bool = False) -> Any:
 
 
 def _arange(*bounds: Any) -> Any:
+    with suppress(Unsupported):
+        return next(each for each in bounds if isinstance(each, Symbolic)).iterated_by("range", *bounds)
     return np.arange(*(each.__index__() if isinstance(each, Scalar) else each for each in bounds))
 
 
-def _filled(value: int, shape: Any, dtype: Any = float) -> Any:
-    sizes = [each.__index__() for each in (shape if isinstance(shape, tuple) else [shape])]
-    return np.full(sizes, value, dtype)
+def _filled(value: Any, shape: Any, dtype: Any = float) -> Any:
+    rows, *width = shape if isinstance(shape, tuple) else [shape]
+    found = _arange(rows).each(lambda _: constant(value)).astype(dtype)
+    return as_array(found.but(cols=found.cols * width[0]), Matrix) if width else found
 
 
 def _method(name: str) -> Callable[..., Any]:

@@ -152,6 +152,8 @@ def isin(self: Values, values: Any) -> Any:
         return _by_label(self, a.is_in, {each: values.get(each, ()) for each in self.columns})
     if not isinstance(values, Series):
         return self.each(a.is_in, values if isinstance(values, set | frozenset) else list(values))
+    if values.__dict__.get("distinct_of") is values.col:
+        values = values.with_rows(values.every_row)
     groups = values.rows.group([values.col.expr])
 
     def found(col: Col) -> Col:
@@ -169,6 +171,8 @@ def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex
         to_replace, regex = regex, True
 
     def one(col: Col, old: Any, new: Any = value) -> Col:
+        if isinstance(old, Series | Row) and new is _ABSENT:
+            return c.filled(_mapped(col, old), col)
         if isinstance(old, Symbolic):
             return c.case([(a.compare("=", col, constant(old)), constant(new))], col)
         if new is not _ABSENT:

@@ -261,6 +261,15 @@ def as_time(col: Col) -> Col:
     )
 
 
+def _given(condition: Col, value: Col) -> Col:
+    """A value in the rows where a condition holds, without its own test of that."""
+    expr = value.expr
+    repeats = (
+        isinstance(expr, Call) and expr.function == "case" and expr.args[0] == as_condition(condition.expr)
+    )
+    return replace(value, expr=expr.args[1]) if isinstance(expr, Call) and repeats else value
+
+
 def case(branches: Sequence[tuple[Col, Col]], otherwise: Col) -> Col:
     """The value of the first branch whose condition is true."""
     branches = [each for each in branches if each[0].expr != FALSE]
@@ -269,7 +278,7 @@ def case(branches: Sequence[tuple[Col, Col]], otherwise: Col) -> Col:
             return case(branches[:at], value)
     if not branches:
         return otherwise
-    (*values, last), found = harmonised([*(value for _, value in branches), otherwise])
+    (*values, last), found = harmonised([*(_given(*each) for each in branches), otherwise])
     args = [
         it
         for (test, _), value in zip(branches, values, strict=True)
@@ -291,9 +300,11 @@ def comparable(col: Col, value: Any) -> bool:
     kind = "string" if col.kind == "object" and isinstance(col.first(), str) else col.kind
     if kind in TEXT:
         return kind == "object" or isinstance(value, str) or kind == "mixed"
-    return (
-        isinstance(value, str | date | np.datetime64) if kind == "time" else not isinstance(value, str | date)
-    )
+    if kind == "time":
+        return isinstance(value, date | np.datetime64) or (
+            isinstance(value, str) and any(map(str.isdigit, value))
+        )
+    return not isinstance(value, str | date)
 
 
 def key_for(col: Col, value: Any) -> Col:

@@ -16,7 +16,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.index import Index
 from zkp_nb.frontends.pandas.reductions import reduced
-from zkp_nb.frontends.pandas.scalars import Row, Scalar, grid_of
+from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar, grid_of
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
@@ -69,10 +69,20 @@ def _label_test(col: Col, key: Any) -> Col:
     return c.logic("and", (a.compare(test, col, constant(it)) for test, it in bounds if it is not None))
 
 
+def _is_current(self: Table, key: Any, by_place: bool) -> bool:
+    """Whether a key names the row that a loop over the same rows is at."""
+    if not isinstance(key, Cursor) or not self.has_index_of(key.table):
+        return False
+    own = self.places() if by_place else self.over().label
+    return own.expr == key.col.expr
+
+
 def condition(self: Table, key: Any, by_place: bool) -> Col:
     """Which rows a key selects."""
     if isinstance(key, Unknown):
         return replace(constant(key), kind="bool")
+    if _is_current(self, key, by_place):
+        return c.definite(self.brought(key.table.as_type(Series, cols=[constant(True)])).col)
     if _is_mask(key):
         return c.truth(replace(self.column_from(key), kind="bool"))
     if not by_place:
@@ -122,7 +132,22 @@ def _cells(self: Table, test: Col | None, name: Any = None, function: str = "fir
     over = self.over()
     cols = [each if test is None else c.case([(test, each)], constant(None)) for each in self.cols]
     cols = [c.guarded(reduced, function, over, each) for each in cols]
-    return Scalar(cols[0]) if len(cols) == 1 and isinstance(self, Series) else Row(self.columns, cols, name)
+    return _row(self, cols, name)
+
+
+def _row(self: Table, cols: list[Col], name: Any) -> Any:
+    return Scalar(cols[0]) if isinstance(self, Series) else Row(self.columns, cols, name)
+
+
+def _looked_up(self: Table, keys: tuple[Any, ...], by_place: bool) -> Any:
+    """The row whose label is a value of the data, which inside a loop or `apply` differs from row to row."""
+    if _is_current(self, keys[0], by_place):
+        return _row(self, keys[0].table.as_type(Series).brought(self.as_type(Series)).cols, keys[0])
+    own = [self.places().expr] if by_place else [each.col.expr for each in self.levels]
+    wanted = [constant(each).expr for each in keys]
+    return _row(
+        self, [it.moved(self.rows.lookup(it.expr, own, wanted), nullable=True) for it in self.cols], keys[0]
+    )
 
 
 def _rows(self: Table, key: Any, by_place: bool) -> Any:
@@ -141,6 +166,10 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
         return _taken(self.renumbered(by_place), key)
     if (grid := grid_of(self)) and isinstance(key, str) and key in grid[0] and grid[0].nlevels == 1:
         return Row(self.columns, grid[1][grid[0].get_loc(key)], key)
+    keys = key if isinstance(key, tuple) else (key,)
+    is_whole = (by_place or len(keys) == len(self.levels)) and not any(map(_is_several, keys))
+    if is_whole and any(isinstance(each, Scalar) for each in keys):
+        return _looked_up(self, keys, by_place)
     test = condition(self, key, by_place)
     if _is_several(key):
         found = self.kept(test)
@@ -153,13 +182,10 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
     if by_place:
         ends = isinstance(key, int) and key in (0, -1) and not any(each.nullable for each in self.cols)
         return _cells(self, None, function="last" if key else "first") if ends else _cells(self, test)
-    keys = key if isinstance(key, tuple) else (key,)
     if any(map(_is_several, keys)) or _names_several(self, keys):
         return self.kept(test)
     if len(keys) < len(self.levels):
         return self.kept(test).droplevel(list(range(len(keys))))
-    if isinstance(key, Scalar) and isinstance(self, Series):  # it may differ from row to row, inside `apply`
-        return key.map(self)
     return _cells(self, test, key)
 
 
@@ -237,17 +263,14 @@ def _written(table: Table, old: Col, test: Col, value: Any) -> Col:
     """A column with a value in the selected rows. A list or an array has values for those rows only."""
     if test.expr == TRUE:
         return table.column_from(value)
+    is_listed = isinstance(value, list | tuple | range | np.ndarray) or (
+        isinstance(value, Values) and value.by_position
+    )
+    if not is_listed:
+        return c.case([(test, table.column_from(value))], old)
     selected = table.kept(test)
     new = selected.column_from(value)
-    new = new.moved(table.rows.aligned(new.expr, selected.rows))
-    if (
-        getattr(new.expr, "function", "") == "case"
-        and new.expr.args[0] == selected.rows.members.step.predicate
-    ):  # type: ignore[union-attr]
-        new = replace(new, expr=new.expr.args[1])  # type: ignore[union-attr]
-    if isinstance(value, Symbolic | Col) or pd.api.types.is_list_like(value):
-        return c.case([(test, new)], old)
-    return c.case([(test, constant(value))], old)
+    return c.case([(test, new.moved(table.rows.aligned(new.expr, selected.rows)))], old)
 
 
 def _is_new(table: Table, label: Any) -> bool:
@@ -280,7 +303,8 @@ def _indexer(self: Table, key: Any) -> Indexer:
         return Indexer(
             self, all(isinstance(each, int | np.integer | Scalar | None) for each in (key.start, key.stop))
         )
-    return Indexer(self, isinstance(key, int) and self.levels[0].col.kind in ("string", "time"))
+    is_number = isinstance(key, int) or (isinstance(key, Cursor) and key.col.kind == "int")
+    return Indexer(self, is_number and self.levels[0].col.kind in ("string", "time"))
 
 
 @method(Table)
@@ -390,7 +414,7 @@ def take(self: Table, indices: Any, axis: Any = 0) -> Any:
 
 @method(Series)
 def get(self: Series, key: Any, default: Any = None) -> Any:
-    return _cells(self, condition(self, key, False)).fillna(default)
+    return _looked_up(self, key if isinstance(key, tuple) else (key,), False).fillna(default)
 
 
 @method(Table)

@@ -119,7 +119,8 @@ def drop_duplicates(self: Table, subset: Any = None, keep: Any = "first", ignore
 
 @method(Series)
 def unique(self: Series) -> Any:
-    return drop_duplicates(self).as_type(type(self) if self.by_position else Array, distinct_of=self.col)
+    cls = type(self) if self.by_position else Array
+    return drop_duplicates(self).as_type(cls, distinct_of=self.col, every_row=self.rows)
 
 
 @method(Table)

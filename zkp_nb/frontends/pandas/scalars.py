@@ -5,6 +5,7 @@ Inside a function that `apply` calls, a scalar is the value of every row at once
 
 from __future__ import annotations
 
+import operator
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -21,12 +22,20 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table
-from zkp_nb.frontends.pandas.values import Values, labels_index
+from zkp_nb.frontends.pandas.values import Values, elementwise, labels_index
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.symbolic import Result, Symbolic
-from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.plan.expressions import Call, Expr, Literal, Unsupported
 
+_FOLDED: dict[str, Callable[..., Any]] = {
+    "+": operator.add,
+    "-": operator.sub,
+    "*": operator.mul,
+    "/": operator.truediv,
+    "floor_div": operator.floordiv,
+    "trunc": int,
+}
 _TYPES = {"int": int, "float": float, "bool": bool, "string": str, "time": pd.Timestamp}
 
 
@@ -34,11 +43,11 @@ class Scalar(Values):
     """One value.
 
     Attributes:
-        known: the value, if it is public: the number of rows of a committed table.
+        counts: the table from whose length it was computed, if any.
     """
 
-    def __init__(self, col: Col, known: int | None = None) -> None:
-        self.columns, self.cols, self.known = labels_index([None]), [col], (known, col)
+    def __init__(self, col: Col, counts: Table | None = None) -> None:
+        self.columns, self.cols, self.counts = labels_index([None]), [col], counts
 
     def as_scalar(self) -> Col:
         return self.col
@@ -50,9 +59,28 @@ class Scalar(Values):
         return branches.decide(self)
 
     def __index__(self) -> int:
-        if self.known[0] is None or self.known[1] is not self.col:
+        """The length of a committed table is public, and so is what follows from it."""
+
+        def folded(expr: Expr) -> Any:
+            if (
+                self.counts is not None
+                and self.counts.rows.count is not None
+                and expr == self.counts.rows.scalar("count")
+            ):
+                return self.counts.rows.count
+            if isinstance(expr, Literal) and expr.type == "number":
+                return float(expr.value)
+            if isinstance(expr, Call) and expr.function in _FOLDED:
+                return _FOLDED[expr.function](*map(folded, expr.args))
             raise Unsupported("A value of the data is used where a constant is needed.")
-        return self.known[0]
+
+        return int(folded(self.col.expr))
+
+    def __rmul__(self, other: Any) -> Any:
+        """`[value] * len(df)` is a column."""
+        if not isinstance(other, list):
+            return elementwise(a.multiply, other, self)
+        return other * self.__index__() if len(other) != 1 else Scalar(c.constant(other[0]))
 
     def item(self) -> Scalar:
         return self
@@ -87,7 +115,7 @@ class Scalar(Values):
         col = self.col
         match builtin, args:
             case "int" | "float" | "str" | "bool", ():
-                return Scalar(conversions.cast(col, builtin))
+                return self.each(conversions.cast, builtin)
             case "format", () | ("",):
                 return Scalar(conversions.cast(col, "str"))
             case "format", (str(spec),) if re.fullmatch(r"0\d+d?", spec) and col.kind == "int":
@@ -119,6 +147,17 @@ class Scalar(Values):
                     else Scalar(c.case([(c.is_null(col), missing)], present))
                 )
         return super().as_argument_of(builtin)
+
+
+class Cursor(Scalar):
+    """The label or number of the current row, in a loop over a table."""
+
+    def __init__(self, table: Table, col: Col) -> None:
+        super().__init__(col)
+        self.table = table
+
+    def but(self, **changes: Any) -> Any:
+        return Scalar(self.col).but(**changes)
 
 
 class Parts(Symbolic):

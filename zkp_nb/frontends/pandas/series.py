@@ -68,10 +68,12 @@ class Series(Table):
         found: Col = self.iloc[0].col
         return found
 
+    def lists_values(self) -> bool:
+        """Whether it holds the distinct values of a column, and those are known. Then a loop can run over them."""
+        return self.__dict__.get("distinct_of") is self.col and self.col.values() is not None
+
     def __iter__(self) -> Iterator[Any]:
-        """Only the distinct values of a column can be looped over."""
-        values = self.col.values()
-        if self.__dict__.get("distinct_of") is not self.col or values is None:
+        if not self.lists_values():
             raise Unsupported("The code loops over values of the data.")
         CONTEXT.get().computed = True
-        return iter(values)
+        return iter(self.col.values() or ())

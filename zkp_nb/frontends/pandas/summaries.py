@@ -58,7 +58,7 @@ for _name in {*REDUCTIONS, *UNPROVEN} - {"size", "first", "last", "quantile"}:
 
 def length(self: Table) -> Scalar:
     """The number of rows."""
-    return Scalar(reduced("size", self.over(), constant(1)), None if self.group_scope else self.rows.count)
+    return Scalar(reduced("size", self.over(), constant(1)), counts=self.but())
 
 
 _PROPERTIES: dict[str, Callable[[Any], Any]] = {
@@ -77,6 +77,8 @@ def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any
     """See `Symbolic`."""
     if builtin == "len":
         return length(self)
+    if builtin == "dict" and len(self.cols) == self.ndim:
+        return (self if self.ndim == 1 else self.as_type(DataFrame).set_index(0)[1]).to_dict()
     if builtin == "isinstance":
         return issubclass(pd.DataFrame if isinstance(self, DataFrame) else pd.Series, *args)
     if isinstance(self, DataFrame) and builtin in ("list", "sorted", "set") and not self.by_position:
@@ -92,8 +94,7 @@ def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any
             case "set":
                 return self.unique()
             case "sorted" if "key" not in options:
-                values = self.col.values()
-                if self.__dict__.get("distinct_of") is self.col and values is not None:
+                if self.lists_values():
                     return sorted(self, **options)
                 return as_array(self.sort_values(ascending=not options.get("reverse")))
     raise Unsupported(f"`{builtin}` is not supported here.")

@@ -152,10 +152,21 @@ def invoked(function: Any, value: Values, *args: Any, **options: Any) -> Any:
 def by_cases(function: Callable[[], Any], cells: Callable[[Any], Sequence[Col]]) -> tuple[list[Col], Any]:
     """Follows a function along all of its branches: the cells of its result, and the result of one branch."""
     paths = branches.paths(function)
-    tests = [c.logic("and", (c.truth(c.constant(it)) for it, true in asked if true)) for asked, _ in paths]
-    columns = zip(*(cells(result) for _, result in paths), strict=True)
-    found = [c.case(list(zip(tests[:-1], each[:-1], strict=True)), each[-1]) for each in columns]
-    return found, paths[0][1]
+    tests, columns = tests_of(paths), zip(*(cells(result) for _, result in paths), strict=True)
+    return [merged(tests, each) for each in columns], paths[0][1]
+
+
+def tests_of(paths: Sequence[tuple[branches.Conditions, Any]]) -> list[Col]:
+    """For each path, what tells its rows from those of the later ones."""
+    return [c.logic("and", (c.truth(c.constant(it)) for it, true in asked if true)) for asked, _ in paths]
+
+
+def merged(tests: Sequence[Col], cols: Sequence[Col]) -> Col:
+    """The values that the paths gave, as one column."""
+    branching = list(zip(tests[:-1], cols, strict=False))
+    while branching and branching[-1][1].expr == cols[-1].expr:
+        branching.pop()
+    return c.case(branching, cols[-1])
 
 
 def _add_operators(name: str, function: Callable[[Col, Col], Col]) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import operator
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import reduce
 from itertools import islice
 from typing import Any, Final, TypeAlias
@@ -165,12 +166,13 @@ class Evaluator:
                     it for key, value in pairs for it in ([(of(key), value)] if key else value.items())
                 )
             case ast.ListComp(elt=item) | ast.GeneratorExp(elt=item) | ast.SetComp(elt=item):
-                found = [self.value(item, each) for each in self._turns(node.generators, Scope(scope))]
-                return set(found) if isinstance(node, ast.SetComp) else found
+                found = self._comprehension(node.generators, scope, lambda inner: self.value(item, inner))
+                return _called(set, [found], {}) if isinstance(node, ast.SetComp) else found
             case ast.DictComp(key=key, value=item, generators=loops):
-                return {
-                    self.value(key, each): self.value(item, each) for each in self._turns(loops, Scope(scope))
-                }
+                found = self._comprehension(
+                    loops, scope, lambda it: (self.value(key, it), self.value(item, it))
+                )
+                return _called(dict, [found], {})
             case ast.Lambda(args=spec, body=body):
                 return self.function("<lambda>", spec, scope, lambda inner: self.value(body, inner))
             case ast.JoinedStr(values=parts):
@@ -219,14 +221,21 @@ class Evaluator:
             else:
                 yield self.value(node, scope)
 
-    def _turns(self, loops: Sequence[ast.comprehension], scope: Scope) -> Iterator[Scope]:
+    def _comprehension(
+        self, loops: Sequence[ast.comprehension], scope: Scope, element: Callable[[Scope], Any]
+    ) -> Any:
         if not loops:
-            yield scope
-            return
-        for item in self.items(self.value(loops[0].iter, scope)):
-            self.assign(loops[0].target, item, scope)
-            if all(self.value(each, scope) for each in loops[0].ifs):
-                yield from self._turns(loops[1:], scope)
+            return [element(scope)]
+        source, inner = self.value(loops[0].iter, scope), Scope(scope)
+
+        def turn(item: Any) -> Any:
+            self.assign(loops[0].target, item, inner)
+            is_taken = all(self.value(each, inner) for each in loops[0].ifs)
+            return self._comprehension(loops[1:], inner, element) if is_taken else []
+
+        if isinstance(source, Symbolic) and source.is_over_rows():
+            return source.for_each(lambda item: [turn(item)], ())[0]
+        return [each for item in self.items(source) for each in turn(item)]
 
     def _unpacked(self, target: ast.expr, parts: Sequence[ast.expr], value: Any) -> list[Any]:
         try:
@@ -312,6 +321,10 @@ def _called(function: Any, args: list[Any], options: dict[str, Any]) -> Any:
     owner = getattr(function, "__self__", None)
     if not isinstance(owner, (list, dict)):
         _require_known(args)
+    first = next((each for each in args if isinstance(each, Symbolic)), None)
+    if first is not None and any(function is each for each in (zip, enumerate, range)):
+        with suppress(Unsupported):
+            return first.iterated_by(function.__name__, *args)
     if args and isinstance(args[0], Symbolic):
         if isinstance(owner, dict) and function.__name__ == "get":
             return args[0].as_argument_of("get", owner, *args[1:])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from operator import delitem
 from typing import Any
 
@@ -11,7 +11,7 @@ from zkp_nb.frontends.python.branches import in_a_row_function
 from zkp_nb.frontends.python.evaluator import OPERATORS, Evaluator, TooLong, operated
 from zkp_nb.frontends.python.libraries import Library
 from zkp_nb.frontends.python.scopes import Class, Scope
-from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.plan.expressions import Unsupported
 
 
@@ -128,11 +128,53 @@ class Interpreter:
         return self._guesses[self.guessed - 1] if self.guessed <= len(self._guesses) else True
 
     def _loop(self, loop: ast.For, scope: Scope) -> None:
-        for item in self._evaluator.items(self._evaluator.value(loop.iter, scope)):
+        source = self._evaluator.value(loop.iter, scope)
+        if isinstance(source, Symbolic) and source.is_over_rows():
+            self._loop_over_rows(loop, source, scope)
+            return
+        for item in self._evaluator.items(source):
             self._evaluator.assign(loop.target, item, scope)
             if not self._turn(loop.body, scope):
                 return
         self._block(loop.orelse, scope)
+
+    def _loop_over_rows(self, loop: ast.For, source: Symbolic, scope: Scope) -> None:
+        """Follows a loop that appends to lists or assigns cells. What it carries from row to row is unknown."""
+        unknown = self._evaluator.unknown(loop, Unsupported("The loop carries a value from row to row."))
+        bound, appended, assigned = set[str](), dict[str, Any](), dict[str, Any]()
+        for node in ast.walk(loop):
+            match node:
+                case ast.Name(id=name, ctx=ast.Store()):
+                    bound.add(name)
+                case ast.Call(func=ast.Attribute(value=ast.Name(id=name), attr="append")):
+                    appended[name] = scope.holder(name).values.get(name)
+                case ast.Subscript(value=base, ctx=ast.Store()) | ast.Attribute(value=base, ctx=ast.Store()):
+                    name = ast.unparse(base).partition("[")[0].partition(".")[0]
+                    assigned[name] = scope.holder(name).values.get(name)
+        lists = [
+            name for name, it in appended.items() if name not in bound and isinstance(it, list) and not it
+        ]
+        frames = {name: it for name, it in assigned.items() if name not in bound and isinstance(it, Symbolic)}
+
+        def forget(names: Iterable[str]) -> None:
+            for name in names:
+                (scope if name in bound else scope.holder(name)).set(name, unknown)
+
+        def turn(item: Any) -> list[list[Any]]:
+            forget(bound)
+            added: list[list[Any]] = [[] for _ in lists]
+            for name, each in zip(lists, added, strict=True):
+                scope.holder(name).set(name, each)
+            self._evaluator.assign(loop.target, item, scope)
+            self._turn(loop.body, scope)
+            return added
+
+        try:
+            made = source.for_each(turn, list(frames.values()))
+        finally:
+            forget({*bound, *appended, *assigned} - frames.keys())
+        for name, each in zip(lists, made, strict=True):
+            scope.holder(name).set(name, each)
 
     def _turn(self, body: Sequence[ast.stmt], scope: Scope) -> bool:
         """Runs the body of a loop, and says whether the loop goes on."""

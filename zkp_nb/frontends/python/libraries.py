@@ -44,7 +44,7 @@ BUILTINS: Final[dict[str, Any]] = {
 }
 ASKED_OF_STAND_INS: Final[dict[Any, str]] = {
     BUILTINS[name]: name
-    for name in "float format int isinstance len list max min set sorted str sum".split()  # noqa: SIM905
+    for name in "dict float format int isinstance len list max min set sorted str sum".split()  # noqa: SIM905
 }
 
 

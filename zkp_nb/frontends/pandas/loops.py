@@ -1,0 +1,166 @@
+"""Loops and comprehensions over rows. The body is followed once, for all rows at the same time."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.index import Index
+from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar
+from zkp_nb.frontends.pandas.series import Series
+from zkp_nb.frontends.pandas.table import Table, stored
+from zkp_nb.frontends.pandas.values import labels_index, merged, method, tests_of
+from zkp_nb.frontends.python import branches
+from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.plan.expressions import Call, Literal, Unsupported
+
+
+class Turns(Symbolic):
+    """An iterator that gives `item` for each row of a table."""
+
+    def __init__(self, table: Table, item: Any) -> None:
+        self._table, self._item = table, item
+
+    def is_over_rows(self) -> bool:
+        return True
+
+    def for_each(self, body: Callable[[Any], Sequence[list[Any]]], changed: Sequence[Symbolic]) -> list[Any]:
+        frames = [each for each in changed if isinstance(each, Table)]
+        before = [each.but() for each in frames]
+
+        def turn() -> tuple[Sequence[list[Any]], list[dict[Any, Col]]]:
+            try:
+                lists = body(self._item.but() if isinstance(self._item, Row) else self._item)
+                return lists, [dict(zip(each.columns, each.cols, strict=True)) for each in frames]
+            finally:
+                for each, old in zip(frames, before, strict=True):
+                    each.become(old)
+
+        paths = branches.paths(turn)
+        tests = tests_of(paths)
+        for at, frame in enumerate(frames):
+            states = [state[at] for _, (_, state) in paths]
+            labels = list(dict.fromkeys(label for each in states for label in each))
+            cols = [
+                stored(merged(tests, [each.get(it, constant(None)) for each in states]), it) for it in labels
+            ]
+            frame.become(frame.but(columns=labels_index(labels), cols=cols))
+        return [
+            self._collected(tests, each) for each in zip(*(lists for _, (lists, _) in paths), strict=True)
+        ]
+
+    def _collected(self, tests: list[Col], lists: Sequence[list[Any]]) -> Any:
+        """The list that each path added one item to, or none."""
+        if any(len(each) > 1 for each in lists) or not any(lists):
+            raise Unsupported("A loop over rows must add at most one item to a list for each row.")
+        sample = next(each[0] for each in lists if each)
+        labels: list[Any] = [None]
+        if isinstance(sample, Mapping | Row):
+            labels = [label for label, _ in sample.items()]
+        elif isinstance(sample, tuple | list):
+            labels = list(range(len(sample)))
+
+        def cell(items: list[Any], label: Any) -> Col:
+            return constant(None if not items else items[0] if label is None else items[0][label])
+
+        cols = [merged(tests, [cell(each, label) for each in lists]) for label in labels]
+        table = self._table.but(columns=labels_index(labels), cols=cols)
+        table = table.kept(merged(tests, [constant(bool(each)) for each in lists]))
+        if isinstance(sample, Mapping | Row):
+            return table.as_type(DataFrame).renumbered(not isinstance(sample, Row))
+        return as_array(table, Array if labels == [None] else Matrix)
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        if builtin not in ("list", "dict"):
+            return super().as_argument_of(builtin)
+        (found,) = self.for_each(lambda item: [[item]], ())
+        return found if builtin == "list" else found.as_argument_of(builtin)
+
+
+@method(Series)
+def is_over_rows(self: Series) -> bool:
+    return not self.lists_values()
+
+
+@method(Series)
+def for_each(self: Series, *args: Any) -> Any:
+    return Turns(self, _item(self)).for_each(*args)
+
+
+def _item(values: Series) -> Scalar:
+    is_label = isinstance(values, Index) and values.cols == [each.col for each in values.levels]
+    return (
+        Cursor(values, values.col)
+        if is_label or values.col.expr == values.places().expr
+        else Scalar(values.col)
+    )
+
+
+def _label(table: Table) -> Cursor:
+    return Cursor(table, table.over().label)
+
+
+@method(DataFrame)
+def iterrows(self: DataFrame) -> Turns:
+    return Turns(self, (_label(self), Row(self.columns, self.cols, _label(self))))
+
+
+@method(DataFrame)
+def itertuples(self: DataFrame, index: bool = True, name: Any = None) -> Turns:
+    return Turns(self, Row(["Index"] * index + list(self.columns), [_label(self).col] * index + self.cols))
+
+
+@method(Series)
+def items(self: Series) -> Turns:
+    return Turns(self, (_label(self), Scalar(self.col)))
+
+
+@method(Series)
+def to_dict(self: Series) -> Any:
+    """A series with unique labels serves as the dictionary."""
+    (label,) = (each.col for each in self.levels)
+    values = label.values()
+    if (label.expr,) == self.rows.key or (label.exact and values and len(values) == self.rows.count):
+        return self.but()
+    return self[~self.index.duplicated(keep="last")]
+
+
+@method(Series)
+def iterated_by(self: Series, builtin: str, *args: Any) -> Any:
+    """What `zip` or `enumerate` gives."""
+    if builtin == "enumerate" and self.is_over_rows():
+        number = Cursor(self, self.places())
+        return Turns(self, (number + args[1] if args[1:] else number, Scalar(self.col)))  # type: ignore[operator]
+    if builtin == "zip" and all(isinstance(each, Series) and each.is_over_rows() for each in args):
+        return Turns(
+            self, tuple(_item(it) if it is self else Scalar(self.column_from(it.values)) for it in args)
+        )
+    raise Unsupported(f"`{builtin}` is not supported here.")
+
+
+@method(Scalar, names="iterated_by")
+def counted(self: Scalar, builtin: str, *bounds: Any) -> Any:
+    """`range` up to the length of a table, or near it, as an array over its rows."""
+    start, stop = (0, *bounds)[-2:]
+    if (
+        builtin != "range"
+        or len(bounds) > 2
+        or stop is not self
+        or self.counts is None
+        or not isinstance(start, int)
+    ):
+        raise Unsupported("This range is not supported.")
+    table, expr, beyond = self.counts, self.col.expr, 0
+    if isinstance(expr, Call) and expr.function in ("+", "-") and isinstance(expr.args[1], Literal):
+        expr, beyond = expr.args[0], int(expr.function + expr.args[1].value)
+    if expr != table.as_argument_of("len").col.expr or start < beyond:
+        raise Unsupported("This range is not supported.")
+    places = table.places()
+    numbers = table.as_type(
+        Array, columns=labels_index([None]), cols=[a.add(places, constant(beyond)) if beyond else places]
+    )
+    return numbers if start == beyond else numbers.kept(a.compare(">=", numbers.col, constant(start)))
