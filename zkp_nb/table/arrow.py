@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from functools import partial
 from typing import Any, Final
 
 import numpy as np
@@ -15,8 +16,9 @@ from zkp_nb.table import column_cache
 from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells, blocks
 from zkp_nb.table.columns import Column
 from zkp_nb.table.natural import empty, natural_decimals, natural_floats, natural_integers, natural_times
+from zkp_nb.table.texts import Texts
 from zkp_nb.table.types import MAX_SCALE, UNITS, ColumnType
-from zkp_nb.table.vectors import hash_values
+from zkp_nb.table.vectors import hash_values, known
 
 _UTC_NAMES: Final = {
     "utc",
@@ -298,7 +300,19 @@ def _few(data: pa.ChunkedArray[Any]) -> tuple[str, ...]:
     rows = pa.chunked_array([chunk for block in blocks for chunk in block], data.type)
     found = rows.cast(pa.large_string()).unique().drop_null()
     texts = tuple(map(str, found.to_pylist()))
-    return texts if len(texts) <= MAX_TEXTS else some_of(texts)
+    return Texts(texts if len(texts) <= MAX_TEXTS else some_of(texts), partial(_with_heads, data))
+
+
+def _with_heads(data: pa.ChunkedArray[Any], heads: Cells) -> dict[int, bytes]:
+    """The strings with these heads. They are hashed again, so a buffer that has changed gives none that is wrong."""
+    found: dict[int, bytes] = {}
+    for chunk in _chunks(data):
+        own = hash_array("", "text", chunk)[0]
+        places = np.flatnonzero(known(heads, own) & ~is_null(chunk))
+        places = places[np.unique(own[places], return_index=True)[1]]
+        texts = chunk.cast(pa.large_binary()).take(places).to_pylist()
+        found.update(zip(own[places].tolist(), texts, strict=True))
+    return found
 
 
 def some_of(texts: Iterable[str]) -> tuple[str, ...]:

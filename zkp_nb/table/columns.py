@@ -10,7 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.cells import Cells
+from zkp_nb.table.cells import Cells, hash_scalar
 from zkp_nb.table.types import ColumnType
 
 Label: TypeAlias = Literal["value", "head", "tail", "null"]
@@ -41,8 +41,8 @@ class Column:
 
     Attributes:
         parts: `value`, or `head` and `tail`; then `null` if and only if `nullable`.
-        texts: some of those that were seen, all where they are few, as hashes do not tell them. They stay in this
-            process.
+        texts: some of those that were seen, all where they are few, as hashes do not tell them. As `Texts` they lead
+            to all others. They stay in this process.
         floats: of a rounded column the codes of what was rounded, 0 where null. They stay in this process, too.
     """
 
@@ -88,6 +88,12 @@ class Column:
             found[here] = text
             left &= ~here
         return None if left.any() else found.tolist()
+
+    def strings(self, heads: Cells) -> dict[int, bytes]:
+        """The UTF-8 of the strings with these heads, as far as the column knows them, and maybe of a few others."""
+        few = {hash_scalar("text", each.encode())[0]: each.encode() for each in self.texts}
+        find = getattr(self.texts, "find", None)
+        return few | find(heads) if find and not {*heads.tolist()} <= {*few} else few
 
     def part(self, label: Label) -> Part:
         """The part of that label.

@@ -23,6 +23,7 @@ from zkp_nb.table.natural import cast, check_scale
 from zkp_nb.table.objects import canonical
 from zkp_nb.table.table import Table
 from zkp_nb.table.types import ColumnType
+from zkp_nb.util.suggestions import column_advice
 
 Named: TypeAlias = "Sequence[tuple[str, pa.ChunkedArray[Any] | Column]]"
 
@@ -210,7 +211,7 @@ def _check_declared(declared: Collection[str], names: list[str]) -> None:
         if name not in names:
             raise TableError(
                 f"There is no column {name!r} to declare.",
-                todo=f"The columns are {', '.join(map(repr, names))}.",
+                todo=column_advice(name, names, "The columns are"),
             )
 
 

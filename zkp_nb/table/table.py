@@ -21,6 +21,7 @@ from zkp_nb.table.columns import Column, Part
 from zkp_nb.table.natural import cast, natural
 from zkp_nb.table.rounding import fitting
 from zkp_nb.table.types import MAX_SCALE, ColumnType
+from zkp_nb.util.suggestions import column_advice
 
 _COLUMN_TAG: Final = b"zkp_nb/column/v1\x00"
 _TABLE_TAG: Final = b"zkp_nb/table/v1\x00"
@@ -52,7 +53,7 @@ class Table:
         if isinstance(name, str) and name in self._by_name:
             return self._by_name[name]
         raise TableError(
-            f"There is no column {name!r}.", todo=f"The columns are {', '.join(map(repr, self.names))}."
+            f"There is no column {name!r}.", todo=column_advice(name, self.names, "The columns are")
         )
 
     @cached_property

@@ -252,10 +252,10 @@ def test_limit(false, lies, kind):
     check(first(2, X), ROWS, table(x=[10, 20]), table(x=false), lies, kind)
 
 
-def test_a_string_does_not_decide_a_tie_at_the_limit():
+def test_a_string_whose_order_is_not_proven_does_not_decide_a_tie_at_the_limit():
     inputs = {"t": table(k=[1, 1, 2], s=["a", "b", "c"], x=[10, 20, 30])}
-    assert Forger(first(2, K, S), inputs, table(x=[10, 20])).violated() == []
-    assert Forger(first(1, K, S), inputs, table(x=[20])).violated() == [Zero]
+    assert Forger(first(2, K, S), inputs, table(x=[10, 20]), choices=[0]).violated() == []
+    assert Forger(first(1, K, S), inputs, table(x=[20]), choices=[0]).violated() == [Zero]
 
 
 @cases(

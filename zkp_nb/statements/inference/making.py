@@ -32,6 +32,7 @@ from zkp_nb.statements.windows.shifting import nearest
 from zkp_nb.table import Column, ColumnType, Table, vectors
 from zkp_nb.table.arrow import column_from_arrow
 from zkp_nb.table.cells import Cells, wide_from_ints
+from zkp_nb.table.texts import with_more
 from zkp_nb.table.types import MAX_SCALE
 from zkp_nb.table.vectors import Words
 
@@ -357,7 +358,8 @@ def _put(table: BoundTable, name: str, changes: Sequence[tuple[Predicate, object
         for vector, cell in zip(vectors, cells, strict=True):
             vector[where] = wide_from_ints([cell]) if vector.ndim == 2 else cell
         null[where] = value is None
-    texts = (*data.texts, *(str(value) for _, value in changes if value is not None)) if data.texts else ()
+    more = (str(value) for _, value in changes if value is not None)
+    texts = with_more(data.texts, more) if data.texts else ()
     return Column.of(name, data.type, vectors, null if null.any() else None, texts)
 
 

@@ -64,6 +64,7 @@ class Circuit:
         self.constraints: dict[Constraint, None] = {}
         self.choices: list[int] = []
         self.witness_types: dict[int, list[ColumnType]] = {}
+        self.string_literals: list[str] = []
         self._given, self._tables = choices, tables or {}
         self._cells: dict[Wire, Integers] = {}
         self._spaces: dict[int, Space] = {}
@@ -135,12 +136,17 @@ class Circuit:
             self._cells[wire] = cells_of(wire, self._tables.get(wire.dataset))
         return self._cells[wire]
 
+    def columns(self) -> list[Column]:
+        """Those of the inputs and the output, for the prover."""
+        return [column for table in self._tables.values() for column in table.columns]
+
     def witness_tables(self) -> list[Table]:
         """The witness tables, for the prover. Their types depend on the plan alone, so they tell nothing."""
 
         def column(rows: int, number: int, type_: ColumnType) -> Column:
             numbers = self._cells[Wire("", rows, number)]
-            cells = integers.to_field(numbers) if type_.wide else numbers.astype(np.bool_)
+            dtype = np.bool_ if type_.kind == "bool" else np.int64
+            cells = integers.to_field(numbers) if type_.wide else numbers.astype(dtype, copy=False)
             return Column.of(f"w{number}", type_, [np.ascontiguousarray(cells)], None)
 
         return [

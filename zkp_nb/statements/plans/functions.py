@@ -11,6 +11,8 @@ from typing import Final, TypeAlias
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings import functions as strings
+from zkp_nb.statements.plans.strings.order import as_ranks
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
 from zkp_nb.statements.plans.values import Value, as_number, described, unified
 
@@ -117,7 +119,7 @@ def check_orderable(value: Value) -> None:
 
 
 def _at_least(rows: Rows, a: Value, b: Value) -> Value:
-    a, b = unified(a, b)
+    a, b = as_ranks(rows, *unified(a, b))
     check_orderable(a)
     return Value("bool", rows.is_nonnegative(difference(rows, a, b)), _null_of(a, b))
 
@@ -208,6 +210,7 @@ def _remainder(rows: Rows, a: Value, b: Value) -> Value:
 
 
 FUNCTIONS: Final[dict[str, Function]] = {
+    **strings.FUNCTIONS,
     "and": _and,
     "or": _or,
     "not": _not,

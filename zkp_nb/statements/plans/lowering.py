@@ -10,7 +10,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Expr, Opaque, Unsupported, columns_of, conjuncts
+from zkp_nb.plan.expressions import Column, Expr, Literal, Opaque, Unsupported, columns_of, conjuncts, walk
 from zkp_nb.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.statements.plans.aggregates import aggregate, check_measure, grouped
@@ -40,6 +40,10 @@ class Lowering:
     def __init__(self, circuit: Circuit, plan: Plan, sources: Mapping[str, Source], output: Source) -> None:
         self._circuit, self._plan, self._sources, self._output = circuit, plan, sources, output
         self._schemas = {name: source.names for name, source in sources.items()}
+        parts = (it for each in op.operators_of(plan) for expr in expressions_of(each) for it in walk(expr))
+        circuit.string_literals += [
+            it.value for it in parts if isinstance(it, Literal) and it.type == "string"
+        ]
         self._needed: dict[Plan, set[str]] = {}
         self._shown: dict[Plan, dict[str, SourceColumn]] = {}
         self._readers: Counter[Plan] = Counter()

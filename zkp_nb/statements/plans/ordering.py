@@ -17,6 +17,7 @@ from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import Groups, copied, look_up
 from zkp_nb.statements.plans.relation import Relation
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.order import sort_key
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term
 from zkp_nb.statements.plans.values import Value, described, rebuilt, terms_of
 from zkp_nb.statements.programs.compare import Mask
@@ -28,7 +29,7 @@ def ascending(rows: Rows, value: Value) -> list[Value] | None:
     Where the value is null they must be the same on every row.
     """
     if value.tail:
-        return None
+        return sort_key(rows, value)
     value = value.cleaned()
     return [Value("number", value.number, divisor=value.divisor)]
 

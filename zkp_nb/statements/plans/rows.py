@@ -6,7 +6,7 @@ from collections import ChainMap
 from collections.abc import Callable, Collection, Hashable, Sequence
 from functools import partial
 from itertools import accumulate
-from typing import Any, Final, cast
+from typing import Any, Final, TypeVar, cast
 
 import numpy as np
 
@@ -24,6 +24,8 @@ _ROOM: Final = 2**200
 
 _SLACK: Final = 22
 """A range check rounds its width up to whole limbs, so it allows up to this many more bits."""
+
+T = TypeVar("T")
 
 
 class Rows:
@@ -43,6 +45,12 @@ class Rows:
     def where(self, bit: Term) -> Rows:
         """The live rows on which the bit is 1."""
         return self if bit == ONE else Rows(self.space, all_bits([self.live, bit]), self)
+
+    def once(self, key: Hashable, make: Callable[[], T]) -> T:
+        """Terms that are made only if they are not known of these rows, or of rows that include them."""
+        if key not in self._known:
+            self._known[key] = make()
+        return cast("T", self._known[key])
 
     def note_key(self, terms: Collection[Term]) -> None:
         """Records that constraints prove that no two live rows agree in all these terms."""
