@@ -46,6 +46,10 @@ class Forger(Circuit):
         self.ordered_by = lowering.Lowering(self, plan, sources, self.output.source).run()
         assert not self._lies, f"The circuit has only these columns: {self._allocated}"
 
+    def choose(self, options, pick):
+        self._given = [*self._given, 0]  # The first option, once the given ones are used up.
+        return super().choose(options, pick)
+
     def allocate(self, rows, type_, cells):
         wire, gadget, numbers = super().allocate(rows, type_, cells), _gadget(), cells().tolist()
         lie = self._lies.pop(f"{gadget} {self._allocated[gadget]}", {})

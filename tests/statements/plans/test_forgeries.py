@@ -184,7 +184,7 @@ def test_window(false, lies, kind):
 
 
 FIRST_ROW_FOR_ALL = {"neighbour 0": [1] * 3, "neighbour 3": [7] * 3, "uses 0": [3, 0]}
-END = 2**63
+END = 4
 
 
 @cases(

@@ -14,6 +14,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Column, Literal, call
 from zkp_nb.plan.text import describe
+from zkp_nb.statements.plans import joins, lowering
 
 SEEDS = range(1000 if os.environ.get("ZKP_NB_DEEP") else 90)
 WORDS = ["a", "b", "c"]
@@ -236,7 +237,9 @@ def changed(result: pd.DataFrame, draw: random.Random) -> pd.DataFrame:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_random_plan(seed):
+def test_a_random_plan(seed, monkeypatch):
+    for module in (joins, lowering) if seed % 2 else ():
+        monkeypatch.setattr(module, "SMALL", 0)  # The strategies for large tables.
     draw = Draw(seed)
     plan, _ = draw.plan(1 + seed % 5, is_top=True)
     result = run(describe(plan, {"x": "x", "y": "y"}), draw.frames)

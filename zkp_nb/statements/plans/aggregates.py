@@ -55,14 +55,16 @@ def check_measure(measure: Measure, *, in_window: bool) -> None:
         raise Unsupported(f"The aggregate {function} takes no {field}.")
 
 
-def grouped(rows: Rows, keys: Sequence[Value]) -> Groups:
+def grouped(rows: Rows, keys: Sequence[Value], count: int | None = None) -> Groups:
     """The groups of rows with equal values, among them null."""
-    return Groups.of(rows, key_of(keys, nulls=True) if keys else None)
+    return Groups.of(rows, key_of(keys, nulls=True) if keys else None, count)
 
 
-def aggregate(relation: Relation, keys: Sequence[Value], measure: Measure, guide: Guide) -> Value:
+def aggregate(
+    relation: Relation, groups: Groups, keys: Sequence[Value], measure: Measure, guide: Guide
+) -> Value:
     """A measure on the representatives of the groups."""
-    function, groups = measure.function, grouped(relation.rows, keys)
+    function = measure.function
     if measure.arg is None:
         return Value("number", groups.size)
     value = relation.value(measure.arg)
@@ -177,7 +179,7 @@ def _quantile(groups: Groups, rows: Rows, value: Value, count: Term, null: Term,
     """Interpolates between two values that are looked up by their numbers, for the groups that have values."""
     if value.kind not in ("time", "zoned time", "duration", "float64"):
         value = as_number(value, "A quantile")
-    heads, key = groups.heads.where(1 - null), groups.key.parts if groups.key else ()
+    heads, key = groups.heads.where(1 - null), groups.key.parts if groups.key else (ZERO,)
     numbering = Numbering.of(rows, groups.key, Order.of(rows, value))
     before = (count - 1).within(0, max(count.high - 1, 0))
     skipped, rest = heads.divide(before * fraction.numerator, lift(fraction.denominator))
@@ -191,7 +193,9 @@ def _quantile(groups: Groups, rows: Rows, value: Value, count: Term, null: Term,
             at = np.where(heads.mask, first + heads.values(skipped), -1)
             return integers.take(numbering.sorted, np.minimum(at, len(numbering.sorted)), -1)
 
-        terms = look_up(heads, [*key, skipped + 1], rows, [*key, numbering.number], value.terms, places)
+        terms = look_up(
+            heads, [*groups.head_key, skipped + 1], rows, [*key, numbering.number], value.terms, places
+        )
         return replace(value.of_terms(iter(terms)), literal=None)
 
     lower = after(skipped)

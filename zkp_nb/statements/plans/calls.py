@@ -72,9 +72,8 @@ def _looked_up(
     key = probe._replace(
         order=(*columns[: len(probe.order)],), rest=(*columns[len(probe.order) : len(probe.parts)],)
     )
-    hit, terms = match(
-        rows.where(value.present), probe, chain(source, key, probe), columns[len(probe.parts) :]
-    )
+    present = rows.where(value.present)
+    hit, terms = match(present, probe, chain(source, key, (present, probe)), columns[len(probe.parts) :])
     typed = next((each for each in results if each.null == ZERO), results[0])
     found = replace(typed.of_terms(iter(terms)), clean=False, literal=None)
     return [Value("bool", all_bits([hit, value.present])), found]

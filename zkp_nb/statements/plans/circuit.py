@@ -16,13 +16,19 @@ import numpy as np
 from zkp_nb.errors import StatementError
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.constraints import Balance, Constraint, Copy, Side, Zero, cells_of
+from zkp_nb.statements.plans.constraints import Balance, Constraint, Copy, Nonnegative, Side, Zero, cells_of
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.terms import ONE, Term, Wire, evaluate, lift
 from zkp_nb.table import Column, ColumnType, Table
 
 WIDTHS: Final = (64, 128, 192)
 """The widths of range checks that a prover chooses from."""
+
+NARROW: Final = 32
+"""The width of all range checks of a space whose numbers allow it."""
+
+SMALL: Final = 256
+"""Up to this many rows cost so little that the prover discloses nothing to make them cheaper."""
 
 MAX_CONSTRAINTS: Final = 1000
 """More do not fit one entry. The limit also bounds the work that a forged statement causes."""
@@ -96,6 +102,21 @@ class Circuit:
     def space(self, rows: int) -> Space:
         """The columns with that many rows."""
         return self._spaces.setdefault(rows, Space(self, rows))
+
+    def narrowable(self) -> tuple[int, ...]:
+        """The row counts of the spaces whose range checks can be cut to `NARROW` bits; for a verifier, that might."""
+        wide = [
+            it
+            for it in self.constraints
+            if isinstance(it, Nonnegative) and it.width > NARROW and it.rows > SMALL
+        ]
+        found = {each.rows for each in wide}
+        for each in wide if self.proving else ():
+            if each.rows in found:
+                values = self.space(each.rows).values
+                if integers.largest(values(each.term)[values(each.weight) != 0]) >> NARROW:
+                    found.remove(each.rows)
+        return tuple(sorted(found))
 
     def choose(self, options: int, pick: Callable[[], int]) -> int:
         """A public number below `options`, which the prover picks. Every option must be sound."""

@@ -1,13 +1,14 @@
 """Joins of any kind, on any condition.
 
 Where the right keys are distinct, each left row looks up its partner, and the result stays in the left space.
-Otherwise the pairs are listed in a space of their own. Which of the two is used is the prover's public choice.
+Otherwise the pairs are listed in a space of their own. The strategy is the prover's public choice.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
+from enum import IntEnum
 from functools import cache
 from itertools import permutations
 from typing import NamedTuple
@@ -16,12 +17,36 @@ import numpy as np
 
 from zkp_nb.plan.expressions import NULL, Call, Expr, Unsupported, columns_of
 from zkp_nb.srs import MAX_ROWS
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.circuit import SMALL
 from zkp_nb.statements.plans.integers import Places
-from zkp_nb.statements.plans.keys import Groups, Key, chain, copied, is_unique, key_ranks, look_up, match
+from zkp_nb.statements.plans.keys import (
+    Groups,
+    Key,
+    chain,
+    copied,
+    distinct,
+    is_unique,
+    key_ranks,
+    look_up,
+    match,
+)
 from zkp_nb.statements.plans.relation import Relation, null_unless, union
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits
+from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit
 from zkp_nb.statements.plans.values import Value, key_of, of_literal, rebuilt, terms_of, unified
+
+
+class Strategy(IntEnum):
+    """How the left rows find their partners. Each is sound, and all but the first need distinct right keys."""
+
+    PAIRS = 0
+    MATCH = 1
+    """A left row may have no partner."""
+    TOTAL = 2
+    """Every left row has a partner."""
+    FOREIGN_KEY = 3
+    """The same of all rows of the right space, before any filter. The partner counts if it is live."""
 
 
 class Keyed(NamedTuple):
@@ -41,6 +66,7 @@ class Equijoin:
 
     Attributes:
         rest: the other conditions.
+        is_aligned: both keys are the row number of one space, so each row's partner lies in the same row.
     """
 
     def __init__(self, left: Relation, right: Relation, conditions: Sequence[Expr]) -> None:
@@ -55,24 +81,60 @@ class Equijoin:
                 keys += _null_safe(pair) if is_null_safe else [pair]
             else:
                 self.rest.append(condition)
+        space = left.rows.space
+        self.is_aligned = len(keys) == 1 and all(
+            (it.number, it.null) == (space.index, ZERO) for it in keys[0]
+        )
         self.has_keys = bool(keys)
         self.probe, self.probe_key = Keyed(left, [pair[0] for pair in keys]).resolve()
         self.build, self.build_key = Keyed(right, [pair[1] for pair in keys]).resolve()
 
-    def is_unique(self) -> bool:
-        """Whether the right keys are distinct, for the prover."""
-        return is_unique(self.build, self.build_key)
+    def strategy(self) -> Strategy:
+        """The cheapest one that the data allow, for the prover."""
+        if self.is_aligned:
+            return Strategy.MATCH
+        if not is_unique(self.build, self.build_key):
+            return Strategy.PAIRS
+        # The foreign key comes first, as it tells nothing about what a filter does.
+        for strategy in (Strategy.FOREIGN_KEY, Strategy.TOTAL):
+            source = self._source(strategy)
+            if strategy is Strategy.TOTAL and not source.is_key(self.build_key.order):
+                continue
+            if is_unique(source, self.build_key) and (self._partners(source)[self.probe.mask] >= 0).all():
+                return strategy
+        return Strategy.MATCH
 
-    def look_up(self, wanted: Collection[str]) -> Relation:
+    def _source(self, strategy: Strategy) -> Rows:
+        return Rows(self.build.space) if strategy is Strategy.FOREIGN_KEY else self.build
+
+    def _partners(self, source: Rows) -> Places:
+        own, theirs = key_ranks((self.probe, self.probe_key), (source, self.build_key))
+        places = np.full(len(own) + len(theirs) + 1, -1)
+        places[theirs[theirs >= 0]] = np.flatnonzero(theirs >= 0)
+        return places[own]
+
+    def look_up(self, strategy: Strategy, wanted: Collection[str]) -> Relation:
         """The left rows that have a partner, with its columns. Requires the right keys to be distinct."""
         values = self.right.only(wanted)
-        build = chain(self.build, self.build_key, self.probe_key)
-        hit, terms = match(self.probe, self.probe_key, build, terms_of(values))
+        hit, terms = self.partner(strategy, terms_of(values))
         return Relation(self.probe.where(hit), self.left.columns | rebuilt(values, terms))
+
+    def partner(self, strategy: Strategy, terms: Sequence[Term]) -> tuple[Term, list[Term]]:
+        """The bit that a left row has a partner, and the partner's terms."""
+        probe, source = (self.probe, self.probe_key), self._source(strategy)
+        if self.is_aligned:
+            return self.build.live, [*terms]
+        if strategy is Strategy.MATCH:
+            return match(*probe, chain(self.build, self.build_key, probe), terms)
+        distinct(source, self.build_key)
+        wanted = [self.build.live if strategy is Strategy.FOREIGN_KEY else ONE, *terms]
+        places = cache(lambda: self._partners(source))
+        hit, *found = look_up(self.probe, self.probe_key.parts, source, self.build_key.parts, wanted, places)
+        return hit, found
 
     def counted(self) -> tuple[Rows, Term]:
         """The left rows that have partners, and how many."""
-        groups = Groups(self.build, self.build_key, self.probe_key)
+        groups = Groups(self.build, self.build_key, (self.probe, self.probe_key))
         hit, (count,) = match(self.probe, self.probe_key, groups.chain, [groups.size])
         return self.probe.where(hit), count
 
@@ -154,9 +216,11 @@ def inner_join(inputs: Sequence[Relation], conditions: Sequence[Expr], needed: C
         each, conditions = _filtered(each, conditions)
         relations.append(Relation(each.rows, each.columns))  # Equal inputs must be two objects.
     while len(relations) > 1:
-        join, unique = _next_join(relations, conditions)
+        join, strategy = _next_join(relations, conditions)
         wanted = {*needed, *columns_of(*join.rest)}
-        joined, conditions = _filtered(join.look_up(wanted) if unique else join.pairs(wanted)[0], join.rest)
+        joined, conditions = _filtered(
+            join.look_up(strategy, wanted) if strategy else join.pairs(wanted)[0], join.rest
+        )
         relations = [
             joined,
             *(each for each in relations if each is not join.left and each is not join.right),
@@ -164,17 +228,19 @@ def inner_join(inputs: Sequence[Relation], conditions: Sequence[Expr], needed: C
     return relations[0]
 
 
-def _next_join(relations: Sequence[Relation], conditions: Sequence[Expr]) -> tuple[Equijoin, bool]:
-    """The two relations to join next, and whether the right keys are distinct. Lookups of small tables come first."""
+def _next_join(relations: Sequence[Relation], conditions: Sequence[Expr]) -> tuple[Equijoin, Strategy]:
+    """The two relations to join next, and how. Lookups of small tables come first."""
     joins = [Equijoin(left, right, conditions) for left, right in permutations(relations, 2)]
     joins = [each for each in joins if each.has_keys] or joins
     joins.sort(key=lambda each: (each.probe.count, each.build.count))
 
     def pick() -> int:
-        return next((2 * at + 1 for at, each in enumerate(joins) if each.is_unique()), 0)
+        return next(
+            (len(Strategy) * at + how for at, each in enumerate(joins) if (how := each.strategy())), 0
+        )
 
-    at, unique = divmod(relations[0].rows.circuit.choose(2 * len(joins), pick), 2)
-    return joins[at], bool(unique)
+    at, strategy = divmod(relations[0].rows.circuit.choose(len(Strategy) * len(joins), pick), len(Strategy))
+    return joins[at], Strategy(strategy)
 
 
 def outer_join(
@@ -184,27 +250,64 @@ def outer_join(
     if how == "right":
         return outer_join("left", right, left, conditions, needed)
     if how == "full":
-        kept = outer_join("left", left, right, conditions, needed)
-        return _with_unmatched(kept, outer_join("anti", right, left, conditions, needed), needed)
-    right, conditions = _filtered(right, conditions)
-    join, circuit = Equijoin(left, right, conditions), left.rows.circuit
-    wanted = {*needed, *columns_of(*join.rest)}
-    if how != "left" and not join.rest:
-        hit = join.counted()[0].live
-    elif circuit.choose(2, lambda: int(join.is_unique())):
-        joined = _filtered(join.look_up(wanted), join.rest)[0]
+        return _full_join(left, right, conditions, needed)
+    right, own = _filtered(right, conditions)
+    join, converse = Equijoin(left, right, own), Equijoin(right, left, own)
+
+    def pick() -> int:
+        """A strategy, or after these, one by which each right row finds its left partner."""
+        if strategy := join.strategy():
+            return strategy
+        is_cheap = how != "left" and not join.rest and right.rows.count <= SMALL
+        return 0 if is_cheap or not (strategy := converse.strategy()) else len(Strategy) + strategy
+
+    is_converse, strategy = divmod(left.rows.circuit.choose(2 * len(Strategy), pick), len(Strategy))
+    if strategy and not is_converse:
+        wanted = {*needed, *columns_of(*join.rest)}
+        joined = _filtered(join.look_up(Strategy(strategy), wanted), join.rest)[0]
         hit = joined.rows.live
         if how == "left":
             taken = {name: null_unless(hit, joined.columns[name]) for name in right.only(needed)}
             return Relation(left.rows, left.columns | taken)
+    elif not strategy and how != "left" and not join.rest:
+        hit = join.counted()[0].live
     else:
-        pairs, number = join.pairs(wanted)
-        pairs, own = _filtered(pairs, join.rest)[0], Key.of([left.rows.space.index])
-        groups = Groups(pairs.rows, Key.of([number]), own)
-        hit = match(left.rows, own, groups.chain, [])[0]
+        wanted = {*(needed if how == "left" else ()), *columns_of(*join.rest)}
+        if strategy:
+            values = left.only(wanted)
+            found, (number, *terms) = converse.partner(
+                Strategy(strategy), [left.rows.space.index, *terms_of(values)]
+            )
+            pairs = Relation(converse.probe.where(found), right.columns | rebuilt(values, terms))
+        else:
+            pairs, number = join.pairs(wanted)
+        pairs = _filtered(pairs, join.rest)[0]
+        hit = _occurs(left.rows, pairs.rows, number)
         if how == "left":
             return _with_unmatched(pairs, left.where(1 - hit), needed)
     return left.where(hit if how == "semi" else 1 - hit)
+
+
+def _occurs(rows: Rows, pairs: Rows, number: Term) -> Term:
+    """The bit that some pair has the number of the row."""
+    space = rows.space
+    count = space.wire(
+        0, pairs.count, lambda: integers.totals(pairs.values(ONE), pairs.values(number), space.rows)
+    )
+    rows.circuit.balance([pairs.side([number])], [Rows(space).side([space.index], [count])])
+    return 1 - rows.is_zero(count)
+
+
+def _full_join(
+    left: Relation, right: Relation, conditions: Sequence[Expr], needed: Collection[str]
+) -> Relation:
+    join = Equijoin(left, right, conditions)
+    if join.is_aligned and not join.rest:
+        sides = [(each.rows.live, each.only(needed)) for each in (left, right)]
+        columns = {name: null_unless(live, value) for live, own in sides for name, value in own.items()}
+        return Relation(Rows(left.rows.space, any_bit(live for live, _ in sides)), columns)
+    kept = outer_join("left", left, right, conditions, needed)
+    return _with_unmatched(kept, outer_join("anti", right, left, conditions, needed), needed)
 
 
 def _with_unmatched(matched: Relation, unmatched: Relation, needed: Collection[str]) -> Relation:

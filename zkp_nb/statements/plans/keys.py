@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from zkp_nb.errors import StatementFalse
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.circuit import Circuit, Space
 from zkp_nb.statements.plans.constraints import Side
@@ -143,26 +144,38 @@ class Chain:
     Attributes:
         after: the next key; after the last one, a bound above all keys.
         first: the least key or that bound, in the space of one row.
-        least: a bound below all keys.
     """
 
     rows: Rows
     key: Key
     after: Sequence[Term]
     first: Sequence[Term]
-    least: Sequence[Term]
 
 
-def chain(rows: Rows, key: Key, probe: Key | None = None) -> Chain:
+def _beyond(sign: int, *sides: tuple[Rows, Key]) -> list[Term]:
+    """A key just above or below all these, in the space of one row. Any value is sound, and a near one is cheap."""
+    leading, unit = [key.order[0] for _, key in sides], sides[0][0].circuit.space(1)
+
+    def cells() -> Integers:
+        numbers = np.concatenate([rows.space.values(key.order[0])[rows.mask] for rows, key in sides])
+        return integers.full(
+            1, int(numbers.max() if sign > 0 else numbers.min()) + sign if len(numbers) else 0
+        )
+
+    low, high = min(0, *(each.low for each in leading)) - 1, max(0, *(each.high for each in leading)) + 1
+    return [unit.wire(low, high, cells), *[ZERO] * (len(sides[0][1].order) - 1)]
+
+
+def chain(rows: Rows, key: Key, *probes: tuple[Rows, Key]) -> Chain:
     """Requires the keys to be distinct.
 
     Args:
-        probe: keys that will be looked for, which the bounds must enclose too.
+        probes: keys that will be looked for, which the upper bound must exceed too.
     """
-    leading = [each.order[0] for each in (key, probe or key)]
-    zeros = [ZERO] * (len(key.order) - 1)
-    least, end = min(each.low for each in leading) - 1, max(each.high for each in leading) + 1
-    ends, unit = [lift(end), *zeros], Rows(rows.circuit.space(1))
+    ends, unit = _beyond(1, (rows, key), *probes), Rows(rows.circuit.space(1))
+
+    def end(at: int) -> int:
+        return int(unit.space.values(ends[at])[0])
 
     @cache
     def ascending() -> Places:
@@ -172,11 +185,11 @@ def chain(rows: Rows, key: Key, probe: Key | None = None) -> Chain:
     def following(at: int) -> Integers:
         places = np.full(rows.count, -1)
         places[ascending()[:-1]] = ascending()[1:]
-        found = integers.take(rows.space.values(key.order[at]), places, end if at == 0 else 0)
+        found = integers.take(rows.space.values(key.order[at]), places, end(at))
         return np.where(rows.mask, found, 0)
 
     def smallest(at: int) -> Integers:
-        return integers.take(rows.space.values(key.order[at]), ascending()[:1], end if at == 0 else 0)
+        return integers.take(rows.space.values(key.order[at]), ascending()[:1], end(at))
 
     bounds = [(min(it.low, 0), max(it.high, top.high)) for it, top in zip(key.order, ends, strict=True)]
     after = [rows.space.wire(*bound, partial(following, at)) for at, bound in enumerate(bounds)]
@@ -184,7 +197,7 @@ def chain(rows: Rows, key: Key, probe: Key | None = None) -> Chain:
     rows.circuit.balance([rows.side(key.order), unit.side(ends)], [rows.side(after), unit.side(first)])
     rows.ordered([next_ - own for next_, own in zip(after, key.order, strict=True)], strict=True)
     rows.note_key(key.order)
-    return Chain(rows, key, after, first, [lift(least), *zeros])
+    return Chain(rows, key, after, first)
 
 
 def match(rows: Rows, key: Key, build: Chain, terms: Sequence[Term]) -> tuple[Term, list[Term]]:
@@ -212,7 +225,7 @@ def match(rows: Rows, key: Key, build: Chain, terms: Sequence[Term]) -> tuple[Te
 
     carried = [each for each in dict.fromkeys(terms) if each.constant is None]
     real = [*build.key.order, *build.after, *build.key.rest, ONE, *carried]
-    before = [*build.least, *build.first, *[ZERO] * (len(real) - 2 * width)]
+    before = [*_beyond(-1, (rows, key), (source, build.key)), *build.first, *[ZERO] * (len(real) - 2 * width)]
     found = [neighbour(*pair) for pair in zip(real, before, strict=True)]
     below = unit.space.wire(0, 0, lambda: np.array([(places() == -1).sum()]))
     rows.circuit.balance(
@@ -227,42 +240,78 @@ def match(rows: Rows, key: Key, build: Chain, terms: Sequence[Term]) -> tuple[Te
     return hit, [taken.get(term, term).within(term.low, term.high) for term in terms]
 
 
+def distinct(rows: Rows, key: Key) -> None:
+    """Requires the keys to be distinct, unless that is proven already."""
+    if not rows.is_key(key.order):
+        chain(rows, key)
+
+
 class Groups:
     """The groups of rows with equal keys. Each is represented by one of its rows, so their number stays hidden.
 
     Args:
         key: None for one group of all rows, which exists even without rows.
-        probe: see `chain`.
+        probes: see `chain`.
+        count: the number of groups if it is public. The representatives are then copied to a space of that size.
 
     Attributes:
         heads: the representatives.
+        head_key: the parts of their keys.
     """
 
-    def __init__(self, rows: Rows, key: Key | None, probe: Key | None = None) -> None:
-        self.rows, self.key = rows, key
+    def __init__(
+        self, rows: Rows, key: Key | None, *probes: tuple[Rows, Key], count: int | None = None
+    ) -> None:
+        self.rows, self.key, self._count = rows, key, count
         self.places = cache(self._places)
         self._totals: dict[Term, Term] = {}
         self._proven = 0
+        self._members: Lookup | None = None
+        self._row_key = self.head_key = key.parts if key else (ZERO,)
         if key is None:
             self.heads = Rows(rows.circuit.space(1))
         else:
-            self.heads = rows.subset(lambda: self.places() == np.arange(rows.count))
-            self.chain = chain(self.heads, key, probe)
+            if count is None:
+                self.heads = rows.subset(lambda: self.places() == np.arange(rows.count))
+            else:
+                self.heads = Rows(rows.circuit.space(count))
+                self._members = Lookup(self.heads, [], rows, [], lambda: np.resize(self._firsts[0], count))
+            own = Key(tuple(self.on_heads(key.order)), tuple(self.on_heads(key.rest)))
+            self.head_key, self.chain = own.parts, chain(self.heads, own, *probes)
         self.size = self.total(ONE).within(int(key is not None), rows.count)
         rows.circuit.defer(self.close)
 
     @classmethod
-    def of(cls, rows: Rows, key: Key | None) -> Groups:
+    def of(cls, rows: Rows, key: Key | None, count: int | None = None) -> Groups:
         """The groups, shared with every other operator that has the same rows and key."""
-        return rows.circuit.once(("groups", rows.count, rows.live, key), lambda: cls(rows, key))
+        name = "groups", rows.count, rows.live, key, count
+        return rows.circuit.once(name, lambda: cls(rows, key, count=count))
+
+    @cached_property
+    def _firsts(self) -> tuple[Places, Places]:
+        """The first row of each group, and the number of each row's group or -1."""
+        assert self.key
+        (ranks,) = key_ranks((self.rows, self.key))
+        numbers, firsts = np.unique(ranks, return_index=True)
+        firsts = firsts[numbers >= 0]
+        if self.rows.circuit.proving and self._count not in (None, len(firsts)):
+            raise StatementFalse(f"The plan gives {len(firsts):,} rows, and the table has {self._count:,}.")
+        return firsts, ranks
 
     def _places(self) -> Places:
         """The representative of each row, or -1."""
         if self.key is None:
             return np.where(self.rows.mask, 0, -1)
-        (ranks,) = key_ranks((self.rows, self.key))
-        _, first, group = np.unique(ranks, return_index=True, return_inverse=True)
-        return np.where(ranks < 0, -1, first[group])
+        firsts, numbers = self._firsts
+        return (
+            integers.take(firsts, numbers, -1)
+            if self._count is None
+            else np.minimum(numbers, self._count - 1)
+        )
+
+    def on_heads(self, terms: Sequence[Term]) -> list[Term]:
+        """Terms of one row of each group, on its representative."""
+        return self._members.get([each.flat() for each in terms]) if self._members else [*terms]
 
     def total(self, term: Term) -> Term:
         """The sum of a term over each group."""
@@ -279,13 +328,14 @@ class Groups:
 
     @cached_property
     def _lookup(self) -> Lookup:
-        key = self.key.parts if self.key else (ZERO,)
-        return Lookup(self.rows, key, self.heads, key, self.places)
+        return Lookup(self.rows, self._row_key, self.heads, self.head_key, self.places)
 
     def close(self) -> None:
         """Proves the sums that are not proven yet, with one balance. The circuit calls it at the end."""
-        key, terms = self.key.parts if self.key else (ZERO,), [*self._totals][self._proven :]
+        terms = [*self._totals][self._proven :]
         self._proven = len(self._totals)
         if terms:
             totals = [self._totals[each] for each in terms]
-            self.rows.circuit.balance([self.rows.side(key, terms)], [self.heads.side(key, totals)])
+            self.rows.circuit.balance(
+                [self.rows.side(self._row_key, terms)], [self.heads.side(self.head_key, totals)]
+            )

@@ -14,7 +14,7 @@ from zkp_nb.plan.expressions import Column, Expr, Literal, Opaque, Unsupported, 
 from zkp_nb.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.statements.plans.aggregates import aggregate, check_measure, grouped
-from zkp_nb.statements.plans.circuit import Circuit
+from zkp_nb.statements.plans.circuit import SMALL, Circuit
 from zkp_nb.statements.plans.guide import Guide
 from zkp_nb.statements.plans.joins import inner_join, outer_join
 from zkp_nb.statements.plans.ordering import Order, sliced
@@ -176,8 +176,14 @@ class Lowering:
             )
         keys = {each.name: relation.value(each.expr) for each in plan.keys}
         guide, values = Guide(relation.rows, keys, shown), [*keys.values()]
-        found = {each.name: aggregate(relation, values, each, guide) for each in measures}
-        return Relation(grouped(relation.rows, values).heads, keys | found)
+        count = self._output.extent.rows
+        is_few = keys and 0 < 2 * count <= relation.rows.count > SMALL and plan == _counted(self._plan)
+        groups = grouped(relation.rows, values, count if is_few else None)
+        found = {each.name: aggregate(relation, groups, values, each, guide) for each in measures}
+        moved = {
+            name: it.of_terms(iter(groups.on_heads(it.terms))) for name, it in keys.items() if name in needed
+        }
+        return Relation(groups.heads, moved | found)
 
     def _as_named(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
         relation, pairs = self._lower(plan), zip(names, names_of(plan, self._schemas), strict=True)
@@ -194,6 +200,14 @@ class Lowering:
             else:
                 inputs.append(each)
         return inputs, conditions + conjuncts(*expressions_of(plan))
+
+
+def _counted(plan: Plan) -> Plan:
+    """The lowest operator that has as many rows as the output."""
+    match plan:
+        case op.Project() | op.Window() | op.Sort(limit=None, offset=0):
+            return _counted(plan.input)
+    return plan
 
 
 def _renamed(columns: Sequence[op.Named], shown: Mapping[str, SourceColumn]) -> dict[str, SourceColumn]:

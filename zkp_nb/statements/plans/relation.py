@@ -54,6 +54,8 @@ class Relation:
 
 def null_unless(bit: Term, value: Value) -> Value:
     """The value where the bit is 1, and null elsewhere, whatever its terms hold there."""
+    if bit == ONE:
+        return value
     null = Value(value.kind, 0 * ONE, ONE)
     terms = (select(bit, *pair) for pair in zip(value.terms, null.terms, strict=True))
     return replace(value.of_terms(terms), literal=None)

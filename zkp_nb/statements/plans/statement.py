@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Annotated, ClassVar, Self
 
@@ -14,8 +15,8 @@ from zkp_nb.plan.operators import Plan, Project, Sort, names_of, operators_of, t
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
-from zkp_nb.statements.plans.circuit import WIDTHS, Circuit, TooNarrow
-from zkp_nb.statements.plans.constraints import Compiler, Constraint
+from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
+from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
@@ -31,7 +32,8 @@ class PlanStatement(Statement):
 
     Attributes:
         width: of the widest range check.
-        choices: the order and the strategies of its joins.
+        narrow: the row counts of the tables whose range checks have at most 32 bits.
+        choices: what the prover chose, such as the order and the strategies of joins.
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
         rounded: the output columns of a rounded type with their scales; they may be off by one unit.
         renamed: the names of all output columns if they are not those of the plan; otherwise empty.
@@ -43,6 +45,7 @@ class PlanStatement(Statement):
 
     plan: Plan
     width: int
+    narrow: tuple[int, ...]
     choices: tuple[int, ...]
     ordered_by: int
     rounded: tuple[tuple[str, Annotated[int, Field(ge=0, le=MAX_SCALE)]], ...]
@@ -104,6 +107,8 @@ class PlanStatement(Statement):
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
         def task(constraint: Constraint, builder: Builder) -> None:
+            if isinstance(constraint, Nonnegative) and constraint.rows in self.narrow:
+                constraint = replace(constraint, width=min(constraint.width, NARROW))
             Compiler(builder, witnesses, tables).add(constraint)
 
         return [partial(task, each) for each in circuit.constraints]
@@ -119,7 +124,8 @@ class PlanStatement(Statement):
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
         found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
-        if found != (self.ordered_by, self.rounded, self.renamed, self.choices):
+        narrow = tuple(each for each in circuit.narrowable() if each in self.narrow)
+        if narrow != self.narrow or found != (self.ordered_by, self.rounded, self.renamed, self.choices):
             raise StatementError("The parameters of the statement do not fit its plan.")
         return circuit
 
@@ -168,6 +174,7 @@ def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable)
         witnesses=witnesses.ids,
         plan=plan,
         width=circuit.width,
+        narrow=circuit.narrowable(),
         choices=tuple(circuit.choices),
         ordered_by=ordered_by,
         rounded=_rounded(output.source),

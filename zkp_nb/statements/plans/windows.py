@@ -36,8 +36,9 @@ def windowed(
     rows, found = relation.rows, dict[str, Value]()
     for measure in measures:
         if measure.frame == (None, None) and measure.function not in (*RANKS, "lag"):
-            value = aggregate(relation, keys, measure, guide)
-            found[measure.name] = value.of_terms(iter(grouped(rows, keys).spread(value.terms)))
+            groups = grouped(rows, keys)
+            value = aggregate(relation, groups, keys, measure, guide)
+            found[measure.name] = value.of_terms(iter(groups.spread(value.terms)))
             continue
         numbers = [it.name for it in measures if it.function == "row_number" and it.order == measure.order]
         key, order = key_of(keys, nulls=True) if keys else None, Order.total(relation, measure.order)
@@ -76,7 +77,8 @@ def _listed(frame: Frame, measure: Measure, value: Value) -> Value:
     rows, owner, terms = frame.listed(value.terms)
     relation, keys = Relation(rows, {"": value.of_terms(iter(terms))}), [Value("number", owner)]
     of_groups = measure.model_copy(update={"arg": Column(name=""), "frame": (None, None)})
-    found, heads = aggregate(relation, keys, of_groups, Guide(rows, {}, {})), grouped(rows, keys).heads
+    groups = grouped(rows, keys)
+    found, heads = aggregate(relation, groups, keys, of_groups, Guide(rows, {}, {})), groups.heads
     filled = frame.heads.where(frame.filled)
 
     def places() -> Places:
