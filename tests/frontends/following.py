@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import copy
 import warnings
 
 from tests.statements.frames import committed
@@ -25,7 +26,7 @@ class Followed:
         ending = [*first, ast.parse(f"out = {ast.unparse(last)}")] if is_value else [*first, last]
         code = "\n".join(map(ast.unparse, ending))
         name = "out" if is_value else "t"
-        variables = {key: each.copy() for key, each in frames.items()}
+        variables = {key: copy.deepcopy(each) for key, each in frames.items()}
         with warnings.catch_warnings(action="ignore"):
             exec(f"{IMPORTS}\n{code}", variables)  # noqa: S102
         self.real = variables[name]

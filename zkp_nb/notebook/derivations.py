@@ -37,6 +37,8 @@ class Layout:
             index = frame.index
             numbered = index.dtype.kind in "iu" and np.array_equal(index, np.arange(len(index)))
             return cls(frame.iloc[:0].copy(), numbered)
+        if is_of(frame, "datasets", "Dataset"):
+            return cls(type(frame)(frame.data.table.schema.empty_table()))
         return cls(frame.clear() if is_of(frame, "polars", "DataFrame", "Series") else None)
 
 

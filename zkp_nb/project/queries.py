@@ -26,13 +26,16 @@ class Query:
         return Query(self.text, {name: datasets[it] for name, it in self.tables.items() if it in datasets})
 
     def readings(self, inputs: Inputs) -> list[Reading]:
-        """Its plan."""
+        """Its plan in the dialect of DuckDB, and in that of polars where it differs."""
         # Imported on first use: the SQL parser takes a second to load.
-        from zkp_nb.frontends.sql import plan_of
+        from zkp_nb.frontends.sql import translated
         from zkp_nb.project.derivations import Reading
 
         schemas = {name: inputs.committed(each, name)[1].table.names for name, each in self.tables.items()}
         kinds = {
             name: {it.name: it.type.kind for it in inputs.tables[name].table.columns} for name in schemas
         }
-        return [Reading(plan_of(self.text, schemas, kinds))]
+        plans = (
+            translated(self.text, schemas, kinds, polars=it, nulls_largest=it)[0] for it in (False, True)
+        )
+        return [*map(Reading, dict.fromkeys(plans))]

@@ -16,7 +16,11 @@ FRONT_ENDS: Final = {
     "numpy": "numpy.api",
     "math": "numpy.math_api",
     "polars": "polars.api",
+    "polars.selectors": "polars.selectors",
     "sklearn": "sklearn.api",
+    "datasets": "datasets",
+    "duckdb": "sql.duckdb_api",
+    "zkp_nb": "sql.api",
 }
 """The module that stands for each library. It offers what its `__all__` lists."""
 
@@ -52,7 +56,7 @@ class Library:
     """A module. Stand-ins are flat: a submodule offers the same names as its library."""
 
     def __init__(self, name: str) -> None:
-        self.name = name.partition(".")[0]
+        self.name = name if name in FRONT_ENDS else name.partition(".")[0]
 
     def member(self, name: str) -> Any:
         """A function, class or constant of it, or a submodule."""

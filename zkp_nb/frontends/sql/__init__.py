@@ -8,6 +8,7 @@ that cannot be decorrelated, thus never captures another column, and `names_of` 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import TypeAlias
 
 from zkp_nb.errors import ColumnMissing
 from zkp_nb.frontends.sql import functions, measures
@@ -27,34 +28,39 @@ from zkp_nb.plan.operators import (
     operators_of,
 )
 
-__all__ = ["plan_of"]
+__all__ = ["plan_of", "translated"]
 
 
-def plan_of(
-    query: str,
-    schemas: Schemas,
-    kinds: Mapping[str, Mapping[str, str]] | None = None,
-    *,
-    polars: bool = False,
-    nulls_largest: bool = False,
-) -> Plan:
+Kinds: TypeAlias = Mapping[str, Mapping[str, str]]
+"""For each table, the `ColumnType.kind` of its columns. Casts and `//` need them."""
+
+
+def plan_of(query: str, schemas: Schemas, kinds: Kinds | None = None) -> Plan:
     """The plan of a query. It does not depend on data, formatting or the case of keywords.
-
-    Args:
-        kinds: for each table, the `ColumnType.kind` of its columns. Casts and `//` need them.
-        polars: the query rounds and subtracts dates as polars does.
-        nulls_largest: a descending order has nulls first unless the query says otherwise, as in polars.
 
     Raises:
         Unsupported: the query is invalid, or uses a construct that has no plan.
     """
-    translator = Translator(schemas, kinds or {}, polars=polars)
+    return translated(query, schemas, kinds or {})[0]
+
+
+def translated(
+    query: str, schemas: Schemas, kinds: Kinds, *, polars: bool = False, nulls_largest: bool = False
+) -> tuple[Plan, list[str]]:
+    """The plan of a query, and the kinds of its columns. Raises as `plan_of`.
+
+    Args:
+        polars: the query rounds and subtracts dates as polars does.
+        nulls_largest: a descending order has nulls first unless the query says otherwise, as in polars.
+    """
+    translator = Translator(schemas, kinds, polars=polars)
     try:
         syntax = parse(query, functions.NAMES | measures.NAMES, nulls_largest=nulls_largest)
-        plan = translator.query(syntax, Context(), "result").plan
+        relation = translator.query(syntax, Context(), "result")
+        plan = relation.plan
         names_of(plan, schemas)
         used = columns_of(*(expr for each in operators_of(plan) for expr in expressions_of(each)))
-        return _simplified(plan, translator, used)
+        return _simplified(plan, translator, used), [each.kind for each in relation.fields]
     except ColumnMissing:
         raise unsupported("this form of correlated subquery or lateral join") from None
     except RecursionError:

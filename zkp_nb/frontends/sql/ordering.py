@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from sqlglot import exp
@@ -97,7 +98,8 @@ def finished(
     hidden = [Field(None, expr) for expr in dict.fromkeys(key.expr for key in keys) if expr not in outputs]
     if hidden and distinct:
         raise unsupported("DISTINCT with ORDER BY an expression that is not selected")
-    wide = Relation(relation.plan, [*relation.fields, *hidden])
+    typed = [replace(each, kind=each.kind or names.kind(each.expr)) for each in relation.fields]
+    wide = Relation(relation.plan, [*typed, *hidden])
     projected = wide.projected(Names(), rename=True) if use == "result" else wide.projected(names)
     plan: Plan = projected.plan
     fields = projected.fields[: len(outputs)]

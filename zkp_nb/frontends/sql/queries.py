@@ -64,7 +64,7 @@ class Translator:
         for one, other in zip(left.fields, right.fields, strict=True):
             self.names.merge(one.expr, other.expr)
         order = sort_keys(node, left.fields, _no_expression)
-        relation = Relation(plan, left.fields)
+        relation = Relation(plan, [Field(each.name, each.expr) for each in left.fields])
         return finished(relation, order, slice_of(node), distinct=distinct, use=use, names=self.names)
 
     def _aligned(self, left: Relation, right: Relation) -> Sequence[Relation]:

@@ -42,6 +42,7 @@ _BINARY: Final[dict[type, str]] = {
     exp.Div: "/",
     exp.Mod: "%",
     exp.Pow: "pow",
+    exp.NullSafeEQ: "not_distinct",
     exp.StartsWith: "starts_with",
 }
 _TRIMS: Final = {"": "trim", "BOTH": "trim", "LEADING": "ltrim", "TRAILING": "rtrim"}
@@ -107,10 +108,8 @@ def scalar(node: Syntax, bind: Bind, translator: Translator) -> Expr:
             return call("is_null", value)
         if other in (TRUE, FALSE):
             return call("coalesce", value if other == TRUE else call("not", value), FALSE)
-    if kind in (exp.NullSafeEQ, exp.NullSafeNEQ):
-        a, b = operands(node, bind, "this", "expression")
-        same = call("coalesce", call("=", a, b), call("and", call("is_null", a), call("is_null", b)))
-        return same if kind is exp.NullSafeEQ else call("not", same)
+    if kind is exp.NullSafeNEQ:
+        return call("not", call("not_distinct", *operands(node, bind, "this", "expression")))
     return _function(node, bind, translator)
 
 

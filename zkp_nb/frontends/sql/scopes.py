@@ -97,7 +97,8 @@ class Relation:
             else:
                 name = names.fresh(each.name or "value", kind)
             columns.append(Named(name=name, expr=expr))
-        fields = [Field(f.name, Column(name=c.name)) for f, c in zip(self.fields, columns, strict=True)]
+        pairs = zip(self.fields, columns, strict=True)
+        fields = [Field(f.name, Column(name=c.name), kind=names.kind(Column(name=c.name))) for f, c in pairs]
         return Relation(Project(input=self.plan, columns=tuple(columns)), fields)
 
 

@@ -69,6 +69,30 @@ def parse(query: str, functions: Collection[str], *, nulls_largest: bool = False
         raise Unsupported(f"The query has a syntax error{f' in line {line}' if line else ''}.") from None
 
 
+def table_names(query: str) -> list[str]:
+    """The tables that a query reads, in the order of the text."""
+    tables = (each for each in parse(query, ()).find_all(exp.Table, bfs=False) if cte_of(each) is None)
+    if not (found := {folded(name): name for name in reversed([identifier(each.this) for each in tables])}):
+        raise unsupported("SELECT without FROM")
+    return [*reversed(found.values())]
+
+
+def cte_of(table: exp.Table) -> exp.CTE | None:
+    """The CTE that a table name refers to: the innermost one defined before it. Case does not matter."""
+    node: exp.Expr = table
+    while (parent := node.parent) is not None:
+        visible: list[exp.CTE] = []
+        if isinstance(parent, exp.With) and isinstance(node, exp.CTE):
+            visible = parent.expressions[: (node.index or 0) + bool(parent.args.get("recursive"))]
+        elif isinstance(defined := parent.args.get("with_"), exp.With) and node is not defined:
+            visible = defined.expressions
+        for each in reversed(visible):
+            if each.alias.lower() == table.name.lower():
+                return each
+        node = parent
+    return None
+
+
 def only(node: Syntax, *handled: str) -> None:
     """Refuses a node that has any argument but these."""
     for name, value in node.args.items():

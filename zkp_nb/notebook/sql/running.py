@@ -124,7 +124,7 @@ def _named(
     """The frames that a query names, in the order in which it does."""
     from sqlglot import exp
 
-    from zkp_nb.notebook.sql.scopes import cte_of
+    from zkp_nb.frontends.sql.syntax import cte_of
 
     found: dict[str, object] = {}
     for name in (each.name for each in query.find_all(exp.Table, bfs=False) if cte_of(each) is None):

@@ -1,24 +1,10 @@
-"""Which names of a query are frames, and which are its own common table expressions (CTEs)."""
+"""Keeps a common table expression (CTE) from being taken for a frame of the same name."""
 
 from __future__ import annotations
 
 from sqlglot import exp
 
-
-def cte_of(table: exp.Table) -> exp.CTE | None:
-    """The CTE that a table name refers to: the innermost one defined before it. Case does not matter."""
-    node: exp.Expr = table
-    while (parent := node.parent) is not None:
-        visible: list[exp.CTE] = []
-        if isinstance(parent, exp.With) and isinstance(node, exp.CTE):
-            visible = parent.expressions[: (node.index or 0) + bool(parent.args.get("recursive"))]
-        elif isinstance(defined := parent.args.get("with_"), exp.With) and node is not defined:
-            visible = defined.expressions
-        for each in reversed(visible):
-            if each.alias.lower() == table.name.lower():
-                return each
-        node = parent
-    return None
+from zkp_nb.frontends.sql.syntax import cte_of
 
 
 def without_shadowing(text: str, query: exp.Query) -> str:

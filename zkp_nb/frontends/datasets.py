@@ -1,0 +1,121 @@
+"""Stands for the module `datasets` of Hugging Face. A dataset is a frame whose functions take one row."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any, Self
+
+import polars as pl
+
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.scalars import Scalar
+from zkp_nb.frontends.pandas.values import by_cases
+from zkp_nb.frontends.polars import api as polars
+from zkp_nb.frontends.polars.table import Table
+from zkp_nb.frontends.symbolic import Source
+from zkp_nb.plan.expressions import Unsupported
+
+__all__ = ["Dataset", "concatenate_datasets"]
+
+
+def _listed(names: str | Sequence[str] | None) -> list[str]:
+    return [names] if isinstance(names, str) else list(names or ())
+
+
+class Dataset(Table):
+    """Named columns."""
+
+    @staticmethod
+    def from_pandas(df: Any, *, preserve_index: bool | None = None) -> Dataset:
+        table = polars.converted(df)
+        return Dataset(table.rows, table.cols)
+
+    from_polars = from_pandas
+
+    def to_polars(self) -> Any:
+        return polars.converted(self)
+
+    @property
+    def column_names(self) -> list[str]:
+        return list(self.cols)
+
+    def __getitem__(self, name: str) -> Any:
+        return self.as_pandas()[name].tolist()
+
+    def _followed(self, function: Any, cells: Any, options: Mapping[str, Any]) -> tuple[list[Col], Any]:
+        """Follows a function of one row."""
+        if options.get("batched"):
+            raise Unsupported("Functions of batches are not supported.")
+        row = {name: Scalar(replace(col, masked=False, dtype=None)) for name, col in self.cols.items()}
+        names, index = (
+            _listed(options.get("input_columns")),
+            Scalar(Col(self.rows.position(), "int", nullable=False)),
+        )
+
+        def called() -> Any:
+            args = [row[name] for name in names] if names else [dict(row)]
+            return function(
+                *args, *[index] * bool(options.get("with_indices")), **options.get("fn_kwargs") or {}
+            )
+
+        return by_cases(called, cells)
+
+    def filter(self, function: Any, **options: Any) -> Self:
+        (test,), _ = self._followed(function, lambda result: [c.truth(c.constant(result))], options)
+        return self.with_rows(self.rows.filter(test.expr))
+
+    def map(self, function: Any, remove_columns: Any = None, **options: Any) -> Self:
+        cols, example = self._followed(
+            function, lambda row: [c.guarded(c.constant, row[it]) for it in sorted(row)], options
+        )
+        made = dict(zip(sorted(example), cols, strict=True))
+        found = self.cols | {name: made[name] for name in example}
+        removed = [it for it in _listed(remove_columns) if found[it].expr == self.cols[it].expr]
+        return self.made(self.rows, found).remove_columns(removed)
+
+    def select_columns(self, column_names: Any) -> Self:
+        return self.made(self.rows, {name: self.cols[name] for name in _listed(column_names)})
+
+    def remove_columns(self, column_names: Any) -> Self:
+        return self.select_columns([name for name in self.cols if name not in _listed(column_names)])
+
+    def rename_columns(self, column_mapping: Mapping[str, str]) -> Self:
+        return self.made(self.rows, {column_mapping.get(name, name): col for name, col in self.cols.items()})
+
+    def rename_column(self, original_column_name: str, new_column_name: str) -> Self:
+        return self.rename_columns({original_column_name: new_column_name})
+
+    def add_column(self, name: str, column: Any) -> Self:
+        return self.made(self.rows, self.cols | {name: c.guarded(self.as_pandas().column_from, column)})
+
+    def sort(self, column_names: Any, reverse: Any = False, null_placement: str = "at_end") -> Self:
+        return self.sorted_by(
+            _listed(column_names), reverse, null_placement in ("at_end", "last"), stable=True
+        )
+
+    def select(self, indices: Any) -> Self:
+        if not isinstance(indices, range):
+            raise Unsupported("`select` is supported only with a range.")
+        return self.sliced(indices)
+
+    def take(self, n: int) -> Self:
+        return self.head(n)
+
+    def skip(self, n: int) -> Self:
+        return self.slice(n)
+
+    def flatten_indices(self) -> Self:
+        return self.clone()
+
+
+def concatenate_datasets(dsets: Sequence[Dataset]) -> Any:
+    """The rows of one after those of another."""
+    return polars.concat(dsets)
+
+
+def stand_in(source: Source) -> Dataset:
+    """The stand-in for a dataset that the code reads. Its header is a dataset without rows."""
+    table = polars.stand_in(replace(source, header=pl.DataFrame(source.header.data.table)))
+    return Dataset(table.rows, table.cols)

@@ -1,0 +1,115 @@
+"""Stands for the module `polars`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import cache, partial
+from typing import Any, Final
+
+import polars as pl
+
+from zkp_nb.frontends.pandas import api as pandas
+from zkp_nb.frontends.pandas import table as pandas_table
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.polars import dtypes, frame, selectors, series
+from zkp_nb.frontends.polars.functions import FUNCTIONS
+from zkp_nb.frontends.polars.joining import concat as concat
+from zkp_nb.frontends.polars.table import Table
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import Source, Symbolic
+from zkp_nb.plan.expressions import Column, Unsupported
+
+
+def stand_in(source: Source) -> Table:
+    """The stand-in for a frame or a series that the code reads."""
+    header, cols = source.header, {}
+    is_series = isinstance(header, pl.Series)
+    schema = {header.name: header.dtype} if is_series else header.collect_schema()
+    for name, (label, dtype) in zip(source.names, schema.items(), strict=True):
+        values, first = cache(partial(source.distinct, name)), cache(partial(source.first, name))
+        col = Col(Column(name=name), nullable=name in source.nullable, values=values, exact=True, first=first)
+        cols[label] = dtypes.typed(col, dtype)
+    return (series.Series if is_series else frame.DataFrame)(Rows.scan(source), cols)
+
+
+def converted(data: Any, *, include_index: bool = False, **_: Any) -> Table:
+    """The stand-in of any library as one of polars."""
+    if isinstance(data, Table):
+        return data.clone() if isinstance(data, series.Series) else frame.DataFrame(data.rows, data.cols)
+    if not isinstance(data, pandas_table.Table):
+        raise Unsupported(getattr(data, "reason", "The values are in no committed table."))
+    data = data.reset_index() if include_index else data
+    names = ("" if each is None else str(each) for each in data.columns)
+    cols = (replace(each, dtype=None) for each in data.cols)
+    return (frame.DataFrame if data.dimensions > 1 else series.Series)(
+        data.rows, zip(names, cols, strict=True)
+    )
+
+
+def _data_frame(data: Any, schema: Any = None, *, orient: str | None = None) -> Any:
+    if isinstance(data, Mapping):
+        data = pandas.DataFrame(
+            {name: it.to_numpy() if isinstance(it, Table) else it for name, it in data.items()}
+        )
+    found: Any = (
+        concat([converted(it).to_frame() for it in data], how="horizontal")
+        if isinstance(data, list)
+        else converted(data)
+    )
+    found = found.to_frame() if isinstance(found, series.Series) else found
+    if schema is not None:
+        found.columns = list(schema)
+    elif isinstance(data, pandas_table.Table) and data.by_position:
+        found.columns = [f"column_{at}" for at in range(found.width)]
+    return found.cast(schema) if isinstance(schema, Mapping) else found
+
+
+def _series(name: Any = "", values: Any = None, dtype: Any = None) -> Any:
+    name, values = (name, values) if isinstance(name, str) else (None, name)
+    found: Any = _data_frame(values).to_series()
+    found = found if name is None else found.rename(name)
+    return found if dtype is None else found.cast(dtype)
+
+
+class _SQLContext(Symbolic):
+    def __init__(
+        self, frames: Any = None, *, register_globals: bool = False, eager: bool = False, **named: Any
+    ) -> None:
+        self._tables = {**(frames or {}), **named}
+
+    def register(self, name: str, frame: Any) -> _SQLContext:
+        return self.register_many({name: frame})
+
+    def register_many(self, frames: Any = None, **named: Any) -> _SQLContext:
+        self._tables |= {**(frames or {}), **named}
+        return self
+
+    def execute(self, query: str, *, eager: bool | None = None) -> frame.DataFrame:
+        from zkp_nb.frontends.sql.running import run
+
+        return frame.DataFrame(*run(query, self._tables, polars=True))
+
+
+_MEMBERS: Final[dict[str, Any]] = {
+    **FUNCTIONS,
+    **{
+        name: each
+        for name, each in vars(pl).items()
+        if isinstance(each, type) and issubclass(each, pl.DataType)
+    },
+    **dict.fromkeys(("DataFrame", "LazyFrame", "from_numpy", "from_dict"), _data_frame),
+    **dict.fromkeys(("from_pandas", "from_arrow"), converted),
+    "Series": _series,
+    "concat": concat,
+    "selectors": selectors,
+    "SQLContext": _SQLContext,
+    "sql": lambda query, eager=False: _SQLContext().execute(query),
+}
+__all__ = [*_MEMBERS]
+
+
+def __getattr__(name: str) -> Any:
+    if name not in _MEMBERS:
+        raise AttributeError(name)
+    return _MEMBERS[name]

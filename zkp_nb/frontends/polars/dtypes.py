@@ -1,0 +1,95 @@
+"""The data types of polars, and casts between them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any, Final
+
+import polars as pl
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import times
+from zkp_nb.frontends.pandas.cols import Col, computed
+from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.plan.expressions import NULL, Unsupported
+
+_DEFAULTS: Final[dict[str, Any]] = {
+    "int": pl.Int64,
+    "float": pl.Float64,
+    "bool": pl.Boolean,
+    "string": pl.String,
+    "time": pl.Datetime("us"),
+    "duration": pl.Duration("us"),
+    "seconds": pl.Duration("us"),
+}
+
+
+def resolved(dtype: Any) -> Any:
+    """An instance of a data type, which may be given as its class or as a Python type."""
+    return pl.Series(dtype=dtype).dtype
+
+
+def kind_of(dtype: Any) -> str:
+    """The kind of a `Col` of this type."""
+    if dtype.is_numeric():
+        return "int" if dtype.is_integer() else "float"
+    if dtype in (pl.String, pl.Categorical, pl.Enum):
+        return "string"
+    kinds = ((pl.Boolean, "bool"), (pl.Date, "time"), (pl.Datetime, "time"), (pl.Duration, "duration"))
+    return next((kind for each, kind in kinds if dtype == each), "object")
+
+
+def dtype_of(col: Col) -> Any:
+    """The type that polars most likely gives a column."""
+    return col.dtype if isinstance(col.dtype, pl.DataType) else resolved(_DEFAULTS.get(col.kind, pl.Null))
+
+
+def typed(col: Col, dtype: Any) -> Col:
+    """The same values, known to have this type."""
+    categories = tuple(dtype.categories) if dtype == pl.Enum else None
+    return replace(col, kind=kind_of(dtype), dtype=dtype, categories=categories, masked=True)
+
+
+def cast(col: Col, dtype: Any, *, strict: bool = True) -> Col:
+    """`cast`. An overflow raises or gives null, and then the column does not fit."""
+    dtype = resolved(dtype)
+    kind, was = kind_of(dtype), col.kind
+    if col.expr == NULL:
+        return typed(col, dtype)
+    if kind in ("int", "float") and was in ("int", "float", "bool", "string"):
+        if was == "string" and kind == "int" and not strict:
+            digits = computed("regexp_full_match", "bool", col, "[-+]?[0-9]+")
+            col = c.case([(digits, c.once(col))], c.constant(None))
+        col = c.number(col)
+        if was == "float" and kind == "int":
+            col = a.whole("trunc", col)
+        elif dtype == pl.Float32:
+            col = computed("to_float32", "float", col)
+        elif dtype == pl.Decimal:
+            col = a.rounded(col, dtype.scale)
+    elif kind == "bool" and was in c.NUMERIC:
+        col = col if was == "bool" else computed("!=", "bool", col, 0)
+    elif kind == "string" and was == "bool":
+        col = c.mapped(col, {True: "true", False: "false"})
+    elif kind == "string" and dtype_of(col) == pl.Date:
+        col = times.strftime(col, "%Y-%m-%d")
+    elif kind == "string" and was in ("string", "int"):
+        col = c.text(col)
+    elif kind == "time" and was in ("time", "string"):
+        col = times.to_datetime(col, "raise" if strict else "coerce")
+        col = times.PROPERTIES["date"](col) if dtype == pl.Date and dtype_of(col) != pl.Date else col
+    elif kind != was:
+        raise Unsupported("This cast is not supported.")
+    return typed(col, dtype)
+
+
+def physical(col: Col) -> Col:
+    """`to_physical`. A Categorical numbers its strings as they first occur."""
+    if col.kind in c.NUMERIC:
+        return col
+    known = col.categories or (col.values() if col.kind == "string" else None)
+    if known is None:
+        raise Unsupported("`to_physical` is supported only for numbers and categories.")
+    CONTEXT.get().computed |= col.categories is None
+    return c.mapped(col, {each: at for at, each in enumerate(it for it in known if it is not None)})

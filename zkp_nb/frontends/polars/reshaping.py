@@ -1,0 +1,103 @@
+"""`pivot`, `unpivot` and `to_dummies`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.polars.expressions import selection
+from zkp_nb.frontends.polars.joining import stacked
+from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.plan.expressions import Unsupported
+
+if TYPE_CHECKING:
+    from zkp_nb.frontends.polars.frame import DataFrame
+
+
+def unpivot(
+    self: DataFrame,
+    on: Any = None,
+    *,
+    index: Any = None,
+    variable_name: str | None = None,
+    value_name: str | None = None,
+) -> DataFrame:
+    """One row for each row and each of the columns `on`."""
+    kept = [] if index is None else self.names(index)
+    melted = [name for name in self.cols if name not in kept] if on is None else self.names(on)
+    parts = [
+        (self.rows, [*(self.cols[it] for it in kept), c.constant(name), self.cols[name]]) for name in melted
+    ]
+    return self.made(*stacked([*kept, variable_name or "variable", value_name or "value"], parts))
+
+
+def _label(value: Any) -> str:
+    return "null" if value is None else str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def _categories(col: Col, prefix: str) -> list[Any]:
+    """The values of a column that become columns, in the order of their first rows."""
+    context, known = CONTEXT.get(), col.values()
+    if known is None:
+        raise Unsupported("The values that become columns are not known.")
+    context.computed = True
+    places = {str(each): at for at, each in enumerate(context.result_labels)}
+    shown = [each for each in known if prefix + _label(each) in places]
+    return (
+        list(known) if col.exact or not shown else sorted(shown, key=lambda it: places[prefix + _label(it)])
+    )
+
+
+def pivot(
+    self: DataFrame,
+    on: Any,
+    on_columns: Sequence[Any] | None = None,
+    *,
+    index: Any = None,
+    values: Any = None,
+    aggregate_function: str | None = None,
+    maintain_order: bool = True,
+    sort_columns: bool = False,
+    separator: str = "_",
+) -> DataFrame:
+    """One column for each value of `on`."""
+    (key,) = self.names(on)
+    rest = [name for name in self.cols if name not in (key, *self.names(values if index is None else index))]
+    kept, measured = (rest if each is None else self.names(each) for each in (index, values))
+    exprs = []
+    for name in measured:
+        prefix = name + separator if len(measured) > 1 else ""
+        labels = _categories(self.cols[key], prefix) if on_columns is None else on_columns
+        for label in sorted(labels, key=_label) if sort_columns else labels:
+            cells = selection(name).filter(
+                selection(key).is_null() if label is None else selection(key) == label
+            )
+            measure = getattr(
+                cells, "max" if aggregate_function in (None, "item") else str(aggregate_function)
+            )
+            exprs.append(measure().alias(prefix + _label(label)))
+    return self.group_by(kept, maintain_order=maintain_order).agg(exprs)
+
+
+def to_dummies(
+    self: DataFrame,
+    columns: Any = None,
+    *,
+    separator: str = "_",
+    drop_first: bool = False,
+    drop_nulls: bool = False,
+) -> DataFrame:
+    """A column of 0 and 1 for each value."""
+    names, found = self.names(columns), dict[str, Col]()
+    for name, col in self.cols.items():
+        if name not in names:
+            found[name] = col
+            continue
+        labels = _categories(col, name + separator)
+        labels = labels[1:] if drop_first and col.exact else labels
+        for label in sorted((each for each in labels if each is not None or not drop_nulls), key=_label):
+            test = c.is_null(col) if label is None else c.computed("=", "bool", col, label)
+            found[name + separator + _label(label)] = c.case([(test, c.constant(1))], c.constant(0))
+    return self.made(self.rows, found)

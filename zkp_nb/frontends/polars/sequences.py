@@ -1,0 +1,260 @@
+"""Methods of expressions that read many rows, by their names: aggregates, windows, and selections of values."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any, Final
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.reductions import Over, reduced
+from zkp_nb.frontends.polars.elementwise import binned
+from zkp_nb.frontends.polars.values import Series, Value, combined, masked, sort_keys
+from zkp_nb.plan.expressions import Unsupported
+
+_NULL: Final = constant(None)
+_ONE: Final = constant(1)
+
+
+def _integer(expr: Any) -> Col:
+    return Col(expr, "int", nullable=False)
+
+
+def _where_present(col: Col, value: Col) -> Col:
+    return c.case([(c.not_null(col), value)], _NULL)
+
+
+# -- aggregates ---------------------------------------------------------------------------------------
+
+
+def _reduction(name: str, series: Series, *args: Any, **options: Any) -> Value:
+    return series.reduced(lambda over: reduced(name, over, series.col, *args, **options))
+
+
+def _edge(name: str, series: Series, *, ignore_nulls: bool = False) -> Value:
+    def edge(over: Over) -> Col:
+        found = reduced(name, over, series.col)
+        if ignore_nulls or not series.col.nullable:
+            return found
+        return c.case([(masked(reduced(name, over, c.is_null(series.col))), _NULL)], found)
+
+    return series.reduced(edge)
+
+
+def _quantile(series: Series, quantile: float, interpolation: str = "nearest") -> Value:
+    if interpolation == "linear":
+        return _reduction("quantile", series, quantile)
+    col = series.col
+    place = a.multiply(a.subtract(_integer(series.window("count", col.expr)), _ONE), constant(quantile))
+    lower, higher = a.whole("floor", place), a.whole("ceil", place)
+    nearest = a.whole("floor", a.add(place, constant(0.5)))
+    places = {"nearest": [nearest], "lower": [lower], "higher": [higher], "midpoint": [lower, higher]}[
+        interpolation
+    ]
+    ranked = Series(series.scope, replace(series.value, order=tuple(sort_keys([col], nulls_last=True))))
+    chosen = c.logic("or", (a.compare("=", ranked.position(), each) for each in places))
+    return series.reduced(lambda over: reduced("mean", over, c.case([(chosen, col)], _NULL)))
+
+
+def _truth(name: str, series: Series, *, ignore_nulls: bool = True) -> Value:
+    if not ignore_nulls:
+        raise Unsupported(f"`{name}` is supported only where it ignores nulls.")
+    return _reduction(name, series)
+
+
+def _most_frequent(series: Series) -> Value:
+    count = _integer(series.window("count", None, [series.col.expr]))
+    ordered = replace(series.value, order=(*sort_keys([count], descending=True), *sort_keys([series.col])))
+    return _edge("first", Series(series.scope, ordered))
+
+
+def _item(series: Series, index: int, *, null_on_oob: bool = False) -> Value:
+    place = series.position(reverse=index < 0)
+    chosen = c.case([(a.compare("=", place, constant(index if index >= 0 else ~index)), series.col)], _NULL)
+    return series.reduced(lambda over: reduced("first", over, chosen))
+
+
+# -- windows ------------------------------------------------------------------------------------------
+
+
+def _cumulative(name: str, series: Series, *, reverse: bool = False) -> Col:
+    over = series.framed(0, None) if reverse else series.framed(None, 0)
+    if name == "count":
+        return _integer(over.measure("count", series.col.expr))
+    col = c.number(series.col) if name == "sum" else series.col
+    return _where_present(col, over.of(name, col, col.kind))
+
+
+def _shift(series: Series, n: int = 1, *, fill_value: Any = None) -> Col:
+    col = series.col
+    if not n:
+        return col
+    found = col.moved(series.window("lag", col.expr, order=series.order, offset=n), nullable=True)
+    if fill_value is None or not col.nullable:
+        return c.filled(found, constant(fill_value))
+    outside = c.is_null(Col(series.window("lag", _ONE.expr, order=series.order, offset=n)))
+    return c.case([(outside, constant(fill_value))], found)
+
+
+def _fill(series: Series, limit: int | None = None, *, forward: bool) -> Col:
+    over = series.framed(limit, 0) if forward else series.framed(0, limit)
+    return over.of("last" if forward else "first", series.col) if series.col.nullable else series.col
+
+
+def _fill_null(
+    series: Series, value: Any = None, strategy: str | None = None, limit: int | None = None
+) -> Value:
+    col = series.col
+    if strategy in ("forward", "backward"):
+        return series.holding(_fill(series, limit, forward=strategy == "forward"))
+    if strategy in ("min", "max", "mean"):
+        fill = _reduction(strategy, series).col
+        fill = replace(a.whole("trunc", fill), kind="int") if col.kind == "int" else fill
+        return series.holding(c.filled(col, fill))
+    if strategy is not None:
+        number = {"zero": 0, "one": 1}[strategy]
+        value = bool(number) if col.kind == "bool" else "" if col.kind == "string" else number
+    return combined(lambda each: c.filled(each, constant(value)), [series.value])
+
+
+def _rank(series: Series, method: str = "average", *, descending: bool = False) -> Col:
+    col = series.col
+    function = {
+        "ordinal": "row_number",
+        "dense": "dense_rank",
+        "min": "rank",
+        "max": "rank",
+        "average": "rank",
+    }[method]
+    order = (*sort_keys([col], descending, nulls_last=True), *series.order * (method == "ordinal"))
+    found = _integer(series.window(function, order=order))
+    if method in ("average", "max"):
+        others = a.subtract(_integer(series.window("count", None, [col.expr])), _ONE)
+        found = a.add(found, others if method == "max" else a.divide(others, constant(2)))
+    return _where_present(col, found)
+
+
+def _rolling(
+    name: str,
+    series: Series,
+    window_size: int,
+    *,
+    min_samples: int | None = None,
+    center: bool = False,
+    **options: Any,
+) -> Col:
+    after = (window_size - 1) // 2 if center else 0
+    over = series.framed(window_size - 1 - after, after)
+    least = window_size if min_samples is None else min_samples
+    enough = a.compare(">=", reduced("count", over, series.col), constant(least))
+    return c.case([(enough, reduced(name, over, series.col, **options))], _NULL)
+
+
+def _occurrences(function: str, series: Series) -> Col:
+    return a.compare(function, _integer(series.window("count", None, [series.col.expr])), _ONE)
+
+
+def _is_first(series: Series, *, reverse: bool = False) -> Col:
+    return a.compare("=", series.position([series.col.expr], reverse=reverse), constant(0))
+
+
+def _qcut(
+    series: Series, quantiles: Any, *, labels: Sequence[str] | None = None, left_closed: bool = False
+) -> Col:
+    if labels is None:
+        raise Unsupported("`qcut` is supported only with labels.")
+    fractions = (
+        [at / quantiles for at in range(1, quantiles)] if isinstance(quantiles, int) else sorted(quantiles)
+    )
+    edges = [_reduction("quantile", series, each).col for each in fractions]
+    return binned(series.col, edges, labels, right_closed=not left_closed)
+
+
+def _run_number(series: Series) -> Col:
+    same = c.computed("not_distinct", "bool", series.col, _shift(series))
+    starts = c.logic("and", [a.compare(">", series.position(), constant(0)), c.negated(same)])
+    return series.framed(None, 0).of("sum", c.number(replace(starts, nullable=False)), "int")
+
+
+_WINDOWS: Final[dict[str, Callable[..., Col]]] = {
+    **{f"cum_{name}": partial(_cumulative, name) for name in ("sum", "min", "max", "count")},
+    **{
+        f"rolling_{name}": partial(_rolling, name)
+        for name in ("sum", "mean", "min", "max", "std", "var", "median")
+    },
+    "shift": _shift,
+    "diff": lambda series, n=1: a.subtract(series.col, _shift(series, n)),
+    "pct_change": lambda series, n=1: a.subtract(a.divide(series.col, _shift(series, n)), _ONE),
+    "forward_fill": partial(_fill, forward=True),
+    "backward_fill": partial(_fill, forward=False),
+    "rank": _rank,
+    "is_unique": partial(_occurrences, "="),
+    "is_duplicated": partial(_occurrences, ">"),
+    "is_first_distinct": _is_first,
+    "is_last_distinct": partial(_is_first, reverse=True),
+    "qcut": _qcut,
+    "rle_id": _run_number,
+}
+
+
+# -- selections ---------------------------------------------------------------------------------------
+
+
+def sorted_by(series: Series, keys: Sequence[Col], descending: Any = False, nulls_last: Any = False) -> Value:
+    """The values in the order of some keys."""
+    return replace(
+        series.holding(series.col), order=(*sort_keys(keys, descending, nulls_last), *series.order)
+    )
+
+
+def _head(series: Series, n: int = 10, *, reverse: bool = False) -> Value:
+    if n < 0:
+        return series.kept(a.compare(">=", series.position(reverse=not reverse), constant(-n)))
+    return series.kept(a.compare("<", series.position(reverse=reverse), constant(n)))
+
+
+def _top(descending: bool, series: Series, k: int = 5) -> Value:
+    return _head(Series(series.scope, sorted_by(series, [series.col], descending, nulls_last=True)), k)
+
+
+def _window(function: Callable[..., Col], series: Series, *args: Any, **options: Any) -> Value:
+    return series.holding(function(series, *args, **options))
+
+
+METHODS: Final[dict[str, Callable[..., Value]]] = {
+    **{name: partial(_window, function) for name, function in _WINDOWS.items()},
+    **{
+        name: partial(_reduction, name)
+        for name in ("sum", "mean", "median", "min", "max", "std", "var", "count")
+    },
+    **{name: partial(_edge, name) for name in ("first", "last")},
+    **{name: partial(_truth, name) for name in ("any", "all")},
+    "len": partial(_reduction, "size"),
+    "n_unique": partial(_reduction, "nunique", dropna=False),
+    "null_count": lambda series: series.reduced(lambda over: reduced("sum", over, c.is_null(series.col))),
+    "arg_min": partial(_reduction, "idxmin"),
+    "arg_max": partial(_reduction, "idxmax"),
+    "quantile": _quantile,
+    "get": _item,
+    "mode": lambda series: series.kept(
+        c.logic(
+            "and",
+            [_is_first(series), c.computed("not_distinct", "bool", series.col, _most_frequent(series).col)],
+        )
+    ),
+    "fill_null": _fill_null,
+    "drop_nulls": lambda series: series.kept(c.not_null(series.col)),
+    "unique": lambda series, maintain_order=False: series.kept(_is_first(series)),
+    "sort": lambda series, **options: sorted_by(series, [series.col], **options),
+    "reverse": lambda series: replace(
+        series.value, order=replace(series.scope.rows, order=series.order).reverse().order
+    ),
+    "head": _head,
+    "limit": _head,
+    "tail": partial(_head, reverse=True),
+    "top_k": partial(_top, True),
+    "bottom_k": partial(_top, False),
+}

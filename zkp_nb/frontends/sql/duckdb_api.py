@@ -1,0 +1,85 @@
+"""Stands for the module `duckdb`."""
+
+from __future__ import annotations
+
+import re
+from functools import partial
+from typing import Any, Final
+from weakref import WeakKeyDictionary
+
+from zkp_nb.frontends.polars.frame import DataFrame
+from zkp_nb.frontends.sql.running import run, with_parameters
+from zkp_nb.frontends.symbolic import CONTEXT, Context, Symbolic, Unknown
+from zkp_nb.plan.expressions import Unsupported
+
+_CREATE: Final = re.compile(
+    r"\s*create\s+(?:or\s+replace\s+)?(?:temp(?:orary)?\s+)?(?:table|view)\s+(?:if\s+not\s+exists\s+)?\"?(\w+)\"?\s+as\b",
+    re.IGNORECASE,
+)
+
+
+class Relation(DataFrame):
+    """The result of a query. Other queries can read it."""
+
+    def df(self, **_: Any) -> Any:
+        return self.to_pandas()
+
+    def pl(self, **_: Any) -> DataFrame:
+        return DataFrame(self.rows, self.cols)
+
+    to_df = fetchdf = fetch_df = df
+    arrow = to_arrow_table = fetch_arrow_table = pl
+
+
+class Connection(Symbolic):
+    """A database. Only tables that come from frames are known."""
+
+    def __init__(self, *_: Any, **__: Any) -> None:
+        self._tables: dict[str, Any] = {}
+        self._last: Any = Unknown("No query was run.")
+
+    def register(self, view_name: str, python_object: Any) -> Connection:
+        self._tables[view_name] = python_object
+        return self
+
+    def sql(self, query: Any, params: Any = None, *, parameters: Any = None, alias: str = "") -> Any:
+        if not isinstance(query, str):
+            raise Unsupported(getattr(query, "reason", "The text of the query is not known."))
+        created = _CREATE.match(query := with_parameters(query, params or parameters))
+        try:
+            self._last = Relation(
+                *run(query[created.end() :] if created else query, self._tables, polars=False)
+            )
+        except Unsupported as error:
+            self._last = Unknown(error.what)
+        if created:
+            self._tables[created[1]] = self._last
+        return self._last
+
+    query = execute = from_query = sql
+
+    def table(self, name: str) -> Any:
+        return self._tables[name]
+
+    def cursor(self) -> Connection:
+        return self
+
+    def __getattr__(self, name: str) -> Any:
+        """`fetchdf` and the like read the last result."""
+        return super().__getattr__(name) if name.startswith("_") else getattr(self._last, name)
+
+
+_DEFAULTS: Final[WeakKeyDictionary[Context, Connection]] = WeakKeyDictionary()
+
+
+def _on_default(method: str, /, *args: Any, connection: Any = None, **options: Any) -> Any:
+    database = _DEFAULTS.setdefault(CONTEXT.get(), Connection()) if connection is None else connection
+    return getattr(database, method)(*args, **options)
+
+
+connect = Connection
+sql, query, execute, register = (
+    partial(_on_default, name) for name in ("sql", "query", "execute", "register")
+)
+
+__all__ = ["connect", "execute", "query", "register", "sql"]

@@ -1,0 +1,116 @@
+"""Runs a query on stand-ins, so that SQL and dataframe code compose into one plan."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import date, datetime
+from decimal import Decimal
+from itertools import pairwise
+from typing import Any, Final
+
+import polars as pl
+from sqlglot import Dialect, TokenType
+from sqlglot.errors import SqlglotError
+
+from zkp_nb.frontends.building import ANY_ORDER, copies
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.polars.api import converted
+from zkp_nb.frontends.polars.table import Table
+from zkp_nb.frontends.relations import deferred
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.sql import translated
+from zkp_nb.frontends.sql.syntax import folded, table_names
+from zkp_nb.frontends.symbolic import CONTEXT, literal
+from zkp_nb.plan import operators as op
+from zkp_nb.plan.expression_text import printed
+from zkp_nb.plan.expressions import Column, Literal, Unsupported
+
+_KINDS: Final = {"int": "int", "float": "float64", "string": "text", "bool": "bool", "time": "timestamp"}
+_OF_VALUES: Final = (
+    (bool, "bool"),
+    (str, "text"),
+    (Decimal, "decimal"),
+    (datetime, "timestamp"),
+    (date, "date"),
+)
+_COLUMN_KINDS: Final = {"decimal": "float", "date": "time"} | {sql: own for own, sql in _KINDS.items()}
+
+
+def run(query: Any, tables: Mapping[str, Any], *, polars: bool) -> tuple[Rows, dict[str, Col]]:
+    """The rows and columns of a query's result.
+
+    Args:
+        tables: stand-ins by their names in the query. Others are found among the variables.
+        polars: polars runs it, and not DuckDB.
+    """
+    if not isinstance(query, str):
+        raise Unsupported(getattr(query, "reason", "The text of the query is not known."))
+    given = {folded(name): each for name, each in tables.items()}
+    frames = {
+        name: converted(given[folded(name)] if folded(name) in given else CONTEXT.get().variable(name))
+        for name in table_names(query)
+    }
+    schemas = {name: [*each.cols] for name, each in frames.items()}
+    kinds = {name: {label: _kind(col) for label, col in each.cols.items()} for name, each in frames.items()}
+    nullable = any(col.nullable for each in frames.values() for col in each.cols.values())
+    plan, outputs = translated(query, schemas, kinds, polars=polars, nulls_largest=polars and nullable)
+    named = plan.columns if isinstance(plan, op.Project) else copies(op.names_of(plan, schemas))
+    plan, order = plan.input if isinstance(plan, op.Project) else plan, tuple[op.SortKey, ...]()
+    if isinstance(plan, op.Sort):
+        order = tuple(each for each in plan.keys if not isinstance(each.expr, Literal))
+        plan = plan if plan.limit or plan.offset else plan.input
+    number = op.Measure(name=CONTEXT.get().fresh("row"), function="row_number", order=order or ANY_ORDER)
+    base = deferred.Base(
+        op.Window(input=_substituted(plan, frames), measures=(number,)),
+        (*op.names_of(plan, schemas), number.name),
+        (Column(name=number.name),),
+    )
+    cols = (Col(it.expr, _COLUMN_KINDS.get(kind, "object")) for it, kind in zip(named, outputs, strict=True))
+    return Rows(deferred.RowSet(base), order), dict(zip((each.name for each in named), cols, strict=True))
+
+
+def _kind(col: Col) -> str:
+    if isinstance(col.dtype, pl.Date | pl.Decimal):
+        return "date" if col.kind == "time" else "decimal"
+    if col.kind == "object":
+        return next((kind for cls, kind in _OF_VALUES if isinstance(col.first(), cls)), "")
+    return _KINDS.get(col.kind, "")
+
+
+def _substituted(plan: op.Plan, frames: Mapping[str, Table]) -> op.Plan:
+    """The plan with that of each frame in place of its scan."""
+    inputs = [_substituted(each, frames) for each in op.inputs_of(plan)]
+    match plan:
+        case op.Scan():
+            frame = frames[plan.table]
+            columns = tuple(op.Named(name=name, expr=expr) for name, expr in frame.for_plan())
+            source, names = deferred.build(frame.rows.members, [each.expr for each in columns])
+            if isinstance(source, op.Scan) and columns == copies(names[:-1]):
+                return op.Scan(table=source.table)
+            return op.Project(input=source, columns=columns)
+        case op.Join():
+            return plan.model_copy(update={"left": inputs[0], "right": inputs[1]})
+        case op.Union():
+            return op.Union(inputs=tuple(inputs))
+    return plan.model_copy(update={"input": inputs[0]})
+
+
+def with_parameters(query: str, values: Any) -> str:
+    """The query with the values of a list in place of `?` and `$1`, or those of a dictionary in place of `$name`."""
+    if not values:
+        return query
+    try:
+        tokens = Dialect.get_or_raise("duckdb").tokenize(query)
+    except SqlglotError:
+        raise Unsupported("The query has a syntax error.") from None
+    places: list[tuple[int, int, Any]] = []
+    for token, after in pairwise([*tokens, tokens[-1]]):
+        if token.token_type == TokenType.PLACEHOLDER:
+            places.append((token.start, token.end, values[len(places)]))
+        elif token.token_type == TokenType.PARAMETER:
+            places.append(
+                (token.start, after.end, values[int(after.text) - 1 if after.text.isdigit() else after.text])
+            )
+    for start, end, value in reversed(places):
+        query = f"{query[:start]}({printed(literal(value), {}).text}){query[end + 1 :]}"
+    return query
