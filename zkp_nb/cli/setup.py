@@ -115,7 +115,6 @@ def redo(files: Sequence[Path], out: Path, reading: FileOptions, folder: Path, q
 
 def say_what_changes(srs_id: str | None, folder: Path) -> None:
     """Tells a user who has chosen a setup what else to do. `srs_id` is None for the development setup."""
-    from zkp_nb.project import is_project
     from zkp_nb.srs import DEVELOPMENT, current_srs
 
     if os.environ.get("ZKP_NB_SETUP", "") not in ("", srs_id or DEVELOPMENT):
@@ -124,7 +123,7 @@ def say_what_changes(srs_id: str | None, folder: Path) -> None:
     say(
         "Restart running notebook kernels. Tables are committed again, with new ids, when they are next used."
     )
-    if is_project(folder):
+    if os.path.isdir(folder):  # not Path.is_dir, which raises where the working directory is somebody else's
         _offer_redo(srs_id or current_srs().srs_id.hex(), folder)
 
 
@@ -135,9 +134,10 @@ def _offer_redo(srs_id: str, folder: Path) -> None:
     from zkp_nb.statements.statement import listed
 
     names: list[str] = []
-    if is_project(folder):
-        with suppress(ZkpError), closing(open_project(folder)) as project:  # this is only advice
-            names = [*map(fenced, under_other_setups(project, srs_id))]
+    with suppress(ZkpError, OSError):  # this is only advice
+        if is_project(folder):
+            with closing(open_project(folder)) as project:
+                names = [*map(fenced, under_other_setups(project, srs_id))]
     if names:
         more = [f"{len(names) - _SHOWN:,} more"] if len(names) > _SHOWN else []
         say(f"In {folder}, the receipts about {listed([*names[:_SHOWN], *more])} are under another setup.")
