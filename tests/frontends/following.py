@@ -7,6 +7,7 @@ import copy
 import warnings
 
 from tests.statements.frames import committed
+from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate
 from zkp_nb.notebook.derivations import Layout, _source
@@ -34,9 +35,14 @@ class Followed:
         sources = {key: _source(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()}
         anchors = [Anchor(key, Moment(2, 0), each) for key, each in sources.items()]
         session = Code([IMPORTS, code], Moment(3, 0), variables, anchors)
-        self.result = translate(session, name, list(as_frame(self.real).columns), None)[0].result
+        self.readings = translate(session, name, list(as_frame(self.real).columns), None)
 
     def fit(self, real=None, *, partial=False):
-        """Raises a `StatementError` unless the plan gives the table."""
-        table = from_frame(self.real if real is None else real)
-        return Search(self.result, self.tables, table, partial=partial).run()
+        """Raises a `StatementError` unless the plan of some reading gives the table."""
+        table, errors = from_frame(self.real if real is None else real), []
+        for reading in self.readings:
+            try:
+                return Search(reading.result, self.tables, table, partial=partial).run()
+            except StatementError as error:
+                errors.append(error)
+        raise errors[-1]

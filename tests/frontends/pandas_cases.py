@@ -42,6 +42,8 @@ t.loc[2:5]
 t.loc[[4, 1]]
 t.iloc[2:7, :3]
 t.iloc[::3]
+t.loc[::-1]
+t[["n", "x"]].describe().loc["min":"50%"]
 t.iloc[[5, -1]]
 t[: int(len(t) * 0.8)]
 t[t.f].iloc[1:-1]
@@ -142,7 +144,9 @@ w.assign(day=pd.to_datetime(w.day))
 t.assign(y=pd.to_datetime(pd.DataFrame({"year": t.id + 2000, "month": t.g, "day": 1})))
 t.set_index("d").loc["2021-02"]
 t.set_index("d").n.resample("MS").sum()
-t.groupby(pd.Grouper(key="d", freq="W")).n.max()
+t[t.g == 2][:3].groupby(pd.Grouper(key="d", freq="W")).size()
+t[t.id.isin([7, 10])].resample("ME", on="d").agg({"n": "sum", "x": "max"})
+pd.cut(t.n, [-20, -10, 0, 20]).value_counts()
 t.groupby(t.d.dt.to_period("M")).size()
 t.groupby("k").n.sum()
 t.groupby(["k", "g"], as_index=False, dropna=False)[["n", "x"]].mean()

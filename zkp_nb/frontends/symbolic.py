@@ -137,6 +137,7 @@ class Context:
         add_source: gives a real frame a place among the inputs. It will be committed under the given name.
         real_of: the real object in the variable that holds a stand-in, or None.
         variable: a variable as the current call sees it, for `@name` in a query and for the tables of SQL.
+        guess: a fact that only the data decide. It is true in the first reading, and false in a later one.
 
     Attributes:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
@@ -148,8 +149,9 @@ class Context:
         add_source: Callable[[Any, str], Source] | None = None,
         real_of: Callable[[Symbolic], Any] = lambda _: None,
         variable: Callable[[str], Any] = lambda name: Unknown(f"`{name}` is not known."),
+        guess: Callable[[], bool] = lambda: True,
     ) -> None:
-        self.variable = variable
+        self.variable, self.guess = variable, guess
         self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source
         self.computed = False
         self._numbers = count(1)

@@ -101,7 +101,8 @@ def compare(function: str, a: Col, b: Col) -> Col:
         if function in ("=", "!=") and not c.comparable(a, c.value_of(b)):
             return constant(function == "!=")
         if a.categories is not None and function not in ("=", "!="):
-            a, b = c.codes(a), b if c.codes(a) is a else constant(a.categories.index(c.value_of(b)))
+            at = a.categories.index(c.value_of(b)) + (function in ("<=", ">"))
+            return is_in(a, a.categories[:at] if "<" in function else a.categories[at:])
         b = c.key_for(a, c.value_of(b))
     if a.kind != b.kind and ({a.kind, b.kind} <= {*NUMERIC} or {a.kind, b.kind} <= {*_SPANS}):
         a, b = number(a), number(b)

@@ -205,7 +205,11 @@ def _cells(result: Any) -> list[Col]:
 
 def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **options: Any) -> Col:
     if isinstance(arg, Series):
-        return arg.col.moved(arg.rows.lookup(arg.col.expr, [arg.index.col.expr], [col.expr]), nullable=True)
+        key = arg.index.col
+        value = arg.rows.lookup(
+            arg.col.expr, [key.expr], [col.expr], nulls_match=key.nullable and col.nullable
+        )
+        return arg.col.moved(value, nullable=True)
     if isinstance(arg, Mapping | pd.Series | Row):
         default = arg.default_factory() if isinstance(arg, defaultdict) and arg.default_factory else None
         return c.mapped(col, dict(arg.items()), constant(default))

@@ -93,6 +93,8 @@ def _of_columns(data: Mapping[Any, Any], index: Any) -> Any:
             columns=labels_index(data), cols=[c.guarded(base.column_from, each) for each in values]
         )
         return _indexed(base, index, tables[0].by_position)
+    if unknown := [each for each in values if isinstance(each, Unknown)]:
+        raise Unsupported(unknown[0].reason)
     labelled = [
         it.to_dict() if isinstance(it, Row) else it
         for it in values

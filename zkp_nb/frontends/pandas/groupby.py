@@ -22,7 +22,7 @@ from zkp_nb.frontends.pandas.cellwise import attempted
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.indexing import condition
-from zkp_nb.frontends.pandas.merging import concat
+from zkp_nb.frontends.pandas.merging import concat, listed_rows, stacked
 from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, reduced
 from zkp_nb.frontends.pandas.scalars import Row
 from zkp_nb.frontends.pandas.sequences import SEQUENTIAL
@@ -31,8 +31,8 @@ from zkp_nb.frontends.pandas.summaries import aggregated, description, name_of
 from zkp_nb.frontends.pandas.table import Level, Scope, Table, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
-from zkp_nb.frontends.relations.rows import Rows, shared
-from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.frontends.relations.rows import Rows, ascending, shared
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
 from zkp_nb.plan.expressions import Call, Column, Expr, Unsupported, call
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
@@ -59,6 +59,7 @@ class GroupBy(Symbolic):
     Attributes:
         whole: the table with all columns.
         table: the selected columns.
+        is_data: false for rows that were added so that a group without data exists.
     """
 
     whole: Table
@@ -68,6 +69,7 @@ class GroupBy(Symbolic):
     is_sorted: bool = True
     drops_nulls: bool = True
     group_keys: bool = True
+    is_data: Col | None = None
 
     def __getitem__(self, key: Any) -> GroupBy:
         return replace(self, table=self.whole.column(key).but())
@@ -114,8 +116,39 @@ class GroupBy(Symbolic):
 
     def inside(self, table: Table | None = None) -> Any:
         """The table as it is inside each group."""
-        return (self.table if table is None else table).but(
+        found = (self.table if table is None else table).but(
             group_scope=Scope(self.whole.rows, self._partition)
+        )
+        return found if self.is_data is None else found.kept(self.is_data)
+
+    def padded(self, freq: Any = None) -> GroupBy:
+        """With a group for every category of its one key, or every interval, in case that some have no rows."""
+        (name, key), whole = self.by[0], self.whole
+        if len(self.by) > 1 or (freq is None and key.categories is None) or CONTEXT.get().guess():
+            return self
+        if freq is None:
+            labels = listed_rows(whole, pd.Index(key.categories))
+        else:  # a plan cannot make up rows, so there must be no more intervals than rows
+            first, last = (reduced(each, whole.over(), key) for each in ("min", "max"))
+            rows = Rows(whole.rows.members.lineage[-1], ascending(whole.rows.key))
+            labels = Series(
+                rows, None, None, times.following(first, Col(rows.position(), "int", False), freq)
+            )
+            labels = labels.kept(a.compare("<=", labels.col, last))
+        own = [*(each.col for each in whole.levels), *whole.cols]
+        parts = [
+            (whole.rows, [key, constant(True), *own]),
+            (labels.rows, [labels.col, constant(False), *[constant(None)] * len(own)]),
+        ]
+        rows, (every, is_data, *cols) = stacked(parts, [name, "is_data", *(it for it, _ in whole.for_plan())])
+        moved = {old.expr: old.moved(new.expr) for old, new in zip(own, cols, strict=True)}
+        levels = [Level(each.name, moved[each.col.expr]) for each in whole.levels]
+        whole, table = (
+            it.but(rows=rows, levels=levels, cols=[moved[col.expr] for col in it.cols])
+            for it in (whole, self.table)
+        )
+        return replace(
+            self, whole=whole, table=table, by=[Level(name, key.moved(every.expr))], is_data=is_data
         )
 
     def _counts(self, keys: list[Level]) -> Col:
@@ -289,18 +322,13 @@ class GroupBy(Symbolic):
         wider = replace(
             self, by=[*self.by, *counted], as_index=True, drops_nulls=False, is_sorted=bool(self.by)
         )
-        found = wider.size()
+        found = wider.padded().size()
         keys = found.levels[: len(self.by)]
-        tested = [
-            *(keys if self.drops_nulls else []),
-            *(found.levels[len(keys) :] if options.get("dropna", True) else []),
-        ]
-        found = found.kept(c.logic("and", (c.not_null(each.col) for each in tested)))
+        tested = [*keys * self.drops_nulls, *found.levels[len(keys) :] * options.get("dropna", True)]
         found = found.but(
-            levels=[
-                Level(new.name, old.col) for new, old in zip(found.levels, wider.size().levels, strict=True)
-            ]
+            rows=found.rows.filter(c.logic("and", (c.not_null(each.col) for each in tested)).expr)
         )
+        found.levels = [Level(it.name, c.present(it.col)) if it in tested else it for it in found.levels]
         order = sort_keys(each.col for each in keys) + sort_keys(
             [found.col] * sort, options.get("ascending", False)
         )
@@ -312,13 +340,12 @@ class GroupBy(Symbolic):
         return found if self.as_index else found.reset_index()
 
     def resample(self, rule: Any, on: Any = None) -> GroupBy:
-        inner = resample(self.whole, rule, on=on)
         table = (
             self.table.drop(columns=listed(on), errors="ignore")
             if isinstance(self.table, DataFrame)
             else self.table
         )
-        return replace(self, table=table, by=[*self.by, *inner.by])
+        return replace(self, table=table, by=[*self.by, _key(self.whole, Grouper(on, rule))])
 
     # -- one result for each row ----------------------------------------------------------------------
 
@@ -404,7 +431,7 @@ def groupby(
     as_index: bool = True,
     sort: bool = True,
     group_keys: bool = True,
-    observed: bool = True,
+    observed: bool = c.COPY_ON_WRITE,
     dropna: bool = True,
 ) -> GroupBy:
     given = (
@@ -424,12 +451,13 @@ def groupby(
         ]
         table = self.picked(self.ruler().loc[:, left])
         table.__dict__["unselected"] = table.cols
-    return GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys)
+    found = GroupBy(self.but(), table, keys, as_index, sort, dropna, group_keys)
+    freq = given[0].freq if isinstance(given[0], Grouper) else None
+    return found if observed and freq is None else found.padded(freq)
 
 
 @method(Table)
 def resample(self: Table, rule: Any, on: Any = None, level: Any = None) -> GroupBy:
-    """Intervals without rows are left out, so a series with gaps does not fit."""
     return groupby(self, Grouper(on, rule, level))
 
 
@@ -456,6 +484,8 @@ def value_counts(
 @method(Series)
 def factorize(self: Series, sort: bool = False) -> tuple[Any, Any]:
     values = self.dropna()
-    numbers = self.as_type(Series).column_from(groupby(values.as_type(Series), values, sort=sort).ngroup())
+    numbers = self.as_type(Series).column_from(
+        groupby(values.as_type(Series), values, sort=sort, observed=True).ngroup()
+    )
     found = (values.sort_values() if sort else values).unique()
     return self.holding(c.filled(numbers, constant(-1))).values, found

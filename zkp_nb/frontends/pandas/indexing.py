@@ -15,7 +15,7 @@ from zkp_nb.frontends.pandas.cellwise import resolved
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.index import Index
-from zkp_nb.frontends.pandas.reductions import reduced
+from zkp_nb.frontends.pandas.reductions import only, reduced
 from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar, grid_of
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
@@ -131,7 +131,7 @@ def _cells(self: Table, test: Col | None, name: Any = None, function: str = "fir
     """The one row for which the test is true; without a test the first or last."""
     over = self.over()
     cols = [each if test is None else c.case([(test, each)], constant(None)) for each in self.cols]
-    cols = [c.guarded(reduced, function, over, each) for each in cols]
+    cols = [c.guarded(reduced, function, over, it) if test is None else only(over, it) for it in cols]
     return _row(self, cols, name)
 
 
@@ -153,8 +153,13 @@ def _looked_up(self: Table, keys: tuple[Any, ...], by_place: bool) -> Any:
 def _rows(self: Table, key: Any, by_place: bool) -> Any:
     if _is_all(key):
         return self.but()
-    if by_place and isinstance(key, slice):
+    if isinstance(key, slice) and (by_place or key.start is key.stop is None):
         return sliced(self, key)
+    if isinstance(key, slice) and self.levels[0].col.kind == "string" and len(self.levels) == 1:
+        start, stop = (
+            it and self.as_type(Series, cols=[self.places()]).loc[it] for it in (key.start, key.stop)
+        )
+        return sliced(self, slice(start, None if stop is None else stop + 1))
     if isinstance(key, Series) and not _is_mask(key):
         if (
             not by_place

@@ -155,3 +155,14 @@ def _without_null_columns(self: Table, every: bool) -> Any:
     return (
         self.picked(self.ruler().loc[:, left]) if all(each in self.columns for each in shown) else self.but()
     )
+
+
+@method(Table)
+def sample(
+    self: Table, n: Any = None, frac: Any = None, random_state: Any = None, ignore_index: bool = False
+) -> Any:
+    """A shuffle keeps the rows, in an order that cannot be proven."""
+    if frac != 1:
+        raise Unsupported("Which rows a random sample has cannot be proven.")
+    order = sort_keys([c.opaque("The order of shuffled rows cannot be proven.")])
+    return self.with_rows(self.rows.sort(order)).renumbered(ignore_index)

@@ -185,3 +185,10 @@ def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool =
                 [(test, constant(it)) for test, it in zip(tests, labels, strict=True)], constant(None)
             )
     raise Unsupported(f"`{name}` across columns is not supported.")
+
+
+def only(over: Over, col: Col) -> Col:
+    """The value of at most one row. A maximum is cheaper to prove than the first in an order."""
+    return reduced(
+        "max" if col.kind in ("int", "float", "time") and not col.categories else "first", over, col
+    )

@@ -16,7 +16,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.groupby import GroupBy, groupby
 from zkp_nb.frontends.pandas.merging import concat, stacked, table_of
-from zkp_nb.frontends.pandas.reductions import reduced
+from zkp_nb.frontends.pandas.reductions import only, reduced
 from zkp_nb.frontends.pandas.scalars import Row, grid_of, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.summaries import aggregated, name_of
@@ -87,10 +87,7 @@ def _pivoted(
 
 
 def _only(series: Series) -> Col:
-    """The value of at most one row."""
-    return reduced(
-        "max" if series.col.kind in ("int", "float", "time") else "first", series.over(), series.col
-    )
+    return only(series.over(), series.col)
 
 
 @method(Table)
@@ -136,7 +133,7 @@ def pivot_table(
         )
     if not index:
         return pivot_table(data, values, columns, None, aggfunc, fill_value).T
-    keys = groupby(data, [*index, *columns])
+    keys = groupby(data, [*index, *columns], observed=True)
     data = data.kept(
         c.logic("and", (c.not_null(each.col) for each in keys.by[len(index) :] + keys.by * margins))
     )
@@ -287,8 +284,10 @@ def transpose(self: Table) -> Any:
     labels = _occurring(col)
     shown = [each for each in _shown() if each in labels]
     labels = shown if len(shown) == len(labels) else labels
-    parts = [self.kept(_is_label(col, labels, each)) for each in labels]
-    records = [[c.guarded(reduced, "first", part.over(), each) for part in parts] for each in self.cols]
+    tests = [_is_label(col, labels, each) for each in labels]
+    records = [
+        [only(self.over(), c.case([(it, each)], constant(None))) for it in tests] for each in self.cols
+    ]
     return of_cells(self.columns, pd.Index(labels, name=name), records)
 
 

@@ -180,11 +180,11 @@ class Parts(Symbolic):
     def as_argument_of(self, builtin: Any, *args: Any, **options: Any) -> Any:
         return self.len() if builtin == "len" else super().as_argument_of(builtin)
 
-    def apply(self, function: Any) -> Any:
+    def apply(self, function: Any, **options: Any) -> Any:
         def one(_: Scalar) -> Any:
             parts = object.__new__(Parts)
             parts.__dict__.update(self.__dict__, _wrap=Scalar)
-            return parts.len() if function is len else function(parts)
+            return parts.len() if function is len else function(parts, **options)
 
         return self._wrap(self._col).apply(one)
 
@@ -289,6 +289,12 @@ class Row(Values):
         return self.but(by_position=True)
 
     iloc = values
+
+    def argmax(self) -> Any:
+        return self.but(columns=labels_index(range(len(self)))).idxmax()
+
+    def argmin(self) -> Any:
+        return self.but(columns=labels_index(range(len(self)))).idxmin()
 
     def to_numpy(self) -> Row:
         return self.values

@@ -82,6 +82,15 @@ def bucket(col: Col, freq: Any) -> Col:
     return (_start if found[2] == "S" else _last_day)(_PERIODS[found[1]], col)
 
 
+def following(first: Col, count: Col, freq: Any) -> Col:
+    """The label of the interval that comes some intervals after the one with the label `first`."""
+    unit = _PERIODS.get(to_offset(freq).name[0], "day")
+    if unit in _MONTHS:
+        months = a.multiply(count, constant(_MONTHS[unit]))
+        return bucket(computed("add_months", "time", _start("month", first), months), freq)
+    return _plus(first, count, 7 * _DAY if unit == "week" else to_offset(freq).nanos // 10**9)
+
+
 def to_period(col: Col, freq: str) -> Col:
     """The month, quarter, year, week or day."""
     unit = _PERIODS[freq.upper()]

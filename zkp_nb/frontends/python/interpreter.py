@@ -124,6 +124,10 @@ class Interpreter:
         except Unsupported:
             if in_a_row_function():
                 raise
+        return self.guess()
+
+    def guess(self) -> bool:
+        """The next of the assumed outcomes."""
         self.guessed += 1
         return self._guesses[self.guessed - 1] if self.guessed <= len(self._guesses) else True
 

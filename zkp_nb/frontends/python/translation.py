@@ -104,7 +104,7 @@ class _Run:
     def translated(
         self, expression: str, labels: Sequence[Any], add_source: Callable[[Any, str], Source]
     ) -> Translation:
-        context = Context(labels, add_source, self._real_of, self._variable)
+        context = Context(labels, add_source, self._real_of, self._variable, self.interpreter.guess)
         token = CONTEXT.set(context)
         try:
             (last,) = statements_of(expression)
