@@ -49,7 +49,13 @@ class TableError(ZkpError):
 
 
 class StatementError(ZkpError):
-    """A claim is malformed, or cannot be made about these tables."""
+    """A claim is malformed, or cannot be made about these tables.
+
+    Attributes:
+        column: the one column of a plan's output that is at fault, if that is known.
+    """
+
+    column: str | None = None
 
 
 class ColumnMissing(StatementError):

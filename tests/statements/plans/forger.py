@@ -68,8 +68,10 @@ class Forger(Circuit):
         match constraint:
             case Zero(rows, weight, terms):
                 return not any(live and any(cells) for live, *cells in self._rows(rows, weight, *terms))
-            case Nonnegative(rows, weight, term, width):
-                bound = 1 << width + MAX_LIMB_BITS - 1  # The width is rounded up to whole limbs.
+            case Nonnegative(rows, weight, term, width, exact):
+                bound = 1 << width + (
+                    0 if exact else MAX_LIMB_BITS - 1
+                )  # The width is rounded up to whole limbs.
                 return all(not live or x < bound for live, x in self._rows(rows, weight, term))
             case IsZero(rows, weight, term, result):
                 return all(

@@ -10,11 +10,12 @@ from typing import Final
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import times
+from zkp_nb.statements.plans.floats.functions import extreme
 from zkp_nb.statements.plans.functions import Function, apply, is_true
 from zkp_nb.statements.plans.keys import chain, constants, match
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, all_bits, any_bit
-from zkp_nb.statements.plans.values import Value, key_of, unified
+from zkp_nb.statements.plans.values import Value, are_inexact, key_of, unified
 
 _FEW: Final = 4
 """Up to this many keys, comparing with each is cheaper than a lookup."""
@@ -46,6 +47,8 @@ def _extreme(comparison: str, rows: Rows, first: Value, *others: Value) -> Value
         wins = Value("bool", any_bit([b.null, is_true(apply(rows, comparison, [a, b]))]).flat())
         return replace(apply(rows, "case", [wins, a, b]), null=all_bits([a.null, b.null]))
 
+    if are_inexact(first, *others):
+        return extreme(rows, 1 if comparison == ">=" else -1, [first, *others])
     return reduce(better, others, first)
 
 
@@ -57,6 +60,8 @@ def _looked_up(
     rows: Rows, value: Value, keys: Sequence[Value], results: Sequence[Value]
 ) -> list[Value] | None:
     """Whether a value is among constant keys, and the result of the first such key. None if it cannot be a key."""
+    if are_inexact(value, *keys) or are_inexact(*results):
+        return None
     value, *keys = unified(value, *keys)
     results = unified(*results)
     if value.divisor != ONE or not all(map(_is_constant, (*keys, *results))):

@@ -38,12 +38,13 @@ class Zero:
 
 @dataclass(frozen=True)
 class Nonnegative:
-    """On rows of weight 1, the term lies in [0, 2^w), where w is `width` rounded up to whole limbs."""
+    """On rows of weight 1, the term lies in [0, 2^w), where w is `width` rounded up to whole limbs unless `exact`."""
 
     rows: int
     weight: Term
     term: Term
     width: int
+    exact: bool = False
 
 
 @dataclass(frozen=True)
@@ -133,10 +134,10 @@ class Compiler:
                 builder.require(source, weight * self._term(term))
             case Zero(terms=terms):
                 builder.require(source, weight * self._folded(terms, builder.challenge("plan/delta")))
-            case Nonnegative(term=term, width=width):
+            case Nonnegative(term=term, width=width, exact=exact):
                 builder.certified(weight, lambda: self._values(constraint.weight, rows))
                 expr = self._term(term)
-                builder.nonnegative(
+                (builder.range if exact else builder.nonnegative)(
                     source, expr, width, weight, lambda: integers.to_words(self._values(term, rows))
                 )
             case IsZero(term=term, result=result):

@@ -10,6 +10,7 @@ from inspect import signature
 from typing import Final, TypeAlias
 
 from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans.floats import functions as floats
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings import functions as strings
 from zkp_nb.statements.plans.strings.order import as_ranks
@@ -28,7 +29,7 @@ def apply(rows: Rows, name: str, args: list[Value]) -> Value:
         signature(function).bind(rows, *args)
     except TypeError:
         raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
-    return function(rows, *args)
+    return floats.apply(rows, name, function, args)
 
 
 def _null_of(*values: Value) -> Term:
@@ -234,4 +235,5 @@ FUNCTIONS: Final[dict[str, Function]] = {
     "floor": _floor,
     "ceil": lambda rows, value: _negate(rows, _floor(rows, _negate(rows, value))),
     "round": _round,
+    **floats.FUNCTIONS,
 }

@@ -15,6 +15,8 @@ from zkp_nb.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.statements.plans.aggregates import aggregate, check_measure, grouped
 from zkp_nb.statements.plans.circuit import SMALL, Circuit
+from zkp_nb.statements.plans.floats.decisions import as_key
+from zkp_nb.statements.plans.floats.measures import Measures
 from zkp_nb.statements.plans.guide import Guide
 from zkp_nb.statements.plans.joins import inner_join, outer_join
 from zkp_nb.statements.plans.ordering import Order, sliced
@@ -169,21 +171,24 @@ class Lowering:
         relation, shown = self._lower(plan.input), self._shown[plan]
         for each in plan.measures:
             check_measure(each, in_window=isinstance(plan, op.Window))
+        rows, exact = relation.rows, Measures(relation, measures)
         if isinstance(plan, op.Window):
-            guide = Guide(relation.rows, relation.columns, shown, is_sorted=top_sort(self._plan) is not None)
-            return windowed(
-                relation, [*map(relation.value, plan.partition if measures else ())], measures, guide
+            guide = Guide(rows, relation.columns, shown, is_sorted=top_sort(self._plan) is not None)
+            values = [as_key(rows, relation.value(each)) for each in plan.partition if measures]
+            found = windowed(exact.relation, values, exact.measures, guide).only(
+                {each.name for each in measures}
             )
+            return Relation(rows, relation.columns | exact.results(rows, found))
         keys = {each.name: relation.value(each.expr) for each in plan.keys}
-        guide, values = Guide(relation.rows, keys, shown), [*keys.values()]
+        guide, values = Guide(rows, keys, shown), [as_key(rows, each) for each in keys.values()]
         count = self._output.extent.rows
-        is_few = keys and 0 < 2 * count <= relation.rows.count > SMALL and plan == _counted(self._plan)
-        groups = grouped(relation.rows, values, count if is_few else None)
-        found = {each.name: aggregate(relation, groups, values, each, guide) for each in measures}
+        is_few = keys and 0 < 2 * count <= rows.count > SMALL and plan == _counted(self._plan)
+        groups = grouped(rows, values, count if is_few else None)
+        found = {each.name: aggregate(exact.relation, groups, values, each, guide) for each in exact.measures}
         moved = {
             name: it.of_terms(iter(groups.on_heads(it.terms))) for name, it in keys.items() if name in needed
         }
-        return Relation(groups.heads, moved | found)
+        return Relation(groups.heads, moved | exact.results(groups.heads, found))
 
     def _as_named(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
         relation, pairs = self._lower(plan), zip(names, names_of(plan, self._schemas), strict=True)

@@ -12,6 +12,7 @@ import numpy as np
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.plan.operators import SortKey
 from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.floats.decisions import as_key
 from zkp_nb.statements.plans.functions import difference
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import Groups, copied, look_up
@@ -30,7 +31,7 @@ def ascending(rows: Rows, value: Value) -> list[Value] | None:
     """
     if value.tail:
         return sort_key(rows, value)
-    value = value.cleaned()
+    value = as_key(rows, value, "order").cleaned()
     return [Value("number", value.number, divisor=value.divisor)]
 
 

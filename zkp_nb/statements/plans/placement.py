@@ -25,12 +25,12 @@ class Placement:
     """
 
     def __init__(self, rows: Rows, order: Order, copies: Sequence[tuple[SourceColumn, SourceColumn]]) -> None:
-        self.rows, self.order, self._copies = rows, order, copies
+        self.rows, self.order, self.copies = rows, order, copies
 
     def copied_terms(self, target: Rows) -> tuple[list[Term], list[Term]]:
         """The terms that each side begins with: 1, and the parts of the copied columns."""
-        ours = [term for column, _ in self._copies for term in _parts(column, self.rows)]
-        return [ONE, *ours], [ONE, *(term for _, column in self._copies for term in _parts(column, target))]
+        ours = [term for column, _ in self.copies for term in _parts(column, self.rows)]
+        return [ONE, *ours], [ONE, *(term for _, column in self.copies for term in _parts(column, target))]
 
     def tie(
         self, target: Rows, ours: Sequence[Term], theirs: Sequence[Term], sent: Sequence[Term],
@@ -70,7 +70,7 @@ class Placement:
         read = {(wire.dataset, wire.column) for term in others for wire in term.wires()}
         return tuple(
             Copy(own.source.dataset, own.number, shown.source.dataset, shown.number)
-            for own, shown in self._copies
+            for own, shown in self.copies
             if read.isdisjoint((each.source.dataset, each.number) for each in (own, shown))
             and own.source.dataset != shown.source.dataset
         )

@@ -10,10 +10,11 @@ import numpy as np
 from zkp_nb.plan.expressions import Column, Expr, Literal, Opaque, Unsupported
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.statements.plans.calls import evaluate
+from zkp_nb.statements.plans.floats.reals import fixed
 from zkp_nb.statements.plans.functions import is_true
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, Term, all_bits, select
-from zkp_nb.statements.plans.values import Value, of_literal, rebuilt, terms_of, unified
+from zkp_nb.statements.plans.values import Value, are_inexact, of_literal, rebuilt, terms_of, unified
 
 
 class Relation:
@@ -63,7 +64,13 @@ def null_unless(bit: Term, value: Value) -> Value:
 
 def union(first: Relation, second: Relation) -> Relation:
     """The rows of two relations with the same column names, in a space that has room for all."""
-    pairs = {name: unified(value, second.columns[name]) for name, value in first.columns.items()}
+
+    def paired(a: Value, b: Value) -> list[Value]:
+        if are_inexact(a, b):
+            a, b = fixed(first.rows, a, 120), fixed(second.rows, b, 120)
+        return unified(a, b)
+
+    pairs = {name: paired(value, second.columns[name]) for name, value in first.columns.items()}
     values = [{name: pair[at] for name, pair in pairs.items()} for at in (0, 1)]
     terms, sides = [*map(terms_of, values)], (first.rows, second.rows)
     if first.rows.count + second.rows.count > MAX_ROWS:

@@ -9,7 +9,7 @@ from typing import Annotated, ClassVar, Self
 
 from pydantic import Field, model_validator
 
-from zkp_nb.errors import StatementError
+from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.plan.expressions import Opaque
 from zkp_nb.plan.operators import Plan, Project, Sort, names_of, operators_of, tables_of
 from zkp_nb.plan.positions import top_sort
@@ -17,6 +17,7 @@ from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative
+from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, leeway_of
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
@@ -37,6 +38,7 @@ class PlanStatement(Statement):
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
         rounded: the output columns of a rounded type with their scales; they may be off by one unit.
         renamed: the names of all output columns if they are not those of the plan; otherwise empty.
+        floats: the tolerances of calculated floats; None if the result is exact.
     """
 
     kind: ClassVar[str] = "plan"
@@ -50,6 +52,7 @@ class PlanStatement(Statement):
     ordered_by: int
     rounded: tuple[tuple[str, Annotated[int, Field(ge=0, le=MAX_SCALE)]], ...]
     renamed: tuple[str, ...]
+    floats: FloatTerms | None = Field(default=None, exclude_if=lambda terms: terms is None)
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -91,8 +94,10 @@ class PlanStatement(Statement):
         if self.renamed:
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
         notes += [f"{quoted(name)} to within {decimal_text(1, scale)}" for name, scale in self.rounded]
+        notes += self.floats.notes() if self.floats else []
+        exactly = "" if self.floats and (self.floats.tolerances or self.floats.margins) else "exactly "
         remark = f" ({'; '.join(notes)})" if notes else ""
-        return f"{name_of(names, self.outputs[0])} is exactly the result{remark} of {describe(self.plan, tables)}."
+        return f"{name_of(names, self.outputs[0])} is {exactly}the result{remark} of {describe(self.plan, tables)}."
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         circuit = self.circuit(builder)
@@ -122,10 +127,12 @@ class PlanStatement(Statement):
         circuit, output = Circuit(self.width, self.choices), builder.table(self.outputs[0], may_be_empty=True)
         inputs = (builder.table(each, may_be_empty=True) for each in self.inputs)
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
+        leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
         found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
         narrow = tuple(each for each in circuit.narrowable() if each in self.narrow)
-        if narrow != self.narrow or found != (self.ordered_by, self.rounded, self.renamed, self.choices):
+        derived = narrow, leeway_of(circuit).terms(), *found
+        if derived != (self.narrow, self.floats, self.ordered_by, self.rounded, self.renamed, self.choices):
             raise StatementError("The parameters of the statement do not fit its plan.")
         return circuit
 
@@ -150,16 +157,33 @@ def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) 
     sources = {name: builder.table(each.dataset_id, may_be_empty=True) for name, each in tables.items()}
     data = {each.dataset_id: each.table for each in (*tables.values(), output)}
 
-    def at(width: int) -> tuple[Circuit, int]:
-        circuit = Circuit(width, tables=data)
-        return circuit, Lowering(circuit, plan, sources, output.source).run()
+    circuit: Circuit
 
-    for width in WIDTHS[:-1]:
+    def following(arithmetic: Arithmetic | None) -> tuple[Circuit, int]:
+        nonlocal circuit
+        for width in WIDTHS:
+            circuit = Circuit(width, tables=data)
+            leeway_of(circuit).follow(arithmetic)
+            try:
+                return circuit, Lowering(circuit, plan, sources, output.source).run()
+            except TooNarrow:
+                if width == WIDTHS[-1]:
+                    raise
+        raise AssertionError("there is no width")
+
+    try:
+        return following(None)
+    except StatementFalse as error:
+        failure = error
+    # The user's library computed in floating point, which may have decided a boundary case the other way.
+    for arithmetic in leeway_of(circuit).alternatives():
         try:
-            return at(width)
-        except TooNarrow:
+            return following(arithmetic)
+        except StatementFalse as error:
+            failure = error if error.column or not failure.column else failure
+        except StatementError:
             continue
-    return at(WIDTHS[-1])
+    raise failure
 
 
 def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
@@ -179,5 +203,6 @@ def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable)
         ordered_by=ordered_by,
         rounded=_rounded(output.source),
         renamed=_renamed(plan, {name: each.source for name, each in tables.items()}, output.source),
+        floats=leeway_of(circuit).terms(),
     )
     return witnesses.committed(statement, *tables.values())

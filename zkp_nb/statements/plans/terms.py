@@ -189,9 +189,13 @@ def evaluate(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Intege
     return total
 
 
-def too_large() -> Unsupported:
+class TooLarge(Unsupported):
+    """Numbers could wrap around the field. It follows from intervals, so prover and verifier meet it alike."""
+
+
+def too_large() -> TooLarge:
     """The error for numbers that could wrap around the field."""
-    return Unsupported(
+    return TooLarge(
         "The numbers of a calculation can be too large for a proof.",
         why="Proofs compute modulo a 254-bit prime.",
         todo="Commit the columns with a smaller width or scale, or split the calculation into steps.",

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import date, datetime, timedelta
 from fractions import Fraction
 from math import gcd, lcm
-from typing import Final, TypeVar
+from typing import Final, NamedTuple, TypeVar
 
 import numpy as np
 
 from zkp_nb.plan.expressions import Literal, Unsupported
 from zkp_nb.statements.plans.circuit import Space
 from zkp_nb.statements.plans.keys import Key
+from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, Wire, lift
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.table.cells import float_codes, hash_scalar
@@ -32,6 +33,43 @@ _KINDS: Final = {"int": "number", "decimal": "number", "date": "time", "timestam
 Name = TypeVar("Name")
 
 
+class Addend(NamedTuple):
+    """One of the values that a real is the sum of: `number * unit`, up to `error`, on some rows.
+
+    Attributes:
+        on: the rows of that sum. For any others, such as those that a filter leaves, it does not count.
+    """
+
+    rows: Rows
+    number: Term
+    unit: Fraction
+    error: Fraction
+    on: Rows
+
+
+@dataclass(frozen=True)
+class Approximation:
+    """What is known of the true value of a real.
+
+    Attributes:
+        error: it is at most this far from the number.
+        unsigned: it is not negative.
+    """
+
+    error: Fraction = Fraction(0)
+    unsigned: bool = False
+    addends: tuple[Addend, ...] = ()
+
+
+class Origin(NamedTuple):
+    """The call that gave this number and unit."""
+
+    number: Term
+    unit: Fraction
+    function: str
+    args: tuple[Value, ...]
+
+
 @dataclass(frozen=True)
 class Value:
     """`number * unit / divisor`, or null.
@@ -45,6 +83,8 @@ class Value:
         clean: `number` and `tail` are known to be 0 where the value is null.
         literal: what it was written as, if it is a constant.
         zone: of a zoned time, whose calendar it decides.
+        infinite: of the kind `real`, which is a calculated float: 1 or -1 where it is an infinity, and otherwise 0.
+        approximation: of a real.
     """
 
     kind: str
@@ -56,6 +96,9 @@ class Value:
     clean: bool = False
     literal: Literal | None = None
     zone: str | None = None
+    infinite: Term = ZERO
+    approximation: Approximation | None = None
+    origin: Origin | None = field(default=None, compare=False, repr=False)
 
     @property
     def present(self) -> Term:
@@ -65,19 +108,28 @@ class Value:
     @property
     def terms(self) -> tuple[Term, ...]:
         """All that makes it up."""
-        return self.number, self.null, self.divisor, self.tail or ZERO
+        return self.number, self.null, self.divisor, self.tail or ZERO, self.infinite
 
     def of_terms(self, terms: Iterator[Term]) -> Value:
         """The same value, from copies of its terms."""
-        number, null, divisor, tail = (next(terms) for _ in self.terms)
-        return replace(self, number=number, null=null, divisor=divisor, tail=self.tail and tail)
+        number, null, divisor, tail, infinite = (next(terms) for _ in self.terms)
+        return replace(
+            self,
+            number=number,
+            null=null,
+            divisor=divisor,
+            tail=self.tail and tail,
+            infinite=infinite,
+            origin=None,
+        )
 
     def cleaned(self) -> Value:
         """The same value with 0 behind nulls."""
         if self.clean or self.null == ZERO:
             return self
         tail = self.tail and self.tail * self.present
-        return replace(self, number=self.number * self.present, tail=tail, clean=True, literal=None)
+        number, infinite = self.number * self.present, self.infinite * self.present
+        return replace(self, number=number, tail=tail, infinite=infinite, clean=True, literal=None)
 
     def in_unit(self, unit: Fraction) -> Value:
         """The same value in a unit that divides its own."""
@@ -114,6 +166,8 @@ def of_literal(literal: Literal) -> Value:
             return Value(
                 "number", lift(number.numerator), unit=Fraction(1, number.denominator), literal=literal
             )
+        case "number" if text in ("inf", "-inf"):
+            return Value("float64", lift(int(float_codes(np.array([float(text)]))[0])))
         case "string" if not _SURROGATE.search(text):
             head, tail = hash_scalar("text", text.encode())
             return Value("text", lift(head), tail=lift(tail), literal=literal)
@@ -146,7 +200,7 @@ def as_number(value: Value, use: str) -> Value:
 
 def described(value: Value) -> str:
     """What kind of values it has, for messages."""
-    return {"text": "strings", "float64": "floats that are not exact decimals"}.get(
+    return {"text": "strings", "float64": "floats", "real": "calculated floats"}.get(
         value.kind, f"{value.kind} values"
     )
 
@@ -167,7 +221,17 @@ def unified(*values: Value) -> list[Value]:
     units = [each.unit for each in typed]
     unit = Fraction(gcd(*(each.numerator for each in units)), lcm(*(each.denominator for each in units)))
     null = Value(typed[0].kind, ZERO, ONE, unit, tail=typed[0].tail and ZERO, clean=True)
-    return [null if each.kind == "null" else each.in_unit(unit) for each in values]
+    found = [null if each.kind == "null" else each.in_unit(unit) for each in values]
+    if known := [each.approximation for each in typed if each.approximation]:
+        shared = Approximation(max(each.error for each in known), all(each.unsigned for each in known))
+        return [replace(each, approximation=shared) for each in found]
+    return found
+
+
+def are_inexact(*values: Value) -> bool:
+    """Whether the values can be compared or combined only as reals."""
+    kinds = {each.kind for each in values if not (each.literal and each.literal.type == "number")}
+    return "real" in kinds or ("float64" in kinds and not kinds.isdisjoint(("number", "bool")))
 
 
 def _converted(value: Value, kinds: set[str]) -> Value:
@@ -187,8 +251,8 @@ def key_of(values: Sequence[Value], *, nulls: bool) -> Key:
     Args:
         nulls: null is a key too; otherwise the caller leaves out the rows that have one.
     """
-    if any(each.divisor != ONE for each in values):
-        raise Unsupported("Quotients and averages cannot be keys.", todo="Round them first.")
+    if any(each.divisor != ONE or each.kind == "real" for each in values):
+        raise Unsupported("Quotients and calculated floats cannot be keys here.", todo="Round them first.")
     values = [each.cleaned() for each in values] if nulls else values
     flags = [each.null for each in values if nulls and each.null != ZERO]
     return Key.of([*(each.number for each in values), *flags], [each.tail for each in values if each.tail])

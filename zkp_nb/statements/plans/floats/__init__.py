@@ -1,0 +1,1 @@
+"""Floats in plans: fixed-point numbers with error bounds that the verifier computes."""

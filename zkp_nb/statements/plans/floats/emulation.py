@@ -1,0 +1,74 @@
+"""What floating point gives for an expression. It only guides the prover where a decision is left open."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Final
+
+import numpy as np
+
+from zkp_nb.statements.plans.floats.decoding import floats_of
+from zkp_nb.statements.plans.floats.leeway import Arithmetic
+from zkp_nb.statements.plans.floats.reals import nearest_floats
+from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.values import Origin, Value
+
+
+def _digits(constant: Integers) -> int:
+    """The constant is 0 on rows that are not live."""
+    return int(constant[np.abs(constant).argmax()])
+
+
+def _round_away(x: Integers, digits: Integers) -> Integers:
+    factor = 10.0 ** _digits(digits)
+    return np.asarray(np.copysign(np.floor(np.abs(x * factor) + 0.5), x) / factor)
+
+
+def _case(*args: Integers) -> Integers:
+    return np.select([each == 1 for each in args[:-1:2]], args[1::2], args[-1])
+
+
+ARITHMETIC: Final[dict[str, Callable[..., Any]]] = {
+    "+": np.add, "-": np.subtract, "*": np.multiply, "/": np.divide, "%": np.fmod, "neg": np.negative, "abs": np.abs,
+    "floor_mod": np.mod, "sqrt": np.sqrt, "ln": np.log, "log1p": np.log1p, "log2": np.log2, "log10": np.log10,
+    "exp": np.exp, "expm1": np.expm1, "pow": np.power, "sigmoid": lambda x: 1 / (1 + np.exp(-x)),
+    "to_float32": lambda x: x.astype(np.float32).astype(x.dtype), "case": _case,
+    "coalesce": lambda *args: np.select([~np.isnan(each) for each in args], args, np.nan),
+}  # fmt: skip
+
+DECISIONS: Final[dict[str, Callable[..., Any]]] = {
+    "=": np.equal, "!=": np.not_equal, "<": np.less, "<=": np.less_equal, ">": np.greater, ">=": np.greater_equal,
+    "sign": np.sign, "floor": np.floor, "ceil": np.ceil, "trunc": np.trunc, "floor_div": np.floor_divide,
+    "round": _round_away, "round_even": lambda x, digits: np.round(x, _digits(digits)),
+    "trunc_div": lambda a, b: np.rint((a - np.fmod(a, b)) / b),
+}  # fmt: skip
+
+
+def origin_of(value: Value) -> Origin | None:
+    """The call that made this very value."""
+    origin = value.origin
+    return origin if origin and origin.number is value.number and origin.unit == value.unit else None
+
+
+def emulated(rows: Rows, value: Value, arithmetic: Arithmetic) -> Integers:
+    """The floats of a value, with NaN for null."""
+    if origin := origin_of(value):
+        return called(rows, origin.function, origin.args, arithmetic)
+    if value.kind == "float64":
+        found = np.where(rows.values(value.null) != 0, np.nan, floats_of(rows, value.number))
+    else:
+        found = nearest_floats(rows, value)
+    with np.errstate(all="ignore"):
+        return found.astype(np.float32) if arithmetic == "float32" else found
+
+
+def called(rows: Rows, function: str, args: tuple[Value, ...], arithmetic: Arithmetic) -> Integers:
+    """The floats of a call."""
+    given = [emulated(rows, each, arithmetic) for each in args]
+    with np.errstate(all="ignore"):
+        if function == "round_even" and arithmetic == "python":
+            digits = _digits(given[1])
+            return np.array([round(each, digits) for each in given[0].tolist()])
+        found = np.asarray((ARITHMETIC | DECISIONS)[function](*given))
+    return found if found.dtype.kind == "f" else found.astype(np.float64)

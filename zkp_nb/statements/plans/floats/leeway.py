@@ -1,0 +1,108 @@
+"""What a circuit leaves open: the tolerances of output columns, and the margins of decisions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from typing import Annotated, Final, Literal, TypeAlias
+
+import numpy as np
+from pydantic import Field
+
+from zkp_nb.statements.plans.circuit import Circuit
+from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.statement import DocumentModel, listed, quoted
+
+Arithmetic: TypeAlias = Literal["numpy", "python", "float32"]
+"""How the user's library may have computed. Python differs from numpy only in how it rounds to digits."""
+
+Decision: TypeAlias = Literal["comparison", "rounding", "sign", "key", "order"]
+
+Exponent: TypeAlias = Annotated[int, Field(ge=-400, le=400)]
+
+_OPEN: Final[dict[Decision, str]] = {
+    "comparison": "a comparison of numbers within {} of each other may go either way",
+    "rounding": "a number within {} of a rounding boundary may be rounded either way",
+    "sign": "a number within {} of 0 may count as 0 or have either sign",
+    "key": "keys within {} of each other may count as equal or as different",
+    "order": "numbers within {} of each other may be in either order",
+}
+
+
+class FloatTerms(DocumentModel):
+    """The fields of a statement that `Leeway` gives. The verifier derives them from the choices, and compares."""
+
+    floating: bool
+    tolerances: tuple[tuple[str, Exponent], ...]
+    margins: tuple[tuple[Decision, Exponent], ...]
+
+    def notes(self) -> list[str]:
+        """What they leave open, as clauses of the sentence."""
+        columns: dict[int, list[str]] = {}
+        for name, exponent in self.tolerances:
+            columns.setdefault(exponent, []).append(quoted(name))
+        return [
+            *(f"{listed(names)} to within {_power(exponent)}" for exponent, names in columns.items()),
+            *(_OPEN[decision].format(_power(exponent)) for decision, exponent in self.margins),
+        ]
+
+
+def _power(exponent: int) -> str:
+    return f"{10**exponent:,g}" if -3 <= exponent <= 3 else f"1e{exponent}"
+
+
+@dataclass
+class Leeway:
+    """Tolerances and margins are powers of ten, and are given by their exponents.
+
+    Attributes:
+        floating: decisions and results that could be exact may follow floating point instead. It is public.
+        arithmetic: that the prover then follows.
+        tolerances: by the name of the output column.
+        margins: the largest of each kind of decision.
+        doubts: for the prover, whether each decision or result could be another in some arithmetic.
+        saw_float32: for the prover, whether the plan has met float32 values.
+    """
+
+    floating: bool = False
+    arithmetic: Arithmetic = "numpy"
+    tolerances: dict[str, int] = field(default_factory=dict)
+    margins: dict[Decision, int] = field(default_factory=dict)
+    doubts: list[Callable[[Arithmetic], bool]] = field(default_factory=list)
+    saw_float32: bool = False
+
+    def follow(self, arithmetic: Arithmetic | None) -> None:
+        """Makes the prover follow this arithmetic; with None, that of real numbers."""
+        self.floating, self.arithmetic = arithmetic is not None, arithmetic or "numpy"
+
+    def alternatives(self) -> Iterator[Arithmetic]:
+        """The arithmetics that may give another result than this circuit has."""
+        known: list[Arithmetic] = ["numpy", "python", "float32"] if self.saw_float32 else ["numpy", "python"]
+        return (each for each in known if any(doubt(each) for doubt in self.doubts))
+
+    def terms(self) -> FloatTerms | None:
+        """What the statement says of it."""
+        if not (self.floating or self.tolerances or self.margins):
+            return None
+        return FloatTerms(
+            floating=self.floating,
+            tolerances=tuple(self.tolerances.items()),
+            margins=tuple(self.margins.items()),
+        )
+
+    def leave_open(self, decision: Decision, exponent: int) -> None:
+        """Records the margin of one decision."""
+        self.margins[decision] = max(exponent, self.margins.get(decision, exponent))
+
+    def note(self, floats: Integers) -> None:
+        """Looks whether an output column was calculated in float32. Numbers of few digits do not tell their type."""
+        some = floats[np.isfinite(floats) & (np.abs(floats) < 1e38)][:200]
+        singles = some.astype(np.float32)
+        # A float32 is committed as the decimal that it prints as, unless it was cast to float64.
+        is_single = (singles.astype(str).astype(np.float64) == some) | (singles == some)
+        self.saw_float32 |= bool(is_single.all()) and any(float(f"{each:.6g}") != each for each in some)
+
+
+def leeway_of(circuit: Circuit) -> Leeway:
+    """That of a circuit."""
+    return circuit.once("leeway", Leeway)

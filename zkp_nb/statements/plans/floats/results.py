@@ -1,0 +1,93 @@
+"""Compares a calculated value with an output column that has it only within a tolerance."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from fractions import Fraction
+from math import floor
+from typing import Final
+
+from zkp_nb.errors import StatementFalse
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.floats import reals
+from zkp_nb.statements.plans.floats.decoding import decoded
+from zkp_nb.statements.plans.floats.emulation import emulated
+from zkp_nb.statements.plans.floats.gadgets import at_least_zero, flag
+from zkp_nb.statements.plans.floats.leeway import leeway_of
+from zkp_nb.statements.plans.floats.reals import error_of
+from zkp_nb.statements.plans.floats.tolerances import TEN, Imprecise, provable, require_small, tolerance
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.terms import ONE, ZERO
+from zkp_nb.statements.plans.values import Addend, Value, as_number
+from zkp_nb.statements.programs.sources import SourceColumn
+
+DIGITS: Final = 9
+"""Digits of a column's magnitude that are proven by default."""
+
+
+def is_approximate(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
+    """Whether a value and its output column are compared as reals."""
+    kinds = {value.kind, committed.kind}
+    if not kinds <= {"number", "bool", "float64", "real"} or committed.kind == "bool":
+        return False
+    if kinds != {"float64"} and not kinds.isdisjoint(("float64", "real")):
+        return True
+    is_whole = value.divisor == ONE and value.unit.denominator == 1
+    if kinds != {"number"} or column.type.rounded or is_whole:
+        return False
+    # A float that happens to have few digits is committed as a decimal.
+    leeway = leeway_of(target.circuit)
+    leeway.doubts.append(lambda arithmetic: arithmetic == "numpy")
+    return leeway.floating
+
+
+def require_near(
+    target: Rows, value: Value, committed: Value, column: SourceColumn, addends: Sequence[Addend]
+) -> None:
+    """Requires the column to be within a tolerance of a real without a divisor. Their nulls are the same."""
+    if committed.kind == "float64":
+        shown, head = decoded(target, committed)
+    else:
+        shown, head = reals.real(target, as_number(committed, "A tolerance")), None
+    if target.circuit.proving and target.values(shown.infinite - value.infinite).any():
+        raise _false(column)
+    target.zero(shown.infinite - value.infinite)
+    excess = reals.subtract(target, *(replace(each, null=ZERO, infinite=ZERO) for each in (shown, value)))
+    error = error_of(excess)
+    if column.type.rounded:
+        _within_last_digit(target, excess, committed.unit, column)
+    elif flag(target, lambda: _is_exact(target, excess, shown)):
+        target.zero((shown.present - reals.is_infinite(shown)) if error else excess.number)
+    else:
+        if target.circuit.proving:
+            leeway_of(target.circuit).note(emulated(target, committed, "numpy"))
+        own = [reals.as_addend(target, shown, target)]
+        exponent = tolerance(own, addends, DIGITS, lambda: provable(target, excess), error, head)
+        if exponent is None:
+            raise _false(column)
+        require_small(target, excess, TEN**exponent)
+        leeway_of(target.circuit).tolerances[column.name] = exponent
+
+
+def _is_exact(target: Rows, excess: Value, shown: Value) -> bool:
+    """With an error bound, only a column without finite values is."""
+    left = shown.present - reals.is_infinite(shown) if error_of(excess) else excess.number
+    return not target.values(left).any()
+
+
+def _within_last_digit(target: Rows, excess: Value, digit: Fraction, column: SourceColumn) -> None:
+    if 4 * error_of(excess) > digit:
+        raise Imprecise
+    units = floor((digit - error_of(excess)) / excess.unit)
+    if target.circuit.proving and integers.largest(target.values(excess.number)) > units:
+        raise _false(column)
+    if units.bit_count() == 1 and units > 1:
+        require_small(target, excess, digit)
+    else:
+        at_least_zero(target, units + excess.number, 2 * units)
+        at_least_zero(target, units - excess.number, 2 * units)
+
+
+def _false(column: SourceColumn) -> StatementFalse:
+    return StatementFalse(f"Column {column.name!r} is not within the tolerance of what the plan gives.")
