@@ -168,6 +168,12 @@ class Gate:
         self._clear(statement, [(use, basis_of(use.value, planned, screen)) for use in uses], withheld)
         return statement
 
+    def explain(self, statement: Statement, note: str) -> None:
+        """Adds a note for the owner to a statement that was let through."""
+        key = sha256_hex(statement.parts[0].canonical())
+        known = self._cleared.get(key, Notes())
+        self._cleared[key] = Notes(known.bases, (*known.withheld, note))
+
     def _clear(self, statement: Statement, judged: Judged, withheld: Sequence[str] = ()) -> None:
         bases = {constant_key(statement.kind, use.columns, use.value): basis or "" for use, basis in judged}
         self._cleared[sha256_hex(statement.canonical())] = Notes(bases, tuple(withheld))

@@ -33,7 +33,6 @@ from zkp_nb.errors import (
     ReceiptError,
     SetupError,
     StatementError,
-    TableError,
     VaultError,
     reporting_memory,
 )
@@ -42,28 +41,22 @@ from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import CommittedTables, Content, VariableAt
 from zkp_nb.project.dry_run import DryProver, throwaway
 from zkp_nb.project.parent_resolution import Parentage
+from zkp_nb.project.step import Step, tried
 from zkp_nb.proving import LocalProver, Prover, Task
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
-from zkp_nb.statements import BoundTable, Claim, Statement, conjunction, path
-from zkp_nb.statements.bound_table import records_of, uncommitted
-from zkp_nb.statements.claims import conforms
-from zkp_nb.statements.claims.predicting import predictions
-from zkp_nb.statements.exactness import Chain, weaknesses
-from zkp_nb.statements.inference.empty import check_provable, with_rows
-from zkp_nb.statements.inference.paths import NO_STATEMENT
-from zkp_nb.statements.inference.precision import rounded_where_said
-from zkp_nb.statements.sentences import stated
+from zkp_nb.statements import BoundTable, Claim, Statement
+from zkp_nb.statements.exactness import weaknesses
+from zkp_nb.statements.inference.empty import with_rows
 from zkp_nb.storage.sqlite import make_private_folder
-from zkp_nb.table import ColumnType, Table
+from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import float_values
-from zkp_nb.table.frames import at_hand
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
@@ -82,8 +75,7 @@ from zkp_nb.verification.verdict import (
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
-    from zkp_nb.planner.search import Fit
-    from zkp_nb.project.derivations import Derivation, Planning
+    from zkp_nb.project.derivations import Derivation
 
 PROVER: Final = f"zkp-nb/{version('zkp-nb')}"
 _VAULT: Final = "vault.sqlite"
@@ -351,7 +343,9 @@ class Project:
         else:
             naming = self._gate.name_columns(table, written, parents, hints)
         if claims and naming.hidden and (others := parents or self._at_hand()):
-            naming = self._gate.release_claimed(naming, table, lambda it: self._tried(it, others, claims))
+            naming = self._gate.release_claimed(
+                naming, table, lambda it: tried(it, others, claims, (), self._subject_of)
+            )
         public = self._gate.clear_columns(table, naming)
         known = [
             each for each in content.known if tuple(it.name for it in each.record.columns) == public.names
@@ -583,87 +577,8 @@ class Project:
                     todo='Call one, as in prove(zkp.mean("price")) or prove(zkp.filter("price > 5")).',
                 )
         self._tables.make_room()
-        variable = self.variable_of(frame)
-        frame = at_hand(frame)
-        given = parents if isinstance(parents, (list, tuple)) else [parents]
-        named = [self._resolve(parent) for parent in given]
-        said = named or self.parentage.said(variable)
-        beside = [self._resolve(other) for claim in claims for other in claim.others]
-        content = self._tables.read(frame, sources=[*said, *beside], variable=variable)
-        said = [each for each in said if self._tables[each].table.n_rows]
-        if written is None:
-            written = Written.of_claims(each.text for each in hints) if hints else self._written(variable)
-        planning = None if claims else self._planning(derivation, named or said or [*self._tables], written)
-        as_given = content.table
-        if said and content.table.n_rows and (claims or hints):
-            calculated = self._as_calculated(
-                content.table, tuple(map(self._subject_alone, said)), claims, hints
-            )
-            content = replace(content, table=calculated)
-        fit = None
-        hints = [*hints, *(planning.hints if planning else ())]
-        if (
-            planning
-            and planning.readings
-            and not ((hints or planning.is_large) and self._is_one_exact_step(content.table, said, hints))
-        ):
-            fit = planning.fit(as_given, name or "", partial=False)
-            content = replace(content, table=fit.table) if fit else content
-        content = self._screened(content, said, written, claims, hints)
-        record, _ = self._tables.commit(content, name, variable, progress)
-        sources = named or self.parentage.tracked(record.id).parents or said
-        origins = [each for each in sources if each != record.id]
-        candidates = origins or ([] if named else self.parentage.possible(record.id))
-        if claims and record.id in sources:  # a step may have changed nothing
-            candidates = [*candidates, record.id]
-        subject = self._subject(
-            record.id, [each for each in candidates if self._tables[each].table.n_rows], frame
-        )
-        check_provable(subject, claims)
-        if claims:
-            statements = [stated(claim, subject) for claim in claims]
-            self._gate.clear_claims(statements)
-            proven = self._prove_all(statements, progress)
-            self.published |= {claim.publishes for claim in claims if claim.publishes}
-            self._models = [*self._models, *(claim for claim in claims if claim.model)]
-            return proven
-        unchanged = record.id in sources
-        if unchanged and (known := self._origin_logged(record.id, ProofEntry)):
-            return known
-        if (
-            planning
-            and fit
-            and not unchanged
-            and (receipt := self._prove_fit(planning, fit, subject, progress))
-        ):
-            return receipt
-        if not record.n_rows and not origins:
-            return self._dataset(record).receipt
-        if not subject.parents and not origins:
-            return self._prove(conforms().state(subject), progress)
-        if chosen is None and (named or variable):
-            chosen = named or self.parentage.chosen(variable)
-        hints = [*predictions(self._models, subject), *hints]
-        found = self._gate.find_origin(
-            subject, written, self._subject_alone, hints, chosen, made_from=bool(origins)
-        )
-        if planning and not unchanged and (not found.steps or found.withheld):
-            fit = planning.fit(subject.table, subject.name, partial=not found.steps)
-            if (
-                fit
-                and fit.table is subject.table
-                and (receipt := self._prove_fit(planning, fit, subject, progress))
-            ):
-                return receipt
-            if planning.why:
-                generic = found.why.startswith(NO_STATEMENT)
-                found.why = planning.why if generic else f"{planning.why} {found.why}".strip()
-        receipt = self._prove_steps(found.steps, progress) if found.steps else None
-        if receipt is None and unchanged:
-            receipt = self._origin_logged(record.id, AssertedEntry)
-        return receipt or self._receipt(
-            self._append(self._gate.asserted(subject, origins, code, found, written, hints))
-        )
+        step = Step(self, frame, name, parents, claims, hints, written, progress)
+        return step.claimed() if claims else step.derived(derivation, chosen, code)
 
     @contextmanager
     def dry_run(self) -> Iterator[Project]:
@@ -688,69 +603,6 @@ class Project:
             records = [DatasetEntry(record=self._tables[each].record) for each in self._tables]
             ledger.extend(records, verifier=dry._verify)
             yield dry
-
-    def _origin_logged(self, dataset_id: str, kind: type[ProofEntry | AssertedEntry]) -> Receipt | None:
-        """The newest receipt of that kind that says where a dataset came from."""
-        logged = [
-            each.index for each in self._ledger.find(dataset_id, ("outputs",)) if type(each.entry) is kind
-        ]
-        return self._receipt(max(logged)) if logged else None
-
-    def _planning(
-        self, derivation: Derivation | None, ids: Sequence[str], written: Written
-    ) -> Planning | None:
-        if derivation is None or not ids:
-            return None
-        # Imported on first use: building the classes of plans takes time.
-        from zkp_nb.project.derivations import Inputs, Planning
-
-        return Planning(
-            derivation, Inputs(self._subject_alone, self._subject_alone(ids[0])), self._gate, written
-        )
-
-    def _is_one_exact_step(self, table: Table, said: Sequence[str], hints: Sequence[Claim]) -> bool:
-        """Whether one statement of the catalogue proves the table, which is cheaper than a plan."""
-        parents = [*map(self._subject_alone, said)]
-        with suppress(StatementError, TableError):
-            tried = self._tried(table, parents, (), hints) if parents and table.n_rows else ()
-            steps = [each for each in tried if each.outputs]
-            if len(steps) == 1:
-                made = dict.fromkeys(steps[0].outputs, uncommitted(table, "tried", parents[0]).record)
-                return not Chain((), made | records_of(*parents), {}).weakness(steps[0].document())
-        return False
-
-    def _prove_fit(
-        self, planning: Planning, fit: Fit, subject: BoundTable, progress: Progress | None
-    ) -> Receipt | None:
-        def commit(frame: object, name: str) -> BoundTable:
-            return self._subject_alone(self._commit(frame, name, progress=progress)[0].id)
-
-        statement = planning.statement(fit, subject, commit)
-        return statement and self._prove(statement, progress)
-
-    def _as_calculated(
-        self, table: Table, parents: tuple[BoundTable, ...], claims: Sequence[Claim], hints: Sequence[Claim]
-    ) -> Table:
-        """The table, with its new floats rounded where only that proves how they were calculated."""
-        return rounded_where_said(table, parents, lambda tried: self._tried(tried, parents, claims, hints))
-
-    def _tried(
-        self,
-        table: Table,
-        parents: Sequence[BoundTable],
-        claims: Sequence[Claim],
-        hints: Sequence[Claim] = (),
-    ) -> Sequence[Statement]:
-        """The claims about a table that is not committed, or the steps that lead to it."""
-        alone = uncommitted(table, "tried", parents[0])
-        subject = replace(
-            alone,
-            parents=tuple(parents),
-            resolve=self._subject_of,
-            commit=lambda table, name: uncommitted(table, name, alone),
-        )
-        found = [claim.state(subject) for claim in claims] or path(subject, hints)
-        return [part for each in found for part in each.parts]
 
     def _subject(self, dataset_id: str, parents: Sequence[str], frame: object) -> BoundTable:
         held = self._tables[dataset_id]
@@ -782,31 +634,6 @@ class Project:
                 )
             return frame.id
         return self._commit(frame)[0].id
-
-    def _prove_steps(self, statements: Sequence[Statement], progress: Progress | None) -> Receipt:
-        """Proves how a table came to be. The receipt is that of the last step; it says, too, what is known of tables in
-        between, such as their order, as no other one would show that.
-        """
-        *earlier, last = statements
-        facts = [
-            each
-            for each in earlier
-            if not each.outputs and all(self._tables[it].record.made_for_a_proof for it in each.inputs)
-        ]
-        for step in earlier:
-            if step not in facts:
-                self._prove(step, progress)
-        return self._prove(conjunction([*facts, last]), progress)
-
-    def _prove_all(self, statements: Sequence[Statement], progress: Progress | None) -> Receipt:
-        """Proves them in one receipt; what made a table in between has an entry of its own, which comes along."""
-        said = [part for each in statements for part in each.parts]
-        steps = [
-            each for each in said if any(self._tables[it].record.made_for_a_proof for it in each.outputs)
-        ]
-        for step in steps:
-            self._prove(step, progress)
-        return self._prove(conjunction([each for each in said if each not in steps]), progress)
 
     def _prove(self, statement: Statement, progress: Progress | None) -> Receipt:
         document = statement.document()

@@ -1,0 +1,82 @@
+"""Tracking sees files that are read and changed at once, displayed results, and plain columns."""
+
+from __future__ import annotations
+
+import pytest
+
+from zkp_nb.notebook import session
+from zkp_nb.notebook.tracking import current
+from zkp_nb.project import Project
+
+FILES = """
+import pandas as pd
+for name, start in (("a.csv", 0), ("b.csv", 12)):
+    pd.DataFrame({"id": range(start, start + 12), "n": [i * 7 % 10 for i in range(12)]}).to_csv(name, index=False)
+"""
+
+
+@pytest.fixture
+def tracked(notebook):
+    notebook.run(FILES)
+    notebook.run("%zkp_track on")
+
+    def run(*cells):
+        for cell in cells:
+            notebook.run(cell)
+        notebook.run("%zkp_track wait")
+        return {each.name: each for each in current().versions()}
+
+    yield run
+    notebook.run("%zkp_track off")
+
+
+@pytest.mark.parametrize(
+    ("cell", "files"),
+    [
+        ("out = pd.read_csv('a.csv').query('n > 3').sort_values('n')", 1),
+        ("out = pd.read_csv('a.csv')\nout['twice'] = out.n * 2", 1),
+        (
+            "def read_all(p):\n    t = pd.read_csv(p)\n    t['m'] = t.n + 1\n    return t\nout = read_all('a.csv')",
+            1,
+        ),
+        ("out = pd.concat([pd.read_csv(each) for each in ('a.csv', 'b.csv')], ignore_index=True)", 2),
+    ],
+)
+def test_a_file_that_is_changed_as_it_is_read_is_the_source(tracked, cell, files):
+    out = tracked(cell)["out"]
+    assert out.receipt.exact
+    assert [(each.state, each.dataset.record.n_rows) for each in out.parents] == [("committed", 12)] * files
+
+
+def test_a_file_that_is_only_read_is_one_source(tracked):
+    versions = tracked("raw = pd.read_csv('a.csv')\nout = raw[raw.n > 3]")
+    assert [*versions] == ["raw", "out"]
+    assert versions["out"].parents == (versions["raw"],)
+
+
+def test_a_function_that_reads_works_after_tracking(notebook, tracked):
+    tracked("def load():\n    return pd.read_csv('a.csv')")
+    notebook.run("%zkp_track off")
+    assert len(notebook.run("load()")) == 12
+
+
+@pytest.mark.parametrize(
+    "cell", ["raw.groupby('n').id.sum()", "raw.n.sum()", "raw.head(3)", "twice = raw.n * 2"]
+)
+def test_displayed_results_and_columns_are_proven(tracked, cell):
+    raw, result = tracked("raw = pd.read_csv('a.csv')", cell).values()
+    assert result.parents == (raw,)
+    assert result.receipt.exact
+
+
+def test_a_displayed_result_that_cannot_be_proven_is_not_logged(tracked):
+    assert [*tracked("raw = pd.read_csv('a.csv')", "raw.sample(3, random_state=1)", "raw")] == ["raw"]
+    assert session.project().ledger.size == 1
+    assert "not logged" in repr(current().status())
+
+
+def test_a_bug_in_the_prover_thread_is_called_one(tracked, monkeypatch):
+    monkeypatch.setattr(Project, "commit", lambda *_, **__: []["secret".count("x")])
+    assert tracked("raw = pd.read_csv('a.csv')")["raw"].trouble.startswith(
+        "A bug in zkp-nb stopped this proof"
+    )

@@ -1,0 +1,234 @@
+"""One call of `Project.prove`: chooses the statements for a frame, commits it, and proves them.
+
+Without claims the order is: one statement of the catalogue where it is much cheaper; a plan that proves all columns;
+what the data alone show; a plan that leaves columns unproven or has hidden constants; an assertion.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from itertools import chain
+from typing import TYPE_CHECKING
+
+from zkp_nb.disclosure.search import Found
+from zkp_nb.disclosure.written import Written
+from zkp_nb.errors import (
+    StatementError,
+    TableError,
+)
+from zkp_nb.ledger.records import AssertedEntry, ProofEntry
+from zkp_nb.progress import Progress
+from zkp_nb.receipt import Receipt
+from zkp_nb.statements import BoundTable, Claim, Statement, conjunction, path
+from zkp_nb.statements.bound_table import records_of, uncommitted
+from zkp_nb.statements.claims import conforms
+from zkp_nb.statements.claims.predicting import predictions
+from zkp_nb.statements.exactness import Chain
+from zkp_nb.statements.inference.empty import check_provable
+from zkp_nb.statements.inference.paths import NO_STATEMENT
+from zkp_nb.statements.inference.precision import rounded_where_said
+from zkp_nb.statements.sentences import stated
+from zkp_nb.table import Table
+from zkp_nb.table.frames import at_hand
+
+if TYPE_CHECKING:
+    from zkp_nb.planner.search import Fit
+    from zkp_nb.project.derivations import Derivation, Planning
+    from zkp_nb.project.project import Project
+
+
+class Step:
+    """A frame that is to be proven. It is the part of `Project` that decides, and uses its private methods."""
+
+    def __init__(
+        self,
+        project: Project,
+        frame: object,
+        name: str | None,
+        parents: object,
+        claims: Sequence[Claim],
+        hints: Sequence[Claim],
+        written: Written | None,
+        progress: Progress | None,
+    ) -> None:
+        self._project, self._tables, self._gate = project, project._tables, project._gate
+        self._name, self._claims, self._hints, self._progress = name, claims, [*hints], progress
+        self._variable, self._frame = project.variable_of(frame), at_hand(frame)
+        self._named = [*map(project._resolve, parents if isinstance(parents, (list, tuple)) else [parents])]
+        said = self._named or project.parentage.said(self._variable)
+        beside = [project._resolve(other) for claim in claims for other in claim.others]
+        self._content = self._tables.read(self._frame, sources=[*said, *beside], variable=self._variable)
+        self._said = [each for each in said if self._tables[each].table.n_rows]
+        self._parents = tuple(map(project._subject_alone, self._said))
+        if written is None:
+            written = (
+                Written.of_claims(each.text for each in hints) if hints else project._written(self._variable)
+            )
+        self._written = written
+
+    def claimed(self) -> Receipt:
+        """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
+        project = self._project
+        subject, _ = self._committed(self._as_calculated())
+        statements = [stated(claim, subject) for claim in self._claims]
+        self._gate.clear_claims(statements)
+        parts = [part for each in statements for part in each.parts]
+        steps = [each for each in parts if any(map(self._is_intermediate, each.outputs))]
+        for step in steps:
+            project._prove(step, self._progress)
+        receipt = project._prove(conjunction([each for each in parts if each not in steps]), self._progress)
+        project.published |= {claim.publishes for claim in self._claims if claim.publishes}
+        project._models = [*project._models, *(claim for claim in self._claims if claim.model)]
+        return receipt
+
+    def derived(self, derivation: Derivation | None, chosen: Collection[str] | None, code: str) -> Receipt:
+        """Proves as much as can be of how the frame was derived."""
+        project, planning, table, fit = self._project, self._planning(derivation), self._as_calculated(), None
+        if planning and planning.readings:
+            self._hints += planning.hints
+            if not ((self._hints or planning.is_large) and self._is_one_exact_step(table)):
+                fit = planning.fit(self._content.table, self._name or "", partial=False)
+        subject, sources = self._committed(fit.table if fit else table)
+        origins = [each for each in sources if each != subject.dataset_id]
+        unchanged = subject.dataset_id in sources
+        planning = None if unchanged else planning
+        if unchanged and (known := self._logged(subject, ProofEntry)):
+            return known
+        if planning and fit and (receipt := self._proven_by(planning, fit, subject)):
+            return receipt
+        if not subject.table.n_rows and not origins:
+            return project._dataset(subject.record).receipt
+        if not subject.parents and not origins:
+            return project._prove(conforms().state(subject), self._progress)
+        found = self._searched(subject, chosen, made_from=bool(origins))
+        if planning and (not found.steps or found.withheld):
+            fit = planning.fit(subject.table, subject.name, partial=not found.steps)
+            if fit and fit.table is subject.table and (receipt := self._proven_by(planning, fit, subject)):
+                return receipt
+        why = planning.why if planning else ""
+        if found.steps:
+            return self._proven(found.steps, why)
+        if unchanged and (known := self._logged(subject, AssertedEntry)):
+            return known
+        if why:
+            found.why = why if found.why.startswith(NO_STATEMENT) else f"{why} {found.why}".strip()
+        entry = self._gate.asserted(subject, origins, code, found, self._written, self._hints)
+        return project._receipt(project._append(entry))
+
+    def _committed(self, table: Table) -> tuple[BoundTable, Sequence[str]]:
+        """The committed table with its possible parents, and the ids of those that it is said to come from."""
+        project, parentage = self._project, self._project.parentage
+        content = replace(self._content, table=table)
+        content = project._screened(content, self._said, self._written, self._claims, self._hints)
+        record, _ = self._tables.commit(content, self._name, self._variable, self._progress)
+        sources = self._named or parentage.tracked(record.id).parents or self._said
+        origins = [each for each in sources if each != record.id]
+        candidates = origins or ([] if self._named else parentage.possible(record.id))
+        if self._claims and record.id in sources:  # a step may have changed nothing
+            candidates = [*candidates, record.id]
+        subject = project._subject(
+            record.id, [each for each in candidates if self._tables[each].table.n_rows], self._frame
+        )
+        check_provable(subject, self._claims)
+        return subject, sources
+
+    def _as_calculated(self) -> Table:
+        """The table, with its new floats rounded where only that lets a claim or hint hold."""
+        table = self._content.table
+        if not (self._parents and table.n_rows and (self._claims or self._hints)):
+            return table
+        return rounded_where_said(table, self._parents, self._tried)
+
+    def _tried(self, table: Table) -> Sequence[Statement]:
+        return tried(table, self._parents, self._claims, self._hints, self._project._subject_of)
+
+    def _is_one_exact_step(self, table: Table) -> bool:
+        """Whether one statement of the catalogue proves the table."""
+        with suppress(StatementError, TableError):
+            steps = (
+                [each for each in self._tried(table) if each.outputs]
+                if self._parents and table.n_rows
+                else []
+            )
+            if len(steps) == 1:
+                made = dict.fromkeys(steps[0].outputs, uncommitted(table, "tried", self._parents[0]).record)
+                return not Chain((), made | records_of(*self._parents), {}).weakness(steps[0].document())
+        return False
+
+    def _planning(self, derivation: Derivation | None) -> Planning | None:
+        like = next(chain(self._named, self._said, self._tables), None)
+        if derivation is None or like is None:
+            return None
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.project.derivations import Inputs, Planning
+
+        bound = self._project._subject_alone
+        return Planning(derivation, Inputs(bound, bound(like)), self._gate, self._written)
+
+    def _searched(self, subject: BoundTable, chosen: Collection[str] | None, *, made_from: bool) -> Found:
+        project = self._project
+        if chosen is None and (self._named or self._variable):
+            chosen = self._named or project.parentage.chosen(self._variable)
+        hints = [*predictions(project._models, subject), *self._hints]
+        return self._gate.find_origin(
+            subject, self._written, project._subject_alone, hints, chosen, made_from=made_from
+        )
+
+    def _proven_by(self, planning: Planning, fit: Fit, subject: BoundTable) -> Receipt | None:
+        project = self._project
+
+        def commit(frame: object, name: str) -> BoundTable:
+            return project._subject_alone(project._commit(frame, name, progress=self._progress)[0].id)
+
+        statement = planning.statement(fit, subject, commit)
+        return statement and project._prove(statement, self._progress)
+
+    def _proven(self, statements: Sequence[Statement], why: str) -> Receipt:
+        """The receipt of the last step. It also has the facts about intermediate tables, which no other would show.
+
+        Args:
+            why: no plan was found, which the user is told if the step is weak.
+        """
+        *earlier, last = statements
+        facts = [
+            each for each in earlier if not each.outputs and all(map(self._is_intermediate, each.inputs))
+        ]
+        for step in earlier:
+            if step not in facts:
+                self._project._prove(step, self._progress)
+        records = {name: self._tables[name].record for name in (*last.inputs, *last.outputs)}
+        if why and any(
+            Chain((), records, {}).weakness(each.document()) for each in last.parts if each.outputs
+        ):
+            self._gate.explain(last, f"No exact statement was found. {why}")
+        return self._project._prove(conjunction([*facts, last]), self._progress)
+
+    def _logged(self, subject: BoundTable, kind: type[ProofEntry | AssertedEntry]) -> Receipt | None:
+        """The newest receipt of that kind that says where the table came from."""
+        found = self._project.ledger.find(subject.dataset_id, ("outputs",))
+        indices = [each.index for each in found if type(each.entry) is kind]
+        return self._project.receipt(max(indices)) if indices else None
+
+    def _is_intermediate(self, dataset_id: str) -> bool:
+        return self._tables[dataset_id].record.made_for_a_proof
+
+
+def tried(
+    table: Table,
+    parents: Sequence[BoundTable],
+    claims: Sequence[Claim],
+    hints: Sequence[Claim],
+    resolve: Callable[[object], BoundTable],
+) -> Sequence[Statement]:
+    """The claims about a table that is not committed, or else the steps that lead to it."""
+    alone = uncommitted(table, "tried", parents[0])
+    subject = replace(
+        alone,
+        parents=tuple(parents),
+        resolve=resolve,
+        commit=lambda table, name: uncommitted(table, name, alone),
+    )
+    found = [claim.state(subject) for claim in claims] or path(subject, hints)
+    return [part for each in found for part in each.parts]
