@@ -31,7 +31,7 @@ _COUNT: Final = (0, 2**21)
 """The table of hashes holds no longer string."""
 
 _DIGITS: Final = (0, 10**parsing.DIGITS - 1)
-_SCALES: Final = (0, 4, 8, parsing.DIGITS)
+_SCALES: Final = (0, 2, 6, parsing.DIGITS)
 _NULL: Final = Value("null", ZERO, ONE, clean=True)
 _NO_NUMBER: Final = (
     f"Numbers in strings can have {parsing.DIGITS} digits before the point and {parsing.DIGITS} after it, "

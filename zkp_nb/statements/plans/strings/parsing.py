@@ -67,11 +67,12 @@ def number(scale: int) -> Transducer:
     """Reads a decimal with so many places. It is not defined for other numbers, such as those with an exponent."""
     zero, point, blanks = m.literal("0"), m.literal("."), m.repeat(_BLANK)
     sign = m.either(m.sequence(m.add(NEGATIVE), m.literal("-")), m.literal("+"), m.NOTHING)
-    fraction = m.sequence(_places(FRACTION, scale) if scale else zero, m.repeat(zero))
+    surplus = m.either(zero, m.sequence(m.refuse, m.byte((48, 57))))
+    fraction = m.sequence(_places(FRACTION, scale) if scale else surplus, m.repeat(surplus))
     whole = m.either(m.sequence(m.repeat(zero), _whole), m.repeat(zero, 1))
     after = m.either(m.sequence(point, m.either(fraction, m.NOTHING)), m.NOTHING)
     decimal = m.sequence(sign, m.either(m.sequence(whole, after), m.sequence(point, fraction)), m.add(READ))
-    other = m.sequence(regular_expression(_NUMBER).piece, m.refuse)
+    other = m.sequence(m.refuse, regular_expression(_NUMBER).piece)
     return Transducer(m.either(m.sequence(blanks, m.either(decimal, other), blanks), m.REST), 4)
 
 

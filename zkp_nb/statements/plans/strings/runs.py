@@ -30,7 +30,7 @@ from zkp_nb.statements.plans.terms import ZERO, Term, lift
 MAX_STEPS: Final = 2**23
 """Transitions that are taken in one plan."""
 
-MAX_LISTED: Final = 32_768
+MAX_LISTED: Final = 49_152
 """Transitions of all automata of one plan."""
 
 _IDLE: Final = Automaton((0,), (Transition(0, 0, 0, 0, 0, 0, 0, 1),))

@@ -18,7 +18,7 @@ from zkp_nb.statements.plans.strings import machines
 from zkp_nb.statements.plans.strings.lookups import ramps
 from zkp_nb.statements.plans.strings.machines import END, Machine, Piece, too_complex
 
-MAX_TRANSITIONS: Final = 16_384
+MAX_TRANSITIONS: Final = 24_576
 
 _MAX_WORK: Final = 2_000_000
 """Bounds the steps of the compiler, which a verifier runs on patterns from strangers."""
