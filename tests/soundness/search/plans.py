@@ -36,5 +36,13 @@ PLANS = {
     "pairs": _query("SELECT x, y FROM t JOIN v ON k = j", x=[5, 5, -3, -3], y=[4, 6, 4, 6]),
     "anti": _query("SELECT x FROM t WHERE NOT EXISTS (SELECT 1 FROM v WHERE j = k)", x=[_, 9]),
     "union": _query("SELECT j FROM u UNION ALL SELECT y FROM v", j=[1, 3, 4, 6, 8]),
+    "offset": _query("SELECT y FROM v ORDER BY y OFFSET 2", y=[8]),
+    "rank": _query("SELECT rank() OVER (ORDER BY j) AS r FROM v", r=[1, 1, 3]),
+    "lag": _query("SELECT lead(y) OVER (PARTITION BY j ORDER BY y) AS z FROM v", z=[6, _, _]),
+    "frame": _query("SELECT sum(y) OVER (ORDER BY y ROWS 1 PRECEDING) AS z FROM v", z=[4, 10, 14]),
+    "running": _query("SELECT max(j) OVER (ORDER BY y ROWS UNBOUNDED PRECEDING) AS z FROM v", z=[1, 1, 3]),
+    "quantile": _query("SELECT median(y) AS z, var_samp(y) AS w FROM v", z=[6], w=[4]),
+    "foreign-key": _query("SELECT v.y FROM v JOIN u USING (j) WHERE u.y = 7", y=[4, 6]),
+    "list": _query("SELECT y FROM v WHERE y IN (1, 2, 3, 4, 8)", y=[4, 8]),
     "limit": _query("SELECT y FROM v ORDER BY y DESC LIMIT 2", y=[8, 6]),
 }

@@ -293,7 +293,7 @@ def _meaning(statement: Statement) -> list[dict[str, Any]]:
     documents = [part.document() for part in statement.parts]
     for each in documents:
         if each["kind"] == "plan":  # These say how it is proven, and depend on the cells.
-            del each["parameters"]["width"], each["parameters"]["choices"]
+            del each["parameters"]["width"], each["parameters"]["narrow"], each["parameters"]["choices"]
     return [
         {"kind": each["kind"], "parameters": each["parameters"], "results": _unordered(each["results"])}
         for each in documents

@@ -39,6 +39,7 @@ class Forger(Circuit):
         super().__init__(64, choices, {each.dataset_id: each.table for each in named})
         self.proving = False  # The prover's own checks would stop at the first lie.
         self._lies, self._allocated = dict(lies), Counter()
+        self.columns_by_name = {}
         builder = Builder(records_of(*named))
         sources = {
             name: builder.table(each.dataset_id, may_be_empty=True) for name, each in self.inputs.items()
@@ -53,6 +54,7 @@ class Forger(Circuit):
     def allocate(self, rows, type_, cells):
         wire, gadget, numbers = super().allocate(rows, type_, cells), _gadget(), cells().tolist()
         lie = self._lies.pop(f"{gadget} {self._allocated[gadget]}", {})
+        self.columns_by_name[f"{gadget} {self._allocated[gadget]}"] = wire
         self._allocated[gadget] += 1
         for row, cell in lie.items() if isinstance(lie, dict) else enumerate(lie):
             numbers[row] = cell
@@ -60,9 +62,12 @@ class Forger(Circuit):
         self._cells[wire] = integers.narrowed(np.array(elements, object))
         return wire
 
-    def violated(self) -> list[type]:
-        """The kind of each constraint that does not hold."""
-        return [type(each) for each in self.constraints if not self._holds(each)]
+    def violated(self, *, with_output: bool = True) -> list[type]:
+        """The kind of each constraint that does not hold, with or without those that read the output."""
+        asked = (
+            each for each in self.constraints if with_output or self.output.dataset_id not in _datasets(each)
+        )
+        return [type(each) for each in asked if not self._holds(each)]
 
     def _holds(self, constraint) -> bool:
         match constraint:
@@ -93,6 +98,17 @@ class Forger(Circuit):
                     place = (at, *cells[: len(side.key)])
                     found[place] = (found[place] + weight * amount) % FIELD_MODULUS
         return found
+
+
+def _datasets(constraint) -> set[str]:
+    match constraint:
+        case Balance(left, right):
+            terms = [term for side in (*left, *right) for term in side.key]
+        case Zero(terms=terms):
+            pass
+        case _:
+            terms = [constraint.term]
+    return {wire.dataset for term in terms for wire in term.wires()}
 
 
 def _gadget() -> str:

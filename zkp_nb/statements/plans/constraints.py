@@ -89,6 +89,15 @@ class Balance:
 Constraint: TypeAlias = Zero | Nonnegative | IsZero | Balance
 
 
+def packing_order(constraint: Constraint) -> tuple[int, int]:
+    """A sort key for tasks. Packing is greedy, so the large ones come first and the small ones fill the gaps."""
+    if isinstance(constraint, Balance):
+        return -max(each.rows for each in constraint.tallied), 0
+    if isinstance(constraint, Zero):
+        return -constraint.rows, 3 if len({*constraint.terms[0].wires()}) > 1 else 4
+    return -constraint.rows, 1 if isinstance(constraint, Nonnegative) else 2
+
+
 def cells_of(wire: Wire, table: Table | None) -> Integers:
     """The cells of a public column, or of a column of this table."""
     if wire.part in ("index", "first"):

@@ -16,7 +16,7 @@ from zkp_nb.plan.positions import top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
-from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative
+from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative, packing_order
 from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, leeway_of
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
@@ -116,7 +116,7 @@ class PlanStatement(Statement):
                 constraint = replace(constraint, width=min(constraint.width, NARROW))
             Compiler(builder, witnesses, tables).add(constraint)
 
-        return [partial(task, each) for each in circuit.constraints]
+        return [partial(task, each) for each in sorted(circuit.constraints, key=packing_order)]
 
     def circuit(self, builder: Builder) -> Circuit:
         """Its constraints.

@@ -1,0 +1,121 @@
+"""Forged witnesses of the cheaper strategies for joins, groups, lists and range checks."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.statements.frames import committed
+from tests.statements.plans.building import (
+    J,
+    K,
+    P,
+    Q,
+    T,
+    U,
+    X,
+    Y,
+    grouped,
+    joined,
+    measure,
+    number,
+    ordered,
+    select,
+    where,
+)
+from tests.statements.plans.forger import Forger, table
+from tests.statements.plans.test_forgeries import cases, check, proven
+from zkp_nb.errors import ProofRejected, StatementFalse
+from zkp_nb.plan.expressions import NULL, call
+from zkp_nb.statements.plans import lowering
+from zkp_nb.statements.plans.constraints import Balance, IsZero, Nonnegative, Zero
+from zkp_nb.statements.plans.joins import Strategy
+from zkp_nb.statements.plans.statement import evaluated
+from zkp_nb.verifiers import verify_all
+
+ON = call("=", K, J)
+KEYS = {"t": table(k=[1, 3, 3]), "u": table(j=[1, 3], y=[7, 9])}
+FILTERED = select(joined(T, where(U, "=", Y, number(9)), ON, "left"), Y)
+CONVERSE = len(Strategy) + Strategy.FOREIGN_KEY
+
+
+@cases(
+    filtered_partner_let_in=([7, 9, 9], {"copied 0": {0: 1}}, Balance),
+    partner_denied=([None, None, 9], {"copied 0": {1: 0}}, Balance),
+    cell_changed=([None, 8, 9], {"copied 1": {1: 8}}, Balance),
+)
+def test_foreign_key(false, lies, kind):
+    check(FILTERED, KEYS, table(y=[None, 9, 9]), table(y=false), lies, kind, [Strategy.FOREIGN_KEY])
+
+
+def test_a_dead_row_with_the_same_key_cannot_hide_a_partner():
+    inputs = {"t": table(k=[3]), "u": table(j=[3, 3], y=[9, 7])}
+    plan = grouped(FILTERED, [], measure("count", Y))
+    assert Forger(plan, inputs, table(m=[0]), choices=[Strategy.FOREIGN_KEY]).violated() == [Nonnegative]
+
+
+@pytest.mark.parametrize("strategy", [Strategy.TOTAL, Strategy.FOREIGN_KEY])
+def test_a_row_without_a_partner_cannot_be_looked_up(strategy):
+    inputs, plan = KEYS | {"t": table(k=[1, 2])}, select(joined(T, U, ON, "left"), Y)
+    assert Forger(plan, inputs, table(y=[7, 0]), choices=[strategy]).violated() == [Balance]
+
+
+@cases(
+    partner_denied=([1, 2], {"_occurs 0": {0: 0}}, Balance),
+    count_taken_for_zero=([1, 2], {"is_zero 0": {0: 1}}, IsZero),
+)
+def test_right_rows_that_find_their_left_partner(false, lies, kind):
+    inputs, plan = {"t": table(k=[1, 2]), "u": table(j=[1, 1])}, select(joined(T, U, ON, "anti"), K)
+    check(plan, inputs, table(k=[2]), table(k=false), lies, kind, [CONVERSE])
+
+
+@pytest.mark.parametrize("how", ["inner", "left", "full"])
+def test_a_join_on_row_numbers_needs_no_witness(how):
+    plan = select(ordered(joined(T, U, call("=", P, Q), how), P), K, Y)
+    inputs = {"t": table(k=[1, 2]), "u": KEYS["u"]}
+    circuit, _ = evaluated(
+        plan, {name: committed(it, name) for name, it in inputs.items()}, committed(table(k=[1, 2], y=[7, 9]))
+    )
+    assert (len(circuit.constraints), circuit.witness_types) == (1, {})
+    assert Forger(plan, inputs, table(k=[1, 2], y=[9, 7]), choices=circuit.choices).violated() == [Zero]
+
+
+@cases(
+    split=({"k": [1, 1], "m": [1, 3]}, {"total 0": [1, 3]}, Nonnegative),
+    of_no_row=(
+        {"k": [1, 2], "m": [4, 0]},
+        {"copied 0": [1, 2], "chain 0": [2, 3], "_beyond 0": [3]},
+        Balance,
+    ),
+)
+def test_groups_in_a_space_of_their_own(false, lies, kind, monkeypatch):
+    monkeypatch.setattr(lowering, "SMALL", 0)
+    plan, inputs = grouped(T, [K], measure("count")), {"t": table(k=[1] * 4)}
+    check(plan, inputs, table(k=[1], m=[4]), table(**false), lies, kind)
+
+
+MAPPED = select(ordered(T, P), m=call("map", K, *map(number, [1, 10, 3, 30, 5, 50, 7, 70, 9, 90]), NULL))
+FORGED_TABLE = {"column 1": {0: 11}}
+
+
+@cases(
+    table_changed=([11, None, 90], FORGED_TABLE, Balance),
+    key_denied=([None, None, 90], {"ties 0": {0: 0}}, Nonnegative),
+    neighbour_taken=([10, 10, 90], {"ties 0": {1: 1}}, Zero),
+)
+def test_map(false, lies, kind):
+    check(MAPPED, {"t": table(k=[1, 2, 9])}, table(m=[10, None, 90]), table(m=false), lies, kind)
+
+
+def test_a_public_table_is_binding(monkeypatch):
+    inputs = {"t": table(k=[1, 2, 9])}
+    verify_all(*proven(MAPPED, Forger(MAPPED, inputs, table(m=[10, None, 90])), monkeypatch), verifier="both")
+    forger = Forger(MAPPED, inputs, table(m=[11, None, 90]), FORGED_TABLE)
+    with pytest.raises((StatementFalse, ProofRejected)):
+        verify_all(*proven(MAPPED, forger, monkeypatch), verifier="native")
+
+
+@pytest.mark.parametrize(("largest", "narrow"), [(2**32 - 1, (300,)), (2**32, ())])
+def test_range_checks_are_narrow_where_the_numbers_allow_it(largest, narrow):
+    plan, rows = grouped(where(T, ">=", X, number(0)), [], measure("count")), table(x=[-1] * 299 + [largest])
+    circuit, _ = evaluated(plan, {"t": committed(rows)}, committed(table(m=[1]), "result"))
+    assert circuit.narrowable() == narrow
