@@ -6,6 +6,8 @@ distribution carries it ready-made. Every hook makes it, also those for metadata
 start without the folder.
 
 With `ZKP_NB_SKIP_EXTENSION=1` the folder stays empty, so a server or a verifier installs without Node.js and npm.
+
+It also makes `zkp_nb/page/runtime.zip`, the runtime of the verifier page, unless that variable is set.
 """
 
 from __future__ import annotations
@@ -13,15 +15,18 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+import runpy
 import shutil
 import subprocess
 import sys
 import sysconfig
 import tomllib
 from collections.abc import Iterator
+from http.client import HTTPException
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
+from urllib.request import urlopen
 
 import maturin
 
@@ -68,18 +73,21 @@ def prepare_metadata_for_build_editable(metadata_directory: str, config_settings
 def build_wheel(wheel_directory: str, config_settings: Any = None, metadata_directory: Any = None) -> str:
     """maturin's, with the extension in place."""
     _prepare()
+    _make_page_runtime()
     return maturin.build_wheel(wheel_directory, config_settings, metadata_directory)
 
 
 def build_editable(wheel_directory: str, config_settings: Any = None, metadata_directory: Any = None) -> str:
     """maturin's, with the extension in place."""
     _prepare()
+    _make_page_runtime()
     return maturin.build_editable(wheel_directory, config_settings, metadata_directory)
 
 
 def build_sdist(sdist_directory: str, config_settings: Any = None) -> str:
     """maturin's, with the extension in place."""
     _make()
+    _make_page_runtime()
     return maturin.build_sdist(sdist_directory, config_settings)
 
 
@@ -166,6 +174,33 @@ def _make() -> None:
     config = _DATA / "etc" / "jupyter" / "jupyter_server_config.d"
     shutil.copytree(_HERE / "jupyter-config", config)
     _STAMP.write_text(_sources_digest(), "utf-8")
+
+
+def _make_page_runtime() -> None:
+    """A failure is only a warning: without the runtime, the first page that is written downloads its parts."""
+    if _is_skipped():
+        return
+    page = runpy.run_path(str(_ROOT / "zkp_nb" / "page" / "runtime.py"))
+    node, made = shutil.which("node", path=_environment()["PATH"]), page["read_bundle"]()
+    if made is not None and (node is None or page["is_current"](made)):
+        return
+    try:
+        page["write_bundle"](page["assemble"](_download, node))
+    except (OSError, HTTPException, subprocess.SubprocessError) as error:
+        print(f"Warning: the runtime of the verifier page was not built: {error}", file=sys.stderr)
+
+
+def _download(part: Any) -> bytes:
+    kept = _HERE / "node_modules" / ".cache" / "page" / part.file
+    if kept.is_file() and part.matches(data := kept.read_bytes()):
+        return data
+    with urlopen(part.url, timeout=60) as answer:
+        data = answer.read()
+    if not part.matches(data):
+        raise OSError(f"{part.url} gave another file than the one that was published.")
+    kept.parent.mkdir(parents=True, exist_ok=True)
+    kept.write_bytes(data)
+    return data
 
 
 def _environment() -> dict[str, str]:

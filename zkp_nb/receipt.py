@@ -135,12 +135,12 @@ class Receipt:
     def save(self, path: str | os.PathLike[str]) -> Path:
         """Writes the receipt and returns its path. `.zkp` is added if the name has no suffix.
 
-        A name that ends in `.html` gives a 14 MiB page with the receipt and a verifier. It shows and verifies the
+        A name that ends in `.html` gives a 13 MiB page with the receipt and a verifier. It shows and verifies the
         receipt in a browser, offline and with nothing installed.
 
         Raises:
             ReceiptError: the file cannot be written.
-            PageError: the components of the page, which are downloaded once, are unavailable.
+            PageError: the package was built without the page's runtime, and that cannot be downloaded.
 
         Examples:
             >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.commit("loans").receipt

@@ -7,25 +7,36 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
 import zkp_nb as zkp
 from zkp_nb.benchmark.cases import CASES, numbers
+from zkp_nb.page.runtime import parts
+from zkp_nb.page.writing import PageError, _fetched
 from zkp_nb.srs import cache_folder
 
 CHECK = """
 import sys
 from pathlib import Path
 from zkp_nb.page import inside
+from zkp_nb.page.runtime import own_files
 
 inside.without_data_libraries()
+from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.verification.verdict import verify
 
 sys.modules |= {"numpy._core": None, "pyarrow.lib": None, "psutil": None}  # as where they are not installed
 for file in sorted(Path(sys.argv[1]).iterdir()):
     verdict = verify(file.read_bytes(), verifier="reference")
     print(file.stem, verdict.status if verdict.ok else verdict.failure)
+    summary_of(verdict.results, verdict.sentence)
+
+# The page leaves out the prover's packages, so none of them may be needed.
+used = {name.replace(".", "/") for name in sys.modules if name.startswith("zkp_nb.") and name != "zkp_nb._core"}
+held = own_files()
+assert not (missing := {it for it in used if not {f"page/{it}.py", f"page/{it}/__init__.py"} & held.keys()}), missing
 """
 
 
@@ -77,12 +88,13 @@ ORDER = 2**252 + 27742317777372353535851937790883648493
 """Of the group of Ed25519, RFC 8032, section 5.1."""
 
 
-def test_signatures_are_checked_alike(page_file: Path) -> None:
-    assert page_file.is_file()  # so its parts are at hand
-    libraries = [
-        *map(str, (cache_folder() / "page").glob("ecdsa-*.whl")),
-        *map(str, (cache_folder() / "page").glob("six-*.whl")),
-    ]
+def test_signatures_are_checked_alike() -> None:
+    needed = [each for each in parts() if each.name.startswith(("ecdsa ", "six "))]
+    try:
+        assert all(map(_fetched, needed))
+    except PageError as error:
+        pytest.skip(str(error))
+    libraries = [str(cache_folder() / "page" / each.file) for each in needed]
     key = Ed25519PrivateKey.generate()
     public = key.public_key().public_bytes_raw()
     tried = []

@@ -47,7 +47,7 @@ def page(browser: Browser, page_file: Path) -> Iterator[Page]:
     opened.on("request", lambda request: asked.append(request.url))
     opened.on("pageerror", lambda error: wrong.append(str(error)))
     opened.on("console", lambda said: wrong.append(said.text))
-    opened.goto(page_file.as_uri())
+    opened.goto(page_file.as_uri(), timeout=PATIENCE)
     opened.locator("body[data-ready=true]").wait_for(state="attached", timeout=PATIENCE)
     yield opened
     assert [each for each in asked if not each.startswith(("file:", "blob:"))] == []
@@ -97,6 +97,21 @@ def test_whoever_knows_the_log_is_told_of_others(page: Page, receipts: Path) -> 
     other.close()
 
 
+def test_a_report_is_taken_apart(page: Page, tmp_path: Path) -> None:
+    project = zkp.Project(tmp_path / "p")
+    claim = zkp.query("SELECT COUNT(*) AS n FROM loans WHERE age > 18")
+    count = project.prove(pd.DataFrame({"n": [29]}), [claim], parents=project.commit(LOANS, "loans"))
+    project.close()
+    released = Path(__file__).parents[1] / "compatibility" / "v1" / "receipts"
+    given = [released / "confusion.zkp", count.save(tmp_path / "count.zkp")]
+    _ask_whom(page)
+    page.get_by_label("Each receipt stands in a log.").fill("")
+    _drop(page, zkp.report(given, tmp_path / "report.html").path)
+    expect(page.locator("section", has_text="confusion.zkp")).to_contain_text("84.25%", timeout=PATIENCE)
+    query = page.locator("section", has_text="count.zkp").locator(".zkp-line .zkp-query")
+    expect(query).to_contain_text("SELECT", timeout=PATIENCE)
+
+
 def test_a_table_is_no_receipt(page: Page, tmp_path: Path) -> None:
     table = tmp_path / "table.parquet"
     table.write_bytes(bytes(2**24))
@@ -126,7 +141,7 @@ def test_receipts_in_the_page_are_checked_when_it_is_opened(
     named = [(each, (receipts / each).read_bytes()) for each in ("loans.zkp", "adults.zkp", "forged.zkp")]
     written, _ = write_page(tmp_path / "report.html", named)
     opened = browser.new_page()
-    opened.goto(written.as_uri())
+    opened.goto(written.as_uri(), timeout=PATIENCE)
     for name, status in (("loans", "committed"), ("adults", "proven"), ("forged", "refused")):
         section = opened.locator("section", has=opened.get_by_role("heading", name=f"{name}.zkp"))
         expect(section.locator(f".zkp-{status}")).to_be_visible(timeout=PATIENCE)

@@ -28,13 +28,33 @@ const ask = (...question) => {
 // What the page holds of a kind, by name: [name, bytes].
 function held(kind) {
   return [...document.querySelectorAll(`script[data-${kind}]`)].map((each) => {
-    const letters = atob(each.textContent);
-    const data = new Uint8Array(letters.length);
-    for (let at = 0; at < data.length; at++) data[at] = letters.charCodeAt(at);
     each.remove();
-    return [each.dataset[kind], data];
+    return [each.dataset[kind], decoded(each.textContent)];
   });
 }
+
+function decoded(base64) {
+  if (Uint8Array.fromBase64) return Uint8Array.fromBase64(base64);
+  const letters = atob(base64);
+  const data = new Uint8Array(letters.length);
+  for (let at = 0; at < data.length; at++) data[at] = letters.charCodeAt(at);
+  return data;
+}
+
+// The receipts in an audit report or in another page, found as in ledger/embedded.py. Any other file is itself.
+async function receiptsIn(file) {
+  if (!/\.html?$/i.test(file.name)) return [file];
+  const found = [...(await file.text()).matchAll(/ data-receipt="([^"]*)"(?:>| href="data:[^,"]*,)([^<"]*)/g)];
+  const content = (base64) => {
+    try {
+      return decoded(base64);
+    } catch {
+      return ""; // refused like any damaged receipt
+    }
+  };
+  return found.length > 0 ? found.map(([, name, base64]) => new File([content(base64)], name)) : [file];
+}
+
 ask("start", Object.fromEntries(held("part"))).then(({ error }) => {
   state.textContent = error === undefined ? "" : `The verifier does not start in this browser: ${error}`;
   document.body.dataset.ready = String(error === undefined);
@@ -49,7 +69,7 @@ if (own.size > 0) {
 }
 
 async function take(files) {
-  for (const file of files) {
+  for (const file of (await Promise.all([...files].map(receiptsIn))).flat()) {
     const data = new Uint8Array(await file.slice(0, ENOUGH).arrayBuffer());
     const content = new TextDecoder().decode(data);
     if (receipts.has(content)) continue;

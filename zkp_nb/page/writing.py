@@ -4,53 +4,27 @@ from __future__ import annotations
 
 import base64
 import hashlib
-import io
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from html import escape
 from importlib.metadata import version
 from importlib.resources import files
-from importlib.resources.abc import Traversable
 from pathlib import Path
-from typing import Final
-from zipfile import ZipFile, ZipInfo
 
-from pydantic import BaseModel, TypeAdapter
-
-import zkp_nb
 from zkp_nb.errors import ZkpError
+from zkp_nb.page.runtime import Part, Runtime, assemble, own_files, parts, read_bundle, source_key, tarred
 from zkp_nb.srs import cache_folder
 from zkp_nb.util.files import save
-
-_NOT_INSIDE: Final = ("cli", "server", "sql")
-"""Folders of this package that a verifier has no use for."""
 
 
 class PageError(ZkpError):
     """The page cannot be put together."""
 
 
-class Part(BaseModel):
-    """A file by others that the page holds.
-
-    Attributes:
-        name: what it is called to people, with its version.
-        url: where it is published.
-        sha256: of its bytes, in hex.
-    """
-
-    name: str
-    url: str
-    sha256: str
-
-    @property
-    def file(self) -> str:
-        return self.url.rpartition("/")[2]
-
-
 def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[Path, str]:
     """Writes the page.
 
-    Its parts by others are fetched once, and kept in the user's cache folder.
+    Its runtime comes with the package. An installation that was built without it fetches the parts once, and keeps
+    them in the user's cache folder.
 
     Args:
         receipts: names and contents of files that the page holds, and checks when it is opened.
@@ -68,11 +42,8 @@ def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[
 
 def _page(receipts: Iterable[tuple[str, bytes]]) -> str:
     here, static = files(__package__), files("zkp_nb.notebook.views") / "static"
-    parts = TypeAdapter(list[Part]).validate_json((here / "parts.json").read_bytes())
-    held = {
-        "pyodide.tgz" if each.file.startswith("pyodide-") else each.file: _fetched(each) for each in parts
-    }
-    held["zkp_nb.zip"] = _own_sources()
+    runtime = read_bundle() or assemble(_fetched)
+    held = {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
     script = (here / "page.js").read_text("utf-8")
     texts = [here / "worker.js", static / "receipt.js", static / "graph.js"]
     styles = [here / "page.css", files("zkp_nb.notebook.views") / "card.css", static / "panel.css"]
@@ -80,7 +51,7 @@ def _page(receipts: Iterable[tuple[str, bytes]]) -> str:
         "policy": _policy(script),
         "style": "".join(each.read_text("utf-8") for each in styles),
         "version": version("zkp-nb"),
-        "contents": escape(", ".join(each.name for each in parts)),
+        "contents": escape(", ".join(each.name for each in parts())),
         "parts": "\n".join(
             [
                 *(_text(each.name, each.read_text("utf-8")) for each in texts),
@@ -122,7 +93,7 @@ def _fetched(part: Part) -> bytes:
 
     folder = cache_folder() / "page"
     kept = folder / part.file
-    if kept.is_file() and hashlib.sha256(data := kept.read_bytes()).hexdigest() == part.sha256:
+    if kept.is_file() and part.matches(data := kept.read_bytes()):
         return data
     try:
         with client_for(part.url, follow_redirects=True, timeout=60) as client:
@@ -133,34 +104,18 @@ def _fetched(part: Part) -> bytes:
             why=f"{error}.",
             todo=f"Try again with a network, or put {part.file} from {part.url} into {folder}.",
         ) from error
-    if hashlib.sha256(answer.content).hexdigest() != part.sha256:
+    if not part.matches(answer.content):
         raise PageError(f"{part.url} gave another file than the one that was published.")
     folder.mkdir(parents=True, exist_ok=True)
     save(kept, "", answer.content, "A part of the page")
     return answer.content
 
 
-def _own_sources() -> bytes:
-    """This package as an archive, the same bytes on every machine: nothing of it is compressed."""
-    held = io.BytesIO()
-    name = f"zkp_nb-{version('zkp-nb')}.dist-info/METADATA"
-    with ZipFile(held, "w") as archive:
-        archive.writestr(_entry(name), f"Metadata-Version: 2.1\nName: zkp-nb\nVersion: {version('zkp-nb')}\n")
-        for path, source in sorted(_sources(files(zkp_nb), "zkp_nb")):
-            archive.writestr(_entry(path), source)
-    return held.getvalue()
-
-
-def _sources(folder: Traversable, path: str) -> Iterator[tuple[str, bytes]]:
-    for each in folder.iterdir():
-        inner = f"{path}/{each.name}"
-        if each.is_dir() and each.name not in _NOT_INSIDE:
-            yield from _sources(each, inner)
-        elif each.name.endswith((".py", ".css", ".js")):
-            yield inner, each.read_bytes()
-
-
-def _entry(name: str) -> ZipInfo:
-    made = ZipInfo(name)
-    made.create_system = 3
-    return made
+def _own_archive(runtime: Runtime) -> bytes:
+    """This package: each module as bytecode if the runtime has that of its current source."""
+    metadata = f"Metadata-Version: 2.1\nName: zkp-nb\nVersion: {version('zkp-nb')}\n"
+    held = {f"page/zkp_nb-{version('zkp-nb')}.dist-info/METADATA": metadata.encode()}
+    for name, source in own_files().items():
+        bytecode = runtime.bytecode.get(source_key(name, source))
+        held |= {name: source} if bytecode is None else {f"{name}c": bytecode}
+    return tarred(held)

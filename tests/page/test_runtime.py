@@ -1,0 +1,40 @@
+"""The runtime that comes with the package."""
+
+from __future__ import annotations
+
+import base64
+import io
+import re
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from zkp_nb.page import runtime, writing
+from zkp_nb.page.runtime import Runtime, own_files, read_bundle, source_key, tarred, write_bundle
+
+
+def test_a_page_is_written_from_the_bundle_and_never_from_stale_bytecode(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    current, edited = "page/zkp_nb/errors.py", "page/zkp_nb/receipt.py"
+    bytecode = {
+        source_key(current, own_files()[current]): b"current",
+        source_key(edited, b"before"): b"stale",
+    }
+    made = Runtime(tarred({"pyodide.mjs": b""}), bytecode)
+    write_bundle(made, tmp_path / "runtime.zip")
+    assert read_bundle(tmp_path / "runtime.zip") == made
+    assert read_bundle(tmp_path / "missing.zip") is None
+    assert not runtime.is_current(made)
+
+    monkeypatch.setattr(writing, "read_bundle", lambda: made)
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
+    html = writing.write_page(tmp_path / "page.html")[0].read_text("utf-8")
+    assert not (tmp_path / "cache").exists(), "nothing was downloaded"
+    (own,) = re.findall('data-part="zkp_nb">([^<]*)', html)
+    with tarfile.open(fileobj=io.BytesIO(base64.b64decode(own))) as archive:
+        assert {current, f"{current}c", edited, f"{edited}c"} & {*archive.getnames()} == {
+            f"{current}c",
+            edited,
+        }
