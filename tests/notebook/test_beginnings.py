@@ -33,7 +33,8 @@ def restarted(notebook: Notebook) -> None:
 
 def committed() -> list[str]:
     lines = session.project().log()
-    return sorted(each.sentence.split("`")[1] for each in lines if each.status == "committed")
+    names = (each.sentence.split("`")[1] for each in lines if each.status == "committed")
+    return sorted(name for name in names if ": " not in name)  # without witness tables
 
 
 def test_what_a_frame_was_made_from_needs_no_word(saved: Notebook) -> None:

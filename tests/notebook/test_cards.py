@@ -45,7 +45,7 @@ def shown(notebook: Notebook, loans: pd.DataFrame) -> dict[str, dict[str, Any]]:
         "dataset": notebook.run("%zkp_commit loans"),
         "proven": notebook.run('loans.zkp.prove(zkp.mean("income"))'),
         "verdict": notebook.run('loans.zkp.prove(zkp.mean("income")).verify()'),
-        "asserted": notebook.run("odd = loans[['grade']] + 'x'\nodd.zkp.prove(parents=[loans])"),
+        "asserted": notebook.run("odd = loans[['grade']].map(hash)\nodd.zkp.prove(parents=[loans])"),
         "log": notebook.run("%zkp_log"),
         "refused": notebook.run("zkp.verify(b'{}')"),
     }
@@ -82,7 +82,10 @@ def test_each_step_has_a_line(
 ) -> None:
     notebook.set(loans=loans)
     notebook.run("%zkp_commit loans\nout = loans[loans.age >= 18].assign(twice=loans.income * 2)")
-    receipt = notebook.run("%zkp_prove out")
+    notebook.run("import zkp_nb as zkp\nhints = [zkp.filter('age >= 18'), zkp.derive(twice='income * 2')]")
+    receipt = notebook.run(
+        "zkp.notebook.session.project().prove(out, name='out', parents=loans, hints=hints)"
+    )
     receipt.save("out.zkp")
     first, second = receipt.sentence.split("\n")
     assert first.startswith("`out, step 1` is exactly the rows of `loans` with age >= 18")

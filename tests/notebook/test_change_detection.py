@@ -153,7 +153,9 @@ def test_an_edited_frame_never_gets_its_old_receipt(notebook: Notebook, edit: st
     old = notebook.run("out.zkp.prove()")
     assert old.status == "proven"
     notebook.run(edit)
-    assert notebook.run("out.zkp.prove()").status == "asserted"
+    new = notebook.run("out.zkp.prove()")
+    assert new.index != old.index
+    assert not new.exact
     notebook.run("%zkp_track off")
 
 

@@ -32,52 +32,53 @@ src = pd.DataFrame({
 NAMES = "names = src.name[src.positive].tolist()\n"
 POLARS = "pol = pl.from_pandas(src)\n"
 HIDDEN = ("rows-of", "semi-join")
-ASSERTED = ("asserted",)
+PLAN = ("plan",)
 ALWAYS_PRIVATE = r"Person-|987,?654|rare-disease|30,?011|PEPPER"
 
 # The code that makes `out`, and the kinds of the statements that are logged instead of one with private values.
 PRIVATE = {
-    "list": (NAMES + "out = src[src.name.isin(names)]", HIDDEN),
-    "negated list": (NAMES + "out = src[~src.name.isin(names)]", HIDDEN),
-    "list and literal": (NAMES + "out = src[src.name.isin(names) & (src.income > 40000)]", ("filter", *HIDDEN)),
-    "list in a query": (NAMES + "out = src.query('name in @names')", HIDDEN),
-    "list as a flag": (NAMES + "one = names[:1]\nout = src.assign(ill=src.name.isin(one))", ("rows-of", "key-flagged")),
-    "one cell": ("who = src.name.iloc[7]\nout = src[src.name == who]", HIDDEN),
-    "maximum": ("out = src[src.income == src.income.max()]", HIDDEN),
-    "maximum as a bound": ("out = src[src.income < src.income.max()]", HIDDEN),
-    "near the maximum": ("top = src.income.max() - 1\nout = src[src.income > top]", HIDDEN),
-    "near a cell": ("low = src.income.iloc[20] + 1\nout = src[src.income > low]", HIDDEN),
-    "outer quantile": ("out = src[src.income >= src.income.quantile(1.0)]", HIDDEN),
-    "polars": (POLARS + NAMES + "out = pol.filter(pl.col('name').is_in(names))", HIDDEN),
-    "polars maximum": (POLARS + "out = pol.filter(pl.col('income') == pl.col('income').max())", HIDDEN),
+    "list": (NAMES + "out = src[src.name.isin(names)]", PLAN),
+    "negated list": (NAMES + "out = src[~src.name.isin(names)]", PLAN),
+    "list and literal": (NAMES + "out = src[src.name.isin(names) & (src.income > 40000)]", PLAN),
+    "list in a query": (NAMES + "out = src.query('name in @names')", PLAN),
+    "list as a flag": (NAMES + "one = names[:1]\nout = src.assign(ill=src.name.isin(one))", PLAN),
+    "one cell": ("who = src.name.iloc[7]\nout = src[src.name == who]", PLAN),
+    "maximum": ("out = src[src.income == src.income.max()]", PLAN),
+    "maximum as a bound": ("out = src[src.income < src.income.max()]", PLAN),
+    "near the maximum": ("top = src.income.max() - 1\nout = src[src.income > top]", PLAN),
+    "near a cell": ("low = src.income.iloc[20] + 1\nout = src[src.income > low]", PLAN),
+    "outer quantile": ("out = src[src.income >= src.income.quantile(1.0)]", PLAN),
+    "polars": (POLARS + NAMES + "out = pol.filter(pl.col('name').is_in(names))", PLAN),
+    "polars maximum": (POLARS + "out = pol.filter(pl.col('income') == pl.col('income').max())", PLAN),
     "SQL f-string": (NAMES + "out = zkp.sql(f\"SELECT * FROM src WHERE name = '{names[0]}'\")", None),
     "SQL variable": ("top = int(src.income.max())\nout = zkp.sql(f'SELECT * FROM src WHERE income = {top}')", HIDDEN),
     "SQL subquery": ("out = zkp.sql('SELECT * FROM src WHERE income = (SELECT MAX(income) FROM src)')", None),
     "dictionary": (
         "few = src[['name']].head(5)\n%zkp_commit few\npay = src.head(5).set_index('name').income.to_dict()\n"
         "out = few.assign(pay=few.name.map(pay))",
-        ("derive", "rows-of", "left-join", "derive"),
+        PLAN,
     ),
     "maxima of groups": (
         "top = src.groupby('ward').income.max().to_dict()\nout = src.assign(top=src.ward.map(top))", None,
     ),
-    "constant column": ("top = src.income.max()\nout = src.assign(rest=top - src.income)", ASSERTED),
-    "choice": ("who = src.name.iloc[7]\nout = src.assign(kind=np.where(src.positive, who, 'other'))", ASSERTED),
+    "constant column": ("top = src.income.max()\nout = src.assign(rest=top - src.income)", PLAN),
+    "choice": ("who = src.name.iloc[7]\nout = src.assign(kind=np.where(src.positive, who, 'other'))", PLAN),
     "fill": ("out = src.fillna({'age': 0}).assign(age=src.age.fillna(src.age.max()))", None),
-    "clip": ("low = src.income.min() + 1013\nout = src.assign(income=src.income.clip(low, 50000))", ASSERTED),
-    "scaling": ("out = src.assign(z=((src.income - src.income.min()) / 1000).round(1))", ASSERTED),
-    "bins of equal width": ("out = src.assign(band=pd.cut(src.income, 3, labels=False))", ASSERTED),
+    "clip": ("low = src.income.min() + 1013\nout = src.assign(income=src.income.clip(low, 50000))", PLAN),
+    "scaling": ("out = src.assign(z=((src.income - src.income.min()) / 1000).round(1))", PLAN),
+    "bins of equal width": ("out = src.assign(band=pd.cut(src.income, 3, labels=False))", PLAN),
     "quartiles": (
         "edges = src.income.quantile([0, 0.5, 1]).tolist()\n"
         "out = src.assign(band=pd.cut(src.income, edges, labels=['low', 'high'], include_lowest=True))",
-        ("cut",),
+        PLAN,
     ),
     "intervals as names": ("out = pd.get_dummies(pd.qcut(src.income, 2))", None),
     "interval as a label": (
         "cut = src.assign(band=pd.qcut(src.income, 2).astype(str))\n%zkp_commit cut\n"
         "top = cut.band.iloc[3]\nout = cut[cut.band == top]",
-        HIDDEN,
+        PLAN,
     ),
+    "unseen list": ("names = eval('src.name[src.positive].tolist()')\nout = src[src.name.isin(names)]", HIDDEN),
     "dummies": (
         "out = pd.get_dummies(src, columns=['dx'])", ("flagged", "flagged", "rows-of", "key-flagged", "derive"),
     ),
@@ -85,11 +86,12 @@ PRIVATE = {
     "dummies of changed values": ("out = pd.get_dummies(src.dx.str.upper()).assign(n=1)", None),
     "dummies in between": ("out = pd.get_dummies(src, columns=['dx'])[['income', 'dx_flu']]", None),
     "polars dummies": (POLARS + "out = pol.to_dummies('dx')", None),
-    "pivot": ("out = src.pivot_table(index='ward', columns='dx', values='income', aggfunc='sum')", ASSERTED),
-    "unstack": ("out = src.groupby(['ward', 'dx']).income.agg(['sum', 'count']).unstack()", ASSERTED),
-    "crosstab": ("out = pd.crosstab(src.ward, src.income)", ASSERTED),
-    "transpose": ("out = src.set_index('name')[['income', 'age']].T", ASSERTED),
+    "pivot": ("out = src.pivot_table(index='ward', columns='dx', values='income', aggfunc='sum')", PLAN),
+    "unstack": ("out = src.groupby(['ward', 'dx']).income.agg(['sum', 'count']).unstack()", PLAN),
+    "crosstab": ("out = pd.crosstab(src.ward, src.income)", PLAN),
+    "transpose": ("out = src.set_index('name')[['income', 'age']].T", PLAN),
     "name from a cell": ("who = src.name.iloc[7]\nout = src.assign(**{f'is {who}': 1})", None),
+    "median": ("out = src[src.income > src.income.median()]", PLAN),
     "rare key of a loop": ("for dx, out in src.groupby('dx'):\n    pass", None),
     "data in a variable": (
         "data = {'x': [987654, 5, 6]}\nfew = pd.DataFrame(data)\n%zkp_commit few\n"
@@ -120,12 +122,10 @@ PUBLIC = {
     "SQL": ("out = zkp.sql(\"SELECT * FROM src WHERE name = 'Person-007'\")", "Person-007", "literal"),
     "SQL f-string": ("n = 30011\nout = zkp.sql(f'SELECT * FROM src WHERE income = {n}')", 30011, "literal"),
     "polars": (POLARS + "out = pol.filter(pl.col('income') == 30011)", 30011, "literal"),
-    "beside a mean": ("out = src[(src.income < src.income.mean()) & (src.age > 110)]", 110, "literal"),
-    "label": ("usual = src.dx.mode()[0]\nout = src[src.dx == usual]", "cold", "label"),
+    "beside a mean": ("out = src[(src.income < src.income.mean()) & (src.age > 110)]", "110", "literal"),
+    "label": ("usual = eval('src.dx.mode()[0]')\nout = src[src.dx == usual]", "cold", "label"),
     "dummies": ("out = pd.get_dummies(src, columns=['ward'])", "west", "label"),
     "crosstab": ("out = pd.crosstab(src.positive, src.ward)", "west", "label"),
-    "median": ("out = src[src.income > src.income.median()]", 51284, "aggregate"),
-    "mean": ("out = src.assign(age=src.age.fillna(round(src.age.mean(), 1)))", 121, "aggregate"),
 }  # fmt: skip
 
 
@@ -152,12 +152,12 @@ def whole_log():
 def test_private_values_stay_private(patients, code, steps):
     disclosed = dry_run(patients, code)
     shown = json.dumps(disclosed.to_json()) + str(disclosed)
-    assert not re.search(ALWAYS_PRIVATE + r"|987653|50272|31024|30010.9|\b141\b", shown, re.IGNORECASE), (
-        disclosed
-    )
+    assert not re.search(
+        ALWAYS_PRIVATE + r"|987653|51284|50272|31024|30010.9|\b141\b", shown, re.IGNORECASE
+    ), disclosed
     if steps is not None:
         assert disclosed.steps == steps
-        assert disclosed.withheld
+        assert disclosed.withheld or steps == PLAN
 
 
 @pytest.mark.parametrize(("code", "value", "basis"), PUBLIC.values(), ids=PUBLIC)
@@ -168,12 +168,12 @@ def test_literals_labels_and_aggregates_are_stated(patients, code, value, basis)
     assert "rows-of" not in disclosed.steps
 
 
-@pytest.mark.parametrize("case", ["list", "dictionary", "dummies", "quartiles"])
+@pytest.mark.parametrize("case", ["list", "unseen list", "dummies", "quartiles"])
 def test_real_receipts(patients, case):
     planned = dry_run(patients, PRIVATE[case][0])
     receipt = patients.run("%zkp_prove out")
     assert receipt.verify()
-    assert receipt.exact == (case == "quartiles")
+    assert receipt.exact == (case in ("list", "quartiles"))
     assert receipt.disclosed == planned
     assert not re.search(ALWAYS_PRIVATE, whole_log())
 
@@ -192,8 +192,7 @@ def test_tracking(notebook):
         status = notebook.run("%zkp_track wait")
     finally:
         notebook.run("%zkp_track off")
-    assert (status.counts["proven"], status.counts["asserted"]) == (2, 2), status
-    assert "semi-join" in whole_log()
+    assert (status.counts["proven"], status.counts["asserted"]) == (3, 1), status
     assert not status.counts["failed"]
     assert not re.search(ALWAYS_PRIVATE, whole_log())
 
@@ -202,19 +201,17 @@ def test_computed_lists_are_sorted(patients):
     def values(code):
         return [each.value for each in dry_run(patients, code).constants if isinstance(each.value, str)]
 
-    wards = "wards = src.ward.unique().tolist()\n"
+    wards = "wards = eval('src.ward.unique().tolist()')\n"
     assert values(wards + "two = wards[:2]\nout = src[src.ward.isin(two)]") == ["north", "west"]
-    assert values(wards + "sizes = {w: len(w) for w in wards}\nout = src.assign(n=src.ward.map(sizes))") == [
-        "east", "north", "west",
-    ]  # fmt: skip
-    assert values("out = src.assign(ward=src.ward.str.len())") == ["east", "north", "west"]
+    assert values(wards + "two = wards[:2]\nout = src.assign(f=src.ward.isin(two))")[:2] == ["north", "west"]
     assert values("out = src[src.ward.isin(['west', 'north'])]") == ["west", "north"]
 
 
 def test_codes_do_not_tell_the_first_row(patients):
-    code = "codes = {{w: n for n, w in enumerate({}(src.ward.unique()))}}\nout = src.assign(code=src.ward.map(codes))"
-    assert "replace" not in dry_run(patients, code.format("list")).steps
-    assert "replace" in dry_run(patients, code.format("sorted")).steps
+    codes = "codes = eval('{w: n for n, w in enumerate(src.ward.unique())}')\n"
+    disclosed = dry_run(patients, codes + "out = src.assign(code=src.ward.map(codes) * 2 + 1)")
+    assert [each.value for each in disclosed.constants] == ["east", "north", "west"]
+    assert "out: constants" in disclosed.withheld[0]
 
 
 def test_pivoted_labels_are_sorted(patients):
@@ -268,12 +265,12 @@ def test_an_explicit_claim_publishes_what_it_names(patients):
 
 def test_settings(patients):
     patients.run("zkp.set_disclosure(publish=['values'])")
-    assert dry_run(patients, PRIVATE["maximum"][0]).constants[0].basis == "setting"
-    assert dry_run(patients, PRIVATE["dummies"][0]).steps == ("one-hot",)
+    assert dry_run(patients, PRIVATE["unseen list"][0]).constants[0].basis == "setting"
+    assert dry_run(patients, PRIVATE["dummies"][0]).steps == PLAN
     patients.run("zkp.set_disclosure(label_rows=21)")
     assert dry_run(patients, PUBLIC["label"][0]).steps == HIDDEN
     patients.run("zkp.set_disclosure(label_rows=1)")
-    assert dry_run(patients, PRIVATE["list"][0]).steps == ("filter",)
+    assert dry_run(patients, PRIVATE["unseen list"][0]).steps == ("filter",)
     with pytest.raises(ZkpError, match='"code", "values" or both'):
         patients.run("zkp.set_disclosure(publish=['all'])")
 

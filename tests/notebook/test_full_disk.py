@@ -37,4 +37,4 @@ def test_steps_are_proven_when_there_is_room_again(notebook: Notebook) -> None:
     assert repr(notebook.run("%zkp_track wait")) == "Tracking is on: 1 committed, 2 proven."
     sentences = [line.sentence for line in session.project().log() if line.status == "proven"]
     assert sentences[1] == "`older` is exactly the rows of `ages` with age > 20, in any order."
-    assert "twice = age * 2" in sentences[0]
+    assert "age * 2 AS twice" in sentences[0]

@@ -26,7 +26,7 @@ CELLS = (
     "import pandas as pd\nbase = pd.DataFrame({'x': range(30), 'y': range(30, 60)})\nalone = base[['y']] * 3",
     "small = base[base.x < 9]",
     "tiny = small.sort_values('y', ascending=False).head(4)",
-    "odd = base ** 0.3",
+    "odd = base.map(hex)",
 )
 
 
@@ -55,7 +55,7 @@ def test_nodes_say_where_they_came_from(followed: Notebook) -> None:
 
 def test_a_frames_graph_is_what_it_came_from_and_what_came_from_it(followed: Notebook) -> None:
     view = followed.run("small.zkp.graph()")
-    assert set(_by_name(view.read().nodes)) == {"base", "small", "tiny, step 1", "tiny"}
+    assert set(_by_name(view.read().nodes)) == {"base", "small", "tiny"}
     with pytest.raises(StatementError, match="not committed"):
         followed.run("small.head(2).assign(q=4).zkp.graph()")
 

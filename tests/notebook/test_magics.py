@@ -62,7 +62,7 @@ def test_a_misleading_hint_is_not_believed(ready: Notebook) -> None:
     ready.run("adults = loans[loans.age >= 18]")
     ready.run("changed = adults.assign(income=adults.income + 1)")
     ready.run("exec('adults = changed')")
-    assert ready.run("%zkp_prove adults").status == "asserted"
+    assert not ready.run("%zkp_prove adults").exact
 
 
 def test_prove_a_claim_with_variables_of_the_notebook(ready: Notebook) -> None:

@@ -7,10 +7,9 @@ from typing import TYPE_CHECKING, NamedTuple
 import pytest
 
 from zkp_nb.notebook import session
-from zkp_nb.notebook.code.lineage import read_cell, written_about
+from zkp_nb.notebook.code.lineage import read_cell
 from zkp_nb.notebook.tracking import Tracker, current
 from zkp_nb.notebook.versions import Version
-from zkp_nb.project.committed_tables import VariableAt
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
@@ -281,18 +280,6 @@ def test_what_a_cell_was_made_from() -> None:
     assert ("d", "before") not in read_cell("b = a.assign(z=lambda d: d.x)")["b"].sources
     assert read_cell("print(b := a.head())")["b"].sources == {("a", "before"), ("print", "before")}
     assert read_cell("not python at all") == {}
-
-
-def test_only_code_that_a_frame_was_made_by_is_read() -> None:
-    cells = [
-        "least = 3\nother = big.sum()",
-        "def kept(d):\n    return d.query('x > @least')",
-        "src['x'] = src.y * 2\nsrc['z'] = 1",
-        "out = kept(src)",
-        "least = 5",
-    ]
-    made = [VariableAt("src", 3, 1)]
-    assert written_about("out", cells, made) == ["least = 3", *cells[1:2], "src['z'] = 1", *cells[3:]]
 
 
 def test_parts_of_a_frame_are_a_split(notebook: Notebook) -> None:

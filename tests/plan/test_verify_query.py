@@ -26,7 +26,7 @@ def project(tmp_path_factory):
 def proven(project, query, table="sales", result=RESULT):
     sales = project.commit(SALES, "sales")
     asked = Query(query, {table: sales.id})
-    return project.prove(result, parents=sales, query=asked, written=Written.of_claims([query]))
+    return project.prove(result, parents=sales, derivation=asked, written=Written.of_claims([query]))
 
 
 @pytest.fixture(scope="module")

@@ -147,16 +147,20 @@ class Gate:
             not screen.is_chosen(name) and screen.holds_private(name) for name in planned.names
         )
 
-    def private_literals(self, planned: Planned, written: Written, *, computed: bool) -> list[Literal]:
+    def private_literals(
+        self, planned: Planned, written: Written, *, computed: bool, codes: Collection[object]
+    ) -> list[Literal]:
         """The constants of a plan that may not be public.
 
         Args:
             computed: some may come from the data; otherwise all follow from the code's literals.
+            codes: those that are private in any case.
         """
         if "values" in self.policy.publish:
             return []
         screen = self.screen(written, [*planned.tables.values()])
-        return private_literals(planned, screen, computed=computed)
+        private = private_literals(planned, screen, computed=computed)
+        return [each for each in dict.fromkeys(planned.literals) if each in private or each in codes]
 
     def state_plan(
         self, planned: Planned, subject: BoundTable, written: Written, withheld: Sequence[str] = ()

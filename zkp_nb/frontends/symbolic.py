@@ -141,6 +141,7 @@ class Context:
 
     Attributes:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
+        codes: the numbers in dictionaries of the running session. They may number labels in the order of the rows.
     """
 
     def __init__(
@@ -154,6 +155,7 @@ class Context:
         self.variable, self.guess = variable, guess
         self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source
         self.computed = False
+        self.codes: set[Expr] = set()
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

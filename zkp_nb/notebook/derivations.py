@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
+from zkp_nb.errors import StatementError
 from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.project.committed_tables import VariableAt
@@ -64,6 +66,7 @@ class FromCode:
         labels: the columns of its frame.
         parents: the dataset that each variable held.
         captured: the datasets that the last cell read from files, by the code of the call.
+        files: datasets, with a variable of each, that the code may have read from a file unseen.
     """
 
     expression: str
@@ -73,12 +76,13 @@ class FromCode:
     labels: Sequence[Any] = field(repr=False)
     parents: Mapping[VariableAt, str]
     captured: Sequence[tuple[str, Layout, str]] = field(default=(), repr=False)
+    files: Mapping[str, VariableAt] = field(default_factory=dict)
 
     def readings(self, inputs: Inputs) -> list[Reading]:
         """See `Derivation`."""
         # Imported on first use, like the front ends themselves.
         from zkp_nb.frontends.python.slicing import Moment
-        from zkp_nb.frontends.python.translation import Anchor, Code, translate
+        from zkp_nb.frontends.python.translation import Anchor, Code, Translation, translate
         from zkp_nb.project.derivations import Reading
 
         def committed(dataset_id: str, layout: Layout) -> Source:
@@ -100,8 +104,15 @@ class FromCode:
         code = Code(self.cells, Moment(*self.until), self.variables, anchors, captured)
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
-        found = translate(code, self.expression, self.labels, added)
-        return [Reading(each.result, each.computed or run_time) for each in found]
+        files = [committed(each, _layouts[at]) for each, at in self.files.items() if at in _layouts]
+        found: list[Translation] = []
+        for file in files:
+            with suppress(StatementError):
+                tried = translate(replace(code, any_file=file), self.expression, self.labels, added)
+                # A file that is only read is left to the data, which tell a copy from a coincidence.
+                found += (each for each in tried if each.result.plan.op != "scan")
+        found = found or translate(code, self.expression, self.labels, added)
+        return [Reading(each.result, each.computed or run_time, each.codes) for each in found]
 
 
 def from_code(

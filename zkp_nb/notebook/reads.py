@@ -6,19 +6,17 @@ Calls such as `pd.read_csv(...)` are wrapped in the cell's syntax tree. No libra
 from __future__ import annotations
 
 import ast
-import re
 import sys
 from dataclasses import dataclass, field
 from types import FrameType
 from typing import Any, Final, TypeVar
 
+from zkp_nb.frontends.python.files import reads_a_file
 from zkp_nb.notebook.shell import is_cell, variables
 from zkp_nb.notebook.versions import copy_of, is_followed
 
 MAX_READS: Final = 64
 """Of one cell. Each is held in memory until the cell ends."""
-
-_READING: Final = re.compile(r"read_\w+|load_dataset")
 
 # It needs no variable, so functions that were defined under tracking go on working after `%reset`.
 _WRAPPER: Final = f"__import__({__name__!r}, fromlist=['_']).watching({{site!r}})(...)"
@@ -86,7 +84,7 @@ class Watcher(ast.NodeTransformer):
 
     def visit_Call(self, node: ast.Call) -> ast.expr:
         """The call, wrapped if its name says that it reads."""
-        if not _READING.fullmatch(getattr(node.func, "attr", None) or getattr(node.func, "id", "")):
+        if not reads_a_file(node):
             self.generic_visit(node)
             return node
         wrapper = ast.parse(_WRAPPER.format(site=ast.unparse(node)), mode="eval").body

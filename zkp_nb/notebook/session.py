@@ -12,6 +12,7 @@ import threading
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
+from dataclasses import replace
 from functools import lru_cache, partial
 from pathlib import Path
 from types import FrameType
@@ -56,6 +57,9 @@ _projects: dict[Path, Project] = {}
 
 MAX_ELEMENTS: Final = 1_000
 """Of lists and dictionaries that are searched for a frame."""
+
+_FILES: Final = 4
+"""Committed tables that are tried as the file that code reads without tracking."""
 
 _SPLITS: Final = ("train", "test", "validation")
 """Keys that libraries give to the parts of a dataset."""
@@ -245,7 +249,9 @@ def prove(
                 asked = in_code.resolved({each.name: dataset for each, dataset in made_from.items()})
             if asked is None:
                 ids = made_from or {at: it.id for at, it in _committed_variables(named)}
-                asked = from_code(variable, at_this_moment(variable), ids, frame)
+                asked = in_python_code = from_code(variable, at_this_moment(variable), ids, frame)
+                if in_python_code and not ids:
+                    asked = replace(in_python_code, files=project().parentage.latest(_FILES))
             written = written_for(
                 variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
             )

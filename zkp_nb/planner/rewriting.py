@@ -1,4 +1,4 @@
-"""Rewrites of a plan that keep its result: pruning, and moving constants into a table."""
+"""Rewrites of a plan that keep its result: pruning, and what keeps its constants from disclosing data."""
 
 from __future__ import annotations
 
@@ -52,6 +52,28 @@ def with_constants_from(plan: Plan, table: str, columns: Mapping[Literal, str], 
         return Column(name=columns[expr]) if isinstance(expr, Literal) and expr in columns else expr
 
     return _only(_with_inputs(_with_expressions(plan, replaced), inputs), names, schemas)
+
+
+def with_sorted_lists(plan: Plan, is_written: Callable[[str], bool]) -> Plan:
+    """The plan with the constants of each `in` and `map` sorted, unless all were written: they may be in row order."""
+
+    def in_order(expr: Expr) -> Expr:
+        if not isinstance(expr, Call):
+            return expr
+        args = [*map(in_order, expr.args)]
+        step, end = (2, len(args) - 1) if expr.function == "map" else (1, len(args))
+        items = [args[at : at + step] for at in range(1, end, step)] if expr.function in ("in", "map") else []
+        keys = [each[0].value for each in items if isinstance(each[0], Literal)]
+        if len(keys) == len(items) and not all(map(is_written, keys)):
+            args[1:end] = [
+                part
+                for _, each in sorted(zip(keys, items, strict=True), key=lambda it: it[0])
+                for part in each
+            ]
+        return Call(function=expr.function, args=tuple(args))
+
+    inputs = [with_sorted_lists(each, is_written) for each in inputs_of(plan)]
+    return _with_inputs(_with_expressions(plan, in_order), inputs)
 
 
 def _only(plan: Plan, names: Iterable[str], schemas: Schemas) -> Plan:

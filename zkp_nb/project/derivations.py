@@ -14,10 +14,10 @@ from zkp_nb.disclosure.gate import Gate
 from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.frontends.symbolic import Result
-from zkp_nb.plan.expressions import Literal, Unsupported, columns_of
+from zkp_nb.plan.expressions import Expr, Literal, Unsupported, columns_of
 from zkp_nb.plan.operators import Aggregate, Plan, Scan, names_of, operators_of, tables_of
 from zkp_nb.planner.fitting import Planned
-from zkp_nb.planner.rewriting import with_constants_from
+from zkp_nb.planner.rewriting import with_constants_from, with_sorted_lists
 from zkp_nb.planner.search import Fit, Search
 from zkp_nb.planner.selection import selected
 from zkp_nb.statements import Claim
@@ -27,6 +27,8 @@ from zkp_nb.table import Table, from_frame
 
 MAX_CONSTANTS: Final = 64
 """Private constants of one step."""
+
+_CONSTANTS: Final = ": constants"
 
 LARGE: Final = 2**16
 """Rows of an input from which on the cost of a proof counts."""
@@ -45,10 +47,12 @@ class Reading:
     Attributes:
         result: a whole plan is proven as it is, or not at all.
         computed: it may have constants that do not follow from the code's literals.
+        codes: constants that are private even if the code has the same number as a literal.
     """
 
     result: Result | Plan
     computed: bool = True
+    codes: frozenset[Expr] = frozenset()
 
 
 class Inputs:
@@ -164,6 +168,11 @@ class Planning:
             name: commit(new[name], name) if name in new else it for name, it in fit.planned.tables.items()
         }
         notes = [f"Column {quoted(name)} is not proven. {why}" for name, why in fit.unproven.items()]
+        notes += [
+            f"Constants that you did not write as literals were kept private, in the table {quoted(name)}."
+            for name in tables
+            if name.endswith(_CONSTANTS)
+        ]
         try:
             return self._gate.state_plan(replace(fit.planned, tables=tables), subject, self._written, notes)
         except StatementError as error:
@@ -182,14 +191,23 @@ class Planning:
         if self._gate.names_private_values(fit.planned, self._written):
             raise Unsupported("Some columns are named after private cell values, which a plan would publish.")
         computed = reading.computed or self._written.outside or not self._written.known
-        private = self._gate.private_literals(fit.planned, self._written, computed=computed)
+        private = self._gate.private_literals(
+            fit.planned, self._written, computed=computed, codes=reading.codes
+        )
+        if computed:
+            fit = replace(
+                fit,
+                planned=replace(
+                    fit.planned, plan=with_sorted_lists(fit.planned.plan, self._written.__contains__)
+                ),
+            )
         if not private:
             return fit
         if not partial or len(private) > MAX_CONSTANTS:
             raise Unsupported("The statement that proves this step would publish a private cell value.")
         columns = {each: f"constant {number}" for number, each in enumerate(private, 1)}
         frame = pa.table({column: [_value(each)] for each, column in columns.items()})
-        table, constants = self._inputs.added(frame, f"{name[:150]}: constants")
+        table, constants = self._inputs.added(frame, name[:150] + _CONSTANTS)
         tables = {**fit.planned.tables, table: constants}
         schemas = {it: each.table.names for it, each in tables.items()}
         plan = with_constants_from(fit.planned.plan, table, columns, schemas)

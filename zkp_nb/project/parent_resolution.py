@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Callable, Collection, Mapping, Sequence
+from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.ledger import Ledger
@@ -88,6 +89,15 @@ class Parentage:
     def variables(self, *ids: str) -> set[VariableAt]:
         """The variables that held one of these tables; by default any loaded one."""
         return {variable for each in ids or self._tables for variable in self._variables(each)}
+
+    def latest(self, count: int) -> dict[str, VariableAt]:
+        """The newest loaded tables that a variable held and that no step made, each with such a variable."""
+        sources = (
+            each
+            for each in self._tables
+            if self._variables(each) and not self._ledger.find(each, ("outputs",))
+        )
+        return {each: max(self._variables(each)) for each in islice(sources, count)}
 
     def _variables(self, dataset_id: str) -> set[VariableAt]:
         return self._tables.variables(dataset_id).union(self.tracked(dataset_id).variables)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import operator
+import sys
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import reduce
@@ -11,9 +12,10 @@ from itertools import islice
 from typing import Any, Final, TypeAlias
 
 from zkp_nb.frontends.python import live
-from zkp_nb.frontends.python.libraries import ASKED_OF_STAND_INS, BUILTINS, attribute
+from zkp_nb.frontends.python.files import reads_a_file
+from zkp_nb.frontends.python.libraries import ASKED_OF_STAND_INS, BUILTINS, Library, attribute, stand_in
 from zkp_nb.frontends.python.scopes import Function, Scope
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, Unknown
 from zkp_nb.plan.expressions import Unsupported
 
 MAX_STEPS: Final = 50_000
@@ -49,12 +51,14 @@ class Evaluator:
 
     Attributes:
         captured: what calls that read a table gave, by their site; each is taken once.
+        any_file: what every other such call is taken to give.
         scope: that of the call that is being made, for `df.query("x > @least")`.
     """
 
     def __init__(self, session: Mapping[str, Any], columns: Collection[str]) -> None:
         self._session, self._columns = session, columns
         self.captured: dict[Site, list[Any]] = {}
+        self.any_file: Source | None = None
         self.steps = 0
         self.scope = Scope()
 
@@ -80,7 +84,7 @@ class Evaluator:
         if holder.outer is None and isinstance(value, Unknown) and name in self._session:
             found = live.copied(self._session[name])
             if not isinstance(found, Unknown):
-                CONTEXT.get().computed |= not isinstance(found, live.Library)
+                CONTEXT.get().computed |= not isinstance(found, Library)
                 return found
         return value
 
@@ -136,7 +140,9 @@ class Evaluator:
             case ast.Name(id=name):
                 return self.variable(name, scope)
             case ast.Attribute(value=base, attr=name):
-                return attribute(of(base), name)
+                return (
+                    _imported(held, name) if isinstance(held := of(base), Library) else attribute(held, name)
+                )
             case ast.Subscript(value=base, slice=key):
                 return _item(of(base), of(key))
             case ast.Slice(lower=lower, upper=upper, step=step):
@@ -195,6 +201,8 @@ class Evaluator:
     def _call(self, node: ast.Call, scope: Scope) -> Any:
         if self.captured and (waiting := self.captured.get(site_of(node))):
             return waiting.pop(0)
+        if self.any_file and reads_a_file(node):
+            return stand_in(self.any_file)
         function = self.value(node.func, scope)
         args, options = [*self._spread(node.args, scope)], dict[str, Any]()
         for word in node.keywords:
@@ -270,6 +278,17 @@ class Evaluator:
                 )
         text = ast.unparse(node).partition("\n")[0].replace("`", "'")
         return text if len(text) <= 80 else f"...{text[-77:]}"
+
+
+def _imported(library: Library, name: str) -> Any:
+    """A member of a module; of one without a stand-in, the plain value that it has in the session."""
+    found = library.member(name)
+    if isinstance(found, Unknown) and name in getattr(sys.modules.get(library.name), "__dict__", ()):
+        real = live.copied(vars(sys.modules[library.name])[name])
+        if not isinstance(real, (Symbolic, Library)):
+            CONTEXT.get().computed = True
+            return real
+    return found
 
 
 def operated(name: str, *operands: Any) -> Any:

@@ -11,7 +11,7 @@ from typing import Any, Final
 import numpy as np
 
 from zkp_nb.frontends.python.libraries import Library
-from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
 from zkp_nb.plan.expressions import Unsupported
 
 MAX_ITEMS: Final = 1_000
@@ -47,6 +47,9 @@ def copied(value: Any, depth: int = 3) -> Any:
         return copied(value.tolist(), depth)
     if depth and isinstance(value, (list, tuple, set, frozenset, dict)) and len(value) <= MAX_ITEMS:
         if isinstance(value, dict):
+            CONTEXT.get().codes.update(
+                literal(it) for it in value.values() if isinstance(it, (int, np.integer))
+            )
             return {key: copied(each, depth - 1) for key, each in value.items()}
         kind = next(each for each in (list, tuple, set, frozenset) if isinstance(value, each))
         return kind(copied(each, depth - 1) for each in value)

@@ -14,7 +14,7 @@ from zkp_nb.frontends.python.interpreter import Interpreter
 from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.python.slicing import Moment, Statement, needed, statements_of
 from zkp_nb.frontends.symbolic import CONTEXT, Context, Result, Source, Symbolic
-from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.plan.expressions import Expr, Unsupported
 
 _GUESSES: Final = ((), (False,), (True, False), (False, False))
 """Outcomes to try for the first two conditions that depend on the data."""
@@ -37,6 +37,7 @@ class Code:
         until: the line that is running, or that failed.
         variables: the real global variables.
         captured: the tables that the last cell read from files.
+        any_file: a table to try for reads that nobody saw.
     """
 
     cells: Sequence[str]
@@ -44,6 +45,7 @@ class Code:
     variables: Mapping[str, Any] = field(repr=False)
     anchors: Sequence[Anchor] = ()
     captured: Mapping[Site, Sequence[Source]] = field(default_factory=dict)
+    any_file: Source | None = None
 
 
 @dataclass(frozen=True)
@@ -52,10 +54,12 @@ class Translation:
 
     Attributes:
         computed: it may have constants that do not follow from the code's literals.
+        codes: see `Context`.
     """
 
     result: Result
     computed: bool
+    codes: frozenset[Expr]
 
 
 def translate(
@@ -92,6 +96,7 @@ class _Run:
             *(it for each in code.captured.values() for it in each),
         ]
         self._evaluator = Evaluator(code.variables, {name for each in sources for name in each.names})
+        self._evaluator.any_file = code.any_file
         self.interpreter = Interpreter(self._evaluator, guesses)
         self._history: list[tuple[Moment, Statement]] = [
             (moment, each)
@@ -113,7 +118,7 @@ class _Run:
             value = self._evaluator.value(last.node.value, self.interpreter.globals)
             if not isinstance(value, Symbolic):
                 raise Unsupported("The code does not compute it from a committed table.")
-            return Translation(value.as_result(), context.computed)
+            return Translation(value.as_result(), context.computed, frozenset(context.codes))
         finally:
             CONTEXT.reset(token)
 
