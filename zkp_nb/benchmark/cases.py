@@ -343,6 +343,19 @@ def _timed(frame: pd.DataFrame) -> pd.DataFrame:
     return frame.drop(columns="age").assign(when=pd.to_datetime(frame.amount.abs(), unit="s"))
 
 
+def _like(frame: pd.DataFrame) -> Case:
+    """Counts the matches among distinct strings of 40 bytes."""
+    letters = np.random.default_rng(SEED).integers(97, 123, (len(frame), 40), np.uint8)
+    strings = pd.DataFrame({"s": letters.view("S40").ravel().astype(str)})
+    count = pd.DataFrame({"n": [strings.s.str.contains("x").sum()]})
+    claim = zkp.query("SELECT COUNT(*) AS n FROM t WHERE s LIKE '%x%'", t=strings)
+    return Case(count, [claim], parent=strings)
+
+
+ON_REQUEST: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {"query:like": _like}
+"""Measured only if they are named: they take minutes at 100,000 rows, and cannot have a million."""
+
+
 def _gaps(frame: pd.DataFrame) -> pd.DataFrame:
     """With every tenth age missing."""
     return frame.assign(age=frame.age.where(frame.key % 10 != 0))

@@ -28,7 +28,7 @@ from typing import Final
 import click
 
 from zkp_nb import _core
-from zkp_nb.benchmark.cases import CASES, Case, mixed, numbers
+from zkp_nb.benchmark.cases import CASES, ON_REQUEST, Case, mixed, numbers
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.notebook.views.words import seconds
@@ -120,9 +120,9 @@ def run_bench(
         ZkpError: there is no such line, or this processor cannot take that path.
     """
     names = [*CASES, COMMIT_ONLY]
-    unknown = set(only) - set(names)
+    unknown = set(only) - {*names, *ON_REQUEST}
     if unknown:
-        raise ZkpError(f"There is no line {sorted(unknown)[0]}.", todo=f"There are: {', '.join(names)}.")
+        raise ZkpError(f"There is no line {sorted(unknown)[0]}.", todo=f"There are: {', '.join([*names, *ON_REQUEST])}.")
     with progress_bar() as progress:
         for rows in sizes:
             current_srs(*_grid(rows), stage(progress, "set-up"))
@@ -179,7 +179,8 @@ def measure(name: str, rows: int) -> Line:
 def measure_in(project: Project, prover: TimingProver, name: str, rows: int) -> Line:
     """Measures one line in a project that is warm and uses this prover."""
     frame = mixed(rows) if name == COMMIT_ONLY else numbers(rows)
-    case = CASES[name](frame) if name in CASES else Case(frame, ())
+    make = CASES.get(name) or ON_REQUEST.get(name)
+    case = make(frame) if make else Case(frame, ())
     parent = frame if case.parent is None else case.parent
     base = _peak_memory()
     started = time.perf_counter()

@@ -89,7 +89,7 @@ def ranks(rows: Rows, *values: Value) -> list[Term]:
     for each, value in zip(opened, values, strict=True):
         place = cache(partial(places, each))
         rank = column(
-            rows.space, partial(on_live_rows, each.rows, place, partial(np.arange, space.rows)), space.rows
+            rows.space, partial(on_live_rows, each.rows, place, lambda: np.arange(space.rows)), space.rows
         )
         queries.append(Query(each.rows.side([each.address, rank]), place))
         found.append((rank * value.present).flat() if value.null != ZERO else rank)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import cache, partial
+from itertools import accumulate
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -164,7 +165,7 @@ class _Table:
             for number, automaton in enumerate(automata)
             for each in automaton.transitions
         ]
-        starts = np.cumsum([0, *(len(each.transitions) for each in automata)])
+        starts = [0, *accumulate(len(each.transitions) for each in automata)]
         places = cache(lambda: self._of_steps(lambda it: starts[it.automaton] + it.work().steps.transitions))
 
         def cells(field: Sequence[int]) -> Integers:
@@ -180,7 +181,7 @@ class _Table:
 
     def _classify(self, automata: Sequence[Automaton], key: list[Term]) -> None:
         listed = [(number, *each) for number, it in enumerate(automata) for each in enumerate(it.groups)]
-        starts = np.cumsum([0, *(len(each.groups) for each in automata)])
+        starts = [0, *accumulate(len(each.groups) for each in automata)]
         places = partial(self._of_steps, lambda each: starts[each.automaton] + each.work().steps.symbols)
         look_up_all([Query(Rows(self._space).side(key), places)], *constants(self._space.circuit, listed), 1)
 
