@@ -104,6 +104,7 @@ nav:
       - specification/windows.md
       - specification/joins.md
       - specification/plans.md
+      - specification/strings.md
       - specification/type-safety.md
       - specification/openings.md
       - specification/ceremonies.md

@@ -122,7 +122,9 @@ def run_bench(
     names = [*CASES, COMMIT_ONLY]
     unknown = set(only) - {*names, *ON_REQUEST}
     if unknown:
-        raise ZkpError(f"There is no line {sorted(unknown)[0]}.", todo=f"There are: {', '.join([*names, *ON_REQUEST])}.")
+        raise ZkpError(
+            f"There is no line {sorted(unknown)[0]}.", todo=f"There are: {', '.join([*names, *ON_REQUEST])}."
+        )
     with progress_bar() as progress:
         for rows in sizes:
             current_srs(*_grid(rows), stage(progress, "set-up"))

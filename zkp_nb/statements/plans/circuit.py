@@ -97,7 +97,7 @@ class Circuit:
         ]
         lacking = {each.rows for each in parts}.difference(committed, self.witness_types)
         for rows in sorted(lacking) if parts else [1]:
-            self.space(rows).bit(partial(np.zeros, rows, np.bool_))
+            self.space(rows).bit(partial(integers.full, rows, 0))
 
     def space(self, rows: int) -> Space:
         """The columns with that many rows."""

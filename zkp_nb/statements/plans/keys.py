@@ -82,7 +82,7 @@ def constants(circuit: Circuit, table: Sequence[Sequence[int]]) -> tuple[Rows, l
 
     def column(rows: Rows, cells: Sequence[int]) -> Term:
         low, high = min(cells), max(cells)
-        return lift(low) if low == high else rows.space.wire(low, high, partial(np.array, cells, object))
+        return lift(low) if low == high else rows.space.wire(low, high, lambda: np.array(cells, object))
 
     def make() -> tuple[Rows, list[Term]]:
         rows = Rows(circuit.space(len(listed)))
