@@ -89,7 +89,7 @@ PRIVATE = {
     "pivot": ("out = src.pivot_table(index='ward', columns='dx', values='income', aggfunc='sum')", PLAN),
     "unstack": ("out = src.groupby(['ward', 'dx']).income.agg(['sum', 'count']).unstack()", PLAN),
     "crosstab": ("out = pd.crosstab(src.ward, src.income)", PLAN),
-    "transpose": ("out = src.set_index('name')[['income', 'age']].T", PLAN),
+    "transpose": ("out = src.set_index('name')[['income', 'age']].T", None),
     "name from a cell": ("who = src.name.iloc[7]\nout = src.assign(**{f'is {who}': 1})", None),
     "median": ("out = src[src.income > src.income.median()]", PLAN),
     "rare key of a loop": ("for dx, out in src.groupby('dx'):\n    pass", None),
@@ -210,7 +210,8 @@ def test_computed_lists_are_sorted(patients):
 def test_codes_do_not_tell_the_first_row(patients):
     codes = "codes = eval('{w: n for n, w in enumerate(src.ward.unique())}')\n"
     disclosed = dry_run(patients, codes + "out = src.assign(code=src.ward.map(codes) * 2 + 1)")
-    assert [each.value for each in disclosed.constants] == ["east", "north", "west"]
+    assert [each.value for each in disclosed.constants if each.basis == "label"] == ["east", "north", "west"]
+    assert not {"0", "1", "2"} & {each.value for each in disclosed.constants}
     assert "out: constants" in disclosed.withheld[0]
 
 

@@ -23,7 +23,7 @@ WORK = """
 adults = loans[loans.age >= 18]
 adults.zkp.prove(zkp.filter("age >= 18"), parents=loans)
 adults.zkp.prove(zkp.group_rates("grade", "age >= 40"))
-odd = adults[["grade"]] + "x"
+odd = adults[["grade"]].map(repr)
 odd.zkp.prove(parents=[adults])
 unrelated = loans.head(20)[["income"]] * 7
 unrelated.zkp.commit()

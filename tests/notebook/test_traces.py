@@ -21,7 +21,7 @@ grades.zkp.commit()
 due = loans[loans.age >= 18].merge(grades, on="grade")
 due["interest"] = due.income * due.rate
 due.zkp.prove().save("receipts/due.zkp")
-lucky = due.assign(luck=[int(sha256(bytes([each])).hexdigest()[:4], 16) for each in due.age])
+lucky = due.map(lambda each: sha256(repr(each).encode()).hexdigest()[:4])
 lucky.zkp.prove().save("receipts/lucky.zkp")
 """
 
@@ -38,12 +38,12 @@ def test_the_graph_is_drawn_from_receipts_alone(
     assert [table.name for table in trace.tables] == names, "what was made for a proof is a step"
     assert [table.name for table in trace.sources] == names[:2]
     due = trace.table("due")
-    assert len(due.steps) == 3
+    assert len(due.steps) == 1
     assert due.parents == tuple(table.id for table in trace.sources)
     bundle, _ = notebook.shell.display_formatter.format(trace)
     assert bundle["text/plain"] == str(trace)
     html = bundle["text/html"]
-    assert "is said to have come from <code>loans</code> and <code>grades</code> by 4 steps" in html
+    assert "is said to have come from <code>loans</code> and <code>grades</code> by 2 steps" in html
     (picture,) = re.findall(r'src="data:image/svg\+xml;base64,([^"]+)"', html)
     drawn = base64.b64decode(picture).decode()
     assert drawn.count("zkp-edge zkp-proven") == 2

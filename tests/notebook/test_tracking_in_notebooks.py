@@ -56,7 +56,6 @@ def test_no_edge_is_wrong(
     assert wrong == []
     _again(notebook, tracker, steps)
     moved = [state for state in states if state != "committed"]
-    # The shares that docs/tracking.md states.
     assert (moved.count("proven"), len(moved)) == share
 
 

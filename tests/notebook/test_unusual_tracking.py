@@ -20,7 +20,7 @@ def test_they_stay_in_the_lineage(notebook):
     for cell in ("%zkp_track on", *CELLS.strip().splitlines(), "%zkp_track wait"):
         notebook.run(cell)
     versions = {each.name: each for each in tracking.current().versions()}
-    assert [*versions] == ["src", "large", "none", "both", "summary", "counts", "table"]
+    assert [*versions] == ["src", "large", "none", "both", "summary", "counts", "column", "table"]
     for name in ("large", "none", "summary", "counts", "table"):
         assert versions[name].parents == (versions["src"],)
         assert versions[name].dataset is not None

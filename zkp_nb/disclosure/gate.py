@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import secrets
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -143,8 +144,10 @@ class Gate:
     def names_private_values(self, planned: Planned, written: Written) -> bool:
         """Whether a name in a plan is a private value."""
         screen = self.screen(written, [*planned.tables.values()])
+        # Front ends and hidden columns number their names.
+        names = {re.sub(r"#\d+|^hidden \d+$", "", name) for name in planned.names} - {""}
         return "values" not in self.policy.publish and any(
-            not screen.is_chosen(name) and screen.holds_private(name) for name in planned.names
+            not screen.is_chosen(name) and screen.holds_private(name) for name in names
         )
 
     def private_literals(

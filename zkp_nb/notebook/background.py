@@ -229,11 +229,9 @@ def committed(parents: Collection[Version]) -> list[Dataset]:
 
 
 def _tells(receipt: Receipt, dataset_id: str, code: str) -> bool:
-    """Whether a receipt proves where a dataset came from, or says what this very code says."""
+    """Whether a receipt proves exactly where a dataset came from, or says what this very code says."""
     entry = receipt.file.entry
-    return dataset_id in made_by(entry) and (
-        not isinstance(entry, AssertedEntry) or session.project().source_of(receipt) == code
-    )
+    return dataset_id in made_by(entry) and (receipt.exact or session.project().source_of(receipt) == code)
 
 
 def _cell(version: Version) -> int | None:

@@ -435,8 +435,14 @@ def _digest(frame: object) -> tuple[bytes | None, str]:
 
 
 def _says_more(made: Made | None, sources: Collection[Version], version: Version) -> bool:
-    """Whether other code made a content that was only asserted, from what was not made of it itself."""
-    if made is None or not sources or version.state != "asserted":
+    """Whether other code made a content that is not proven exactly, from what was not made of it itself."""
+    if (
+        made is None
+        or not sources
+        or version.receipt is None
+        or version.state == "committed"
+        or version.receipt.exact
+    ):
         return False
     return made.code != version.code and version not in _with_ancestors(sources)
 

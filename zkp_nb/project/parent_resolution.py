@@ -91,13 +91,9 @@ class Parentage:
         return {variable for each in ids or self._tables for variable in self._variables(each)}
 
     def latest(self, count: int) -> dict[str, VariableAt]:
-        """The newest loaded tables that a variable held and that no step made, each with such a variable."""
-        sources = (
-            each
-            for each in self._tables
-            if self._variables(each) and not self._ledger.find(each, ("outputs",))
-        )
-        return {each: max(self._variables(each)) for each in islice(sources, count)}
+        """The newest loaded tables that a variable held and that no code made from others, each with such a variable."""
+        held = ((each, max(found)) for each in self._tables if (found := self._variables(each)))
+        return dict(islice(((each, at) for each, at in held if not self.said(at)), count))
 
     def _variables(self, dataset_id: str) -> set[VariableAt]:
         return self._tables.variables(dataset_id).union(self.tracked(dataset_id).variables)
