@@ -12,7 +12,11 @@ const view: IReceiptView = {
   label: 'proven',
   sentence: '<img src=x onerror=alert(1)> is what it says.',
   tone: 'proven',
-  summary: { headline: ['span', {}, ['<img src=x onerror=alert(1)>']], body: ['div', {}, []], complete: true },
+  summary: {
+    headline: ['span', {}, ['<img src=x onerror=alert(1)>']],
+    body: ['div', {}, []],
+    complete: true
+  },
   checked_by: 'a test',
   checks: [],
   warnings: [],
@@ -49,7 +53,13 @@ test('a weak proof does not get the badge of an exact one', () => {
 });
 
 test('of a refused receipt no fact is told', () => {
-  const refused = { ok: false, status: 'refused', grade: 'refused', tone: 'refused', label: 'refused' } as const;
+  const refused = {
+    ok: false,
+    status: 'refused',
+    grade: 'refused',
+    tone: 'refused',
+    label: 'refused'
+  } as const;
   const card = drawn({ kind: 'checked', view: { ...view, ...refused } });
   expect(card.querySelector('.zkp-refused')).not.toBeNull();
   expect(card.textContent).not.toContain('640');
