@@ -35,7 +35,12 @@ class Followed:
         sources = {key: _source(key, self.tables[key].table, Layout.of(each)) for key, each in frames.items()}
         anchors = [Anchor(key, Moment(2, 0), each) for key, each in sources.items()]
         session = Code([IMPORTS, code], Moment(3, 0), variables, anchors)
-        self.readings = translate(session, name, list(as_frame(self.real).columns), None)
+        self.readings = translate(session, name, list(as_frame(self.real).columns), self._added)
+
+    def _added(self, frame, name):
+        name = f"{len(self.tables)} {name}"
+        self.tables[name] = committed(frame, name)
+        return _source(name, self.tables[name].table, Layout.of(frame))
 
     def fit(self, real=None, *, partial=False):
         """Raises a `StatementError` unless the plan of some reading gives the table."""

@@ -39,18 +39,21 @@ def sales(notebook: Notebook, monkeypatch: pytest.MonkeyPatch) -> Notebook:
 @pytest.mark.parametrize(
     ("code", "says"),
     [
-        ("sales.filter(lambda row: row['n'] > 3 and row['city'] != 'Ulm')", "with n > 3 and city != 'Ulm'"),
+        ("sales.filter(lambda row: row['n'] > 3 and row['city'] != 'Ulm')", "city != 'Ulm'"),
         ("sales.filter(lambda n, price: n * price > 9, input_columns=['n', 'price'])", "with n * price > 9"),
         ("sales.shuffle(seed=4)", "exactly the rows of `sales` in any order"),
-        ("sales.sort('price', reverse=True).take(9)", "chosen = the rank of price, from the greatest"),
-        ("sales.rename_column('n', 'items').remove_columns('city')", "columns buyer, price and items = n"),
-        ("sales.map(lambda row: {'total': row['price'] * row['n']})", "total = price * n"),
-        ("sales.map(with_total, remove_columns='n')", "total = price * n"),
-        ("sales.map(lambda row: {'many': 'yes' if row['n'] > 3 else 'no'})", "`many` the bin of n"),
-        ("sales.map(lambda row: {'zone': {'Ulm': 1, 'Bonn': 2}.get(row['city'], 3)})", None),
+        ("sales.sort('price', reverse=True).take(9)", "ORDER BY price DESC, rowid LIMIT 9"),
+        ("sales.rename_column('n', 'items').remove_columns('city')", "buyer, price, n AS items"),
+        ("sales.map(lambda row: {'total': row['price'] * row['n']})", "n, price * n AS total"),
+        ("sales.map(with_total, remove_columns='n')", "price, price * n AS total"),
+        (
+            "sales.map(lambda row: {'many': 'yes' if row['n'] > 3 else 'no'})",
+            "THEN 'yes' ELSE 'no' END AS many",
+        ),
+        ("sales.map(lambda row: {'zone': {'Ulm': 1, 'Bonn': 2}.get(row['city'], 3)})", "ELSE 3 END"),
         (
             "sales.filter(lambda row: row['city'].startswith('K') or 'lm' in row['city'])",
-            "with city == 'Kiel' or city == 'Ulm'",
+            "starts_with(city, 'K') OR ",
         ),
         ("sales.filter(is_large)", "with n * price > 99"),
         ('zkp.sql("SELECT * FROM sales WHERE n > 3")', "exactly the rows of `sales` with n > 3"),
@@ -61,13 +64,12 @@ def sales(notebook: Notebook, monkeypatch: pytest.MonkeyPatch) -> Notebook:
         ),
     ],
 )
-def test_code_of_datasets_is_read(sales: Notebook, code: str, says: str | None) -> None:
+def test_code_of_datasets_is_read(sales: Notebook, code: str, says: str) -> None:
     sales.run("def is_large(row):\n    return row['n'] * row['price'] > 99")
     sales.run("def with_total(row):\n    row['total'] = row['price'] * row['n']\n    return row")
     sales.run(f"made = {code}")
     proven = " ".join(sales.proven("zkp.of(made).prove(quiet=True)"))
-    assert (says or "") in proven
-    assert bool(proven) == (says is not None)
+    assert says in proven
 
 
 def test_tracking_follows_datasets(sales: Notebook) -> None:

@@ -53,7 +53,7 @@ def test_tracking_proves_it(shop):
 def test_a_changed_result_is_not_proven(shop):
     shop.run(f"out = duckdb.sql({ABOVE!r}).df()")
     shop.shell.user_ns["out"].loc[0, "mean"] += 1e-6
-    assert shop.run("%zkp_prove out").status == "asserted"
+    assert not shop.run("%zkp_prove out").exact
     with pytest.raises(StatementFalse):
         shop.run(f"pd.DataFrame({{'price': [1], 'least': [9]}}).zkp.prove(zkp.query({NEARER!r}))")
 

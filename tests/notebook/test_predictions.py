@@ -36,10 +36,11 @@ def scored(sales: Notebook) -> Notebook:
 
 def test_a_model_is_told_once_the_user_names_it(scored: Notebook) -> None:
     receipt = scored.run("scored.zkp.prove()")
-    assert receipt.status == "asserted"
-    assert "a proof would tell everybody the model" in receipt.file.entry.reason
+    assert not receipt.exact
+    (reason,) = receipt.disclosed.withheld
+    assert "a proof would disclose the model" in reason
+    assert 'zkp.predicted("column", model)' in reason
     assert THRESHOLD not in logged()
-    assert 'zkp.predicted("dear", model)' in receipt.file.entry.reason
     receipt = scored.run('import zkp_nb as zkp\nscored.zkp.prove(zkp.predicted("dear", model))')
     assert (
         receipt.sentence
@@ -49,15 +50,13 @@ def test_a_model_is_told_once_the_user_names_it(scored: Notebook) -> None:
     cheap = "cheap = sales[sales.price < 15].copy()\ncheap['dear'] = model.predict(cheap[cols])"
     assert "dear = whether price >= 11.055" in scored.run(f"{cheap}\ncheap.zkp.prove()").sentence
     scored.run("model.fit(sales[cols], sales['price'] > 16)\nscored['dear'] = model.predict(scored[cols])")
-    assert scored.run("scored.zkp.prove()").status == "asserted"
+    assert not scored.run("scored.zkp.prove()").exact
 
 
 def test_a_reason_says_nothing_of_the_model(scored: Notebook) -> None:
     scored.run("model = DecisionTreeClassifier().fit(sales[cols], sales['id'] == 3)")
     scored.run("scored['dear'] = model.predict(scored[cols])")
-    assert scored.run("scored.zkp.prove()").file.entry.reason.startswith(
-        "Column 'dear' is what a model predicts"
-    )
+    assert "what a model predicts" in scored.run("scored.zkp.prove()").disclosed.withheld[0]
     with pytest.raises(StatementError, match="fitted to fewer than 10 rows"):
         scored.run('%zkp_prove scored predicted("dear", model)')
 
@@ -68,7 +67,7 @@ def test_readers_of_another_ledger_do_not_know_it(
     assert scored.run('%zkp_prove scored predicted("dear", model)').status == "proven"
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "other"))
     scored.run("%zkp_commit sales")
-    assert scored.run("scored.zkp.prove()").status == "asserted"
+    assert not scored.run("scored.zkp.prove()").exact
 
 
 @pytest.mark.parametrize(

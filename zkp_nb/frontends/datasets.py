@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Self
 
@@ -14,6 +14,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.values import by_cases
 from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table
+from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.plan.expressions import Unsupported
 
@@ -44,32 +45,27 @@ class Dataset(Table):
     def __getitem__(self, name: str) -> Any:
         return self.as_pandas()[name].tolist()
 
-    def _followed(self, function: Any, cells: Any, options: Mapping[str, Any]) -> tuple[list[Col], Any]:
-        """Follows a function of one row."""
+    def _of_a_row(self, function: Any, options: Mapping[str, Any]) -> Callable[[], Any]:
+        """The call of a function for all rows at once."""
         if options.get("batched"):
             raise Unsupported("Functions of batches are not supported.")
         row = {name: Scalar(replace(col, masked=False, dtype=None)) for name, col in self.cols.items()}
-        names, index = (
-            _listed(options.get("input_columns")),
-            Scalar(Col(self.rows.position(), "int", nullable=False)),
+        names = _listed(options.get("input_columns"))
+        index = [Scalar(Col(self.rows.position(), "int", nullable=False))] * bool(options.get("with_indices"))
+        return lambda: function(
+            *[row[it] for it in names] or [dict(row)], *index, **options.get("fn_kwargs") or {}
         )
-
-        def called() -> Any:
-            args = [row[name] for name in names] if names else [dict(row)]
-            return function(
-                *args, *[index] * bool(options.get("with_indices")), **options.get("fn_kwargs") or {}
-            )
-
-        return by_cases(called, cells)
 
     def filter(self, function: Any, **options: Any) -> Self:
-        (test,), _ = self._followed(function, lambda result: [c.truth(c.constant(result))], options)
-        return self.with_rows(self.rows.filter(test.expr))
+        called = self._of_a_row(function, options)
+        kept = [asked for asked, result in branches.paths(lambda: bool(called())) if result]
+        tests = [[(c.truth(c.constant(it)), true) for it, true in asked] for asked in kept]
+        paths = (c.logic("and", (it if true else c.negated(it) for it, true in each)) for each in tests)
+        return self.with_rows(self.rows.filter(c.logic("or", paths).expr))
 
     def map(self, function: Any, remove_columns: Any = None, **options: Any) -> Self:
-        cols, example = self._followed(
-            function, lambda row: [c.guarded(c.constant, row[it]) for it in sorted(row)], options
-        )
+        called = self._of_a_row(function, options)
+        cols, example = by_cases(called, lambda row: [c.guarded(c.constant, row[it]) for it in sorted(row)])
         made = dict(zip(sorted(example), cols, strict=True))
         found = self.cols | {name: made[name] for name in example}
         removed = [it for it in _listed(remove_columns) if found[it].expr == self.cols[it].expr]

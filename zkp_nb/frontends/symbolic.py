@@ -129,6 +129,11 @@ class Unknown(Symbolic):
     __getattr__ = __bool__ = __iter__ = __len__ = __getitem__ = __index__ = as_result = _refuse
 
 
+def refusal(value: object, message: str) -> Unsupported:
+    """The error for an argument that cannot be used. An `Unknown` has a reason of its own."""
+    return Unsupported(value.reason if isinstance(value, Unknown) else message)
+
+
 class Context:
     """One translation.
 
@@ -161,6 +166,15 @@ class Context:
     def fresh(self, stem: str) -> str:
         """A new name for a column that the user did not name."""
         return f"{stem}#{next(self._numbers)}"
+
+    def constant(self, value: Any) -> Any:
+        """A constant unchanged, and for a stand-in the real scalar in its variable."""
+        if not isinstance(value, Symbolic):
+            return value
+        if not isinstance(real := self.real_of(value), str | int | float | Decimal | date | np.generic):
+            raise refusal(value, "A value of the data is used as a constant.")
+        self.computed = True
+        return real
 
     def add_source(self, frame: Any, name: str) -> Source:
         """Makes values that no table determines, such as a model's coefficients, a committed input."""

@@ -17,7 +17,6 @@ from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import Progress
 from zkp_nb.project import Project
 from zkp_nb.project.committed_tables import VariableAt
-from zkp_nb.project.queries import Query
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import claims
 from zkp_nb.table.exports import is_of
@@ -43,7 +42,6 @@ class Job:
     frame: Any
     written: Written
     parents: Mapping[VariableAt, Version]
-    query: Query | None = None
     code: FromCode | None = None
     files: Sequence[tuple[str, Layout, Version]] = ()
     optional: bool = False
@@ -167,7 +165,6 @@ class Worker:
     def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:
         ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
         files = [(site, layout, each.dataset.id) for site, layout, each in job.files if each.dataset]
-        query = job.query and job.query.resolved({at.name: each for at, each in ids.items()})
         return project.prove(
             job.frame,
             name=name,
@@ -176,7 +173,7 @@ class Worker:
             hints=[claims.split(*(each.dataset for each in parts))] if parts else [],
             code=job.version.code,
             written=job.written,
-            derivation=query or (job.code and replace(job.code, parents=ids, captured=files)),
+            derivation=job.code and replace(job.code, parents=ids, captured=files),
             progress=self._progress,
         )
 

@@ -13,6 +13,7 @@ import numpy as np
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.shell import cells, current_shell, variables
+from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.project.committed_tables import VariableAt
 from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
@@ -101,7 +102,7 @@ class FromCode:
         captured: dict[str, list[Source]] = {}
         for site, layout, each in self.captured:
             captured.setdefault(site, []).append(committed(each, layout))
-        code = Code(self.cells, Moment(*self.until), self.variables, anchors, captured)
+        code = Code(with_tables(self.cells), Moment(*self.until), self.variables, anchors, captured)
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
         files = [committed(each, _layouts[at]) for each, at in self.files.items() if at in _layouts]

@@ -34,7 +34,7 @@ from zkp_nb.notebook.code.lineage import (
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
 from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, script_arguments, variables
-from zkp_nb.notebook.sql.calls import in_python, query_of
+from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.versions import Tracking, is_followed
 from zkp_nb.notebook.views.graph import Graph, graph_of
@@ -192,11 +192,6 @@ def log_size() -> int:
     return project().ledger.size if folder in _projects or is_project(folder) else 0
 
 
-def code(cells: Sequence[str]) -> list[str]:
-    """Cells, with the queries in them written as Python."""
-    return in_python(cells, variables())
-
-
 def commit(
     frame: object,
     name: str | None,
@@ -245,8 +240,6 @@ def prove(
             _commit_beginnings(at_this_moment(variable), frame, progress)
         if not wanted and variable is not None:
             made_from = {} if named else project().parentage.nearest(at_this_moment(variable))
-            if asked is None and (in_code := query_for(variable)):
-                asked = in_code.resolved({each.name: dataset for each, dataset in made_from.items()})
             if asked is None:
                 ids = made_from or {at: it.id for at, it in _committed_variables(named)}
                 asked = in_python_code = from_code(variable, at_this_moment(variable), ids, frame)
@@ -375,12 +368,6 @@ def _watch(changed: Callable[[], None]) -> Callable[[], None]:
     return lambda: listeners.remove(changed)
 
 
-def query_for(variable: str) -> Query | None:
-    """The query that the executed code assigned to a variable, with the variable of each table in place of its id."""
-    found = query_of(variable, cells(), variables())
-    return found and Query(*found)
-
-
 def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:
     """What the user wrote in the code that made a variable from its parents; for None, in the running cell."""
     if current_shell() is None:
@@ -401,7 +388,7 @@ def _made_from(
     shell = current_shell()
     if shell is None or not variables or not among:
         return {}
-    ancestry = _ancestry(tuple(code(cells())), len(shell.user_ns))
+    ancestry = _ancestry(tuple(with_tables(cells())), len(shell.user_ns))
     return {each: ancestry.nearest(each, among, chosen=chosen) for each in variables}
 
 

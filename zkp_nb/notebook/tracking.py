@@ -29,6 +29,7 @@ from zkp_nb.notebook.derivations import Layout, from_code, remember_layout
 from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.shell import cells, is_cell, shell_of
 from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
+from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.progress import Progress
 from zkp_nb.project.parent_resolution import Tracked
@@ -220,7 +221,7 @@ class Tracker:
                 reads={name: each.line for name, each in files.items()},
             )
             made = read(cell)
-            if (without_sql := session.code([*cells()[:-1], cell])[-1]) != cell:
+            if (without_sql := with_tables([*cells()[:-1], cell])[-1]) != cell:
                 # What is kept with a change is the query itself.
                 made = {
                     name: replace(each, code=made[name].code if name in made else code)
@@ -392,7 +393,7 @@ class Tracker:
                 job, code=from_code(last.code, at._replace(line=last.line), {}, frame), files=files
             )
         code = from_code(name, at, {}, frame)
-        return replace(job, query=session.query_for(name), code=code, files=files)
+        return replace(job, code=code, files=files)
 
     def _digests(self) -> dict[str, bytes | None]:
         """Digest of each frame's content; None where it cannot be committed."""

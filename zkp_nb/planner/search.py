@@ -124,6 +124,9 @@ class Search:
         )
         plan = pruned(Project(input=plan, columns=tuple(named)), columns, self._schemas)
         assert isinstance(plan, Project)
+        match plan.input:
+            case Sort(input=Sort() as inner, keys=keys, limit=None, offset=0) if inner.keys == keys:
+                plan = Project(input=inner, columns=plan.columns)
         if plan.columns == result_of(plan.input, self._schemas).columns:
             plan = plan.input
         planned = Planned(plan, {name: self._tables[name] for name in tables_of(plan)})

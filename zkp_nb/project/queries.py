@@ -21,10 +21,6 @@ class Query:
     text: str
     tables: Mapping[str, str]
 
-    def resolved(self, datasets: Mapping[str, str]) -> Query:
-        """The same query, given the dataset id of each variable that `tables` names in place of an id."""
-        return Query(self.text, {name: datasets[it] for name, it in self.tables.items() if it in datasets})
-
     def readings(self, inputs: Inputs) -> list[Reading]:
         """Its plan in the dialect of DuckDB, and in that of polars where it differs."""
         # Imported on first use: the SQL parser takes a second to load.

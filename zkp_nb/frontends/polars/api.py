@@ -17,8 +17,8 @@ from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.joining import concat as concat
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Source, Symbolic
-from zkp_nb.plan.expressions import Column, Unsupported
+from zkp_nb.frontends.symbolic import Source, Symbolic, refusal
+from zkp_nb.plan.expressions import Column
 
 
 def stand_in(source: Source) -> Table:
@@ -38,7 +38,7 @@ def converted(data: Any, *, include_index: bool = False, **_: Any) -> Table:
     if isinstance(data, Table):
         return data.clone() if isinstance(data, series.Series) else frame.DataFrame(data.rows, data.cols)
     if not isinstance(data, pandas_table.Table):
-        raise Unsupported(getattr(data, "reason", "The values are in no committed table."))
+        raise refusal(data, "The values are in no committed table.")
     data = data.reset_index() if include_index else data
     names = ("" if each is None else str(each) for each in data.columns)
     cols = (replace(each, dtype=None) for each in data.cols)

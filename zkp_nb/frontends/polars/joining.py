@@ -17,6 +17,7 @@ from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.polars.values import Value
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import refusal
 from zkp_nb.plan.expressions import NULL, Expr, Unsupported, all_of, call
 from zkp_nb.plan.operators import SortKey
 
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
 def table_of(value: Any) -> Table:
     """The value, if it is a frame or a series."""
     if not isinstance(value, Table):
-        raise Unsupported(getattr(value, "reason", "The other frame is not a committed table."))
+        raise refusal(value, "The other frame is not a committed table.")
     return value
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import operator
+import re
 import sys
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -20,6 +21,8 @@ from zkp_nb.plan.expressions import Unsupported
 
 MAX_STEPS: Final = 50_000
 """Expressions that one statement of a cell may evaluate, and items of one loop."""
+
+_QUERY: Final = re.compile(r"\bselect\b.*\bfrom\b", re.IGNORECASE | re.DOTALL)
 
 OPERATORS: Final[dict[type[ast.AST], str]] = {
     ast.Add: "add", ast.Sub: "sub", ast.Mult: "mul", ast.Div: "truediv", ast.FloorDiv: "floordiv", ast.Mod: "mod",
@@ -182,7 +185,10 @@ class Evaluator:
             case ast.Lambda(args=spec, body=body):
                 return self.function("<lambda>", spec, scope, lambda inner: self.value(body, inner))
             case ast.JoinedStr(values=parts):
-                return reduce(lambda a, b: operated("add", a, b), map(of, parts)) if parts else ""
+                pieces = [*map(of, parts)]
+                if _QUERY.search(" ".join(each for each in pieces if isinstance(each, str))):
+                    return "".join(self._in_query(each, scope) for each in parts)
+                return reduce(lambda a, b: operated("add", a, b), pieces) if parts else ""
             case ast.FormattedValue(value=value, conversion=conversion, format_spec=spec):
                 shown = _called(repr if conversion == ord("r") else lambda it: it, [of(value)], {})
                 return _called(format, [shown, of(spec) or ""], {})
@@ -190,6 +196,14 @@ class Evaluator:
                 self.assign(target, found := of(value), scope)
                 return found
         raise Unsupported("This form is not supported.")
+
+    def _in_query(self, part: ast.expr, scope: Scope) -> str:
+        """A part of an f-string that is a query, which can only be parsed with the real values in it."""
+        if not isinstance(part, ast.FormattedValue):
+            return str(self.value(part, scope))
+        value = CONTEXT.get().constant(self.value(part.value, scope))
+        spec = self.value(part.format_spec, scope) if part.format_spec else ""
+        return format(repr(value) if part.conversion == ord("r") else value, spec)
 
     def _logic(self, op: ast.boolop, first: Sequence[ast.expr], last: ast.expr, scope: Scope) -> Any:
         for each in first:

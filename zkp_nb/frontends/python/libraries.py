@@ -67,8 +67,8 @@ class Library:
         api = front_end(self.name)
         if api is not None and name in api.__all__:
             return getattr(api, name)
-        if self.name == "sklearn" and name.islower():
-            return self
+        if self.name == "sklearn":
+            return self if name.islower() else api.other_class(name)
         return Unknown(f"`{self.name}.{name}` is not supported.")
 
 

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.frontends.python.libraries import Library
+from zkp_nb.frontends.python.libraries import Library, front_end
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
 from zkp_nb.plan.expressions import Unsupported
 
@@ -41,6 +41,8 @@ def copied(value: Any, depth: int = 3) -> Any:
     if isinstance(value, ModuleType):
         return Library(value.__name__)
     module = type(value).__module__
+    if module.startswith("sklearn.") and hasattr(type(value), "fit"):
+        return front_end("sklearn").of_real(value)
     if isinstance(value, np.ndarray) and value.size <= MAX_ARRAY:
         return value.copy()
     if module.startswith("pandas") and type(value).__name__.endswith("Index") and len(value) <= MAX_ARRAY:

@@ -146,6 +146,9 @@ def _changed(statement: ast.stmt) -> Iterator[str]:
 
 
 def _base(node: ast.expr) -> list[str]:
-    while isinstance(node, (ast.Subscript, ast.Attribute)):
-        node = node.value
+    match node:
+        case ast.Subscript(value=inner) | ast.Attribute(value=inner):
+            return _base(inner)
+        case ast.Call(func=ast.Attribute(value=inner, attr="set_output" | "set_params")):
+            return _base(inner)
     return [node.id] if isinstance(node, ast.Name) else []

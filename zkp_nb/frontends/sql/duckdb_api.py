@@ -9,7 +9,7 @@ from weakref import WeakKeyDictionary
 
 from zkp_nb.frontends.polars.frame import DataFrame
 from zkp_nb.frontends.sql.running import run, with_parameters
-from zkp_nb.frontends.symbolic import CONTEXT, Context, Symbolic, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Context, Symbolic, Unknown, refusal
 from zkp_nb.plan.expressions import Unsupported
 
 _CREATE: Final = re.compile(
@@ -44,7 +44,7 @@ class Connection(Symbolic):
 
     def sql(self, query: Any, params: Any = None, *, parameters: Any = None, alias: str = "") -> Any:
         if not isinstance(query, str):
-            raise Unsupported(getattr(query, "reason", "The text of the query is not known."))
+            raise refusal(query, "The text of the query is not known.")
         created = _CREATE.match(query := with_parameters(query, params or parameters))
         try:
             self._last = Relation(

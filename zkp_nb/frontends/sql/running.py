@@ -20,7 +20,7 @@ from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.sql import translated
 from zkp_nb.frontends.sql.syntax import folded, table_names
-from zkp_nb.frontends.symbolic import CONTEXT, literal
+from zkp_nb.frontends.symbolic import CONTEXT, literal, refusal
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expression_text import printed
 from zkp_nb.plan.expressions import Column, Literal, Unsupported
@@ -44,7 +44,7 @@ def run(query: Any, tables: Mapping[str, Any], *, polars: bool) -> tuple[Rows, d
         polars: polars runs it, and not DuckDB.
     """
     if not isinstance(query, str):
-        raise Unsupported(getattr(query, "reason", "The text of the query is not known."))
+        raise refusal(query, "The text of the query is not known.")
     given = {folded(name): each for name, each in tables.items()}
     frames = {
         name: converted(given[folded(name)] if folded(name) in given else CONTEXT.get().variable(name))
@@ -112,5 +112,7 @@ def with_parameters(query: str, values: Any) -> str:
                 (token.start, after.end, values[int(after.text) - 1 if after.text.isdigit() else after.text])
             )
     for start, end, value in reversed(places):
-        query = f"{query[:start]}({printed(literal(value), {}).text}){query[end + 1 :]}"
+        query = (
+            f"{query[:start]}({printed(literal(CONTEXT.get().constant(value)), {}).text}){query[end + 1 :]}"
+        )
     return query

@@ -268,7 +268,7 @@ def _edited(node: ast.AST) -> set[str]:
                     and word.value.value is True
                     for word in words
                 )
-                if inplace or method in _MUTATING:
+                if inplace or method in _MUTATING or method in ("fit", "fit_transform"):
                     name = _base(subject)
         if name is not None:
             found.add(name)

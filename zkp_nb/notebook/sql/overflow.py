@@ -16,7 +16,6 @@ import sqlglot
 from sqlglot.tokenizer_core import Token, TokenType
 
 from zkp_nb.errors import StatementError
-from zkp_nb.notebook.sql.queries import DIALECT
 
 _ONE: Final = "CAST(1 AS HUGEINT)"
 _FUNCTIONS: Final = frozenset({"SUM", "ABS", "POW", "POWER"})
@@ -47,7 +46,7 @@ def execute(query: str, tables: Mapping[str, pl.DataFrame]) -> pl.DataFrame:
         StatementError: a result needs more than 64 bits.
         PolarsError: the query cannot be run.
     """
-    operations = list(_operations(sqlglot.tokenize(query, read=DIALECT)))
+    operations = list(_operations(sqlglot.tokenize(query, read="duckdb")))
     if not operations:
         return _run(query, tables)
     empty = {name: each.clear() for name, each in tables.items()}

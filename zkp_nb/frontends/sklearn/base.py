@@ -1,0 +1,150 @@
+"""What all estimators share: their parameters, their real counterpart, and the format of their output."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from copy import copy
+from typing import Any, ClassVar, Self
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.frontends.numpy.arrays import matrix_of
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.table import Table, stored
+from zkp_nb.frontends.pandas.values import labels_index
+from zkp_nb.frontends.polars import api as polars
+from zkp_nb.frontends.polars.table import Table as PolarsTable
+from zkp_nb.frontends.relations.rows import Rows
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, refusal
+from zkp_nb.plan.expressions import Column, Unsupported
+
+
+def features(value: Any) -> DataFrame:
+    """A frame or an array of any library as a frame. The columns of an array are `x0`, `x1`, ..."""
+    value = value.as_pandas() if isinstance(value, PolarsTable) else value
+    if not isinstance(value, Table):
+        raise refusal(value, "The values are in no committed table.")
+    labels = [f"x{at}" for at in range(len(value.cols))] if value.by_position else value.columns
+    found: DataFrame = value.as_type(DataFrame, columns=labels_index(labels))
+    return found
+
+
+def holding(frame: DataFrame, columns: Iterable[tuple[Any, Col]]) -> DataFrame:
+    """Other columns over the same rows."""
+    pairs = list(columns)
+    return frame.but(
+        columns=labels_index(name for name, _ in pairs), cols=[stored(col, name) for name, col in pairs]
+    )
+
+
+class Estimator(Symbolic):
+    """An estimator. Parameters that do not change what is proven are accepted and ignored.
+
+    Attributes:
+        defaults: the parameters that matter, in the order of the positional ones.
+        training: the table that it was fitted on, if that is known.
+        locate: gives its real counterpart where no variable holds it, as inside a pipeline.
+    """
+
+    defaults: ClassVar[dict[str, Any]] = {}
+
+    def __init__(self, *args: Any, **params: Any) -> None:
+        self.params = {**self.defaults, **dict(zip(self.defaults, args, strict=False)), **params}
+        self.training: DataFrame | None = None
+        self.locate: Callable[[], Any] = lambda: None
+        self._output: str | None = None
+        self._tables: dict[str, list[Col]] = {}
+
+    def cloned(self) -> Self:
+        """An unfitted copy."""
+        found = copy(self)
+        found.training, found._tables = None, {}
+        return found
+
+    def set_params(self, **params: Any) -> Self:
+        self.params = self.params | params
+        return self
+
+    def set_output(self, *, transform: str | None = None) -> Self:
+        self._output = transform or self._output
+        return self
+
+    def fit(self, X: Any, y: Any = None, **_: Any) -> Self:
+        known = isinstance(X, Table | PolarsTable)
+        self.training, self._tables = features(X) if known else None, {}
+        return self
+
+    def real(self) -> Any:
+        """The real estimator, or None."""
+        found = CONTEXT.get().real_of(self)
+        return self.locate() if found is None else found
+
+    def learned(self, name: str) -> Any:
+        """An attribute of the real estimator. None of its methods is called."""
+        attributes = getattr(self.real(), "__dict__", {})
+        if name not in attributes:
+            raise Unsupported(
+                "What the estimator learned is not known. Keep the fitted estimator in a variable."
+            )
+        return attributes[name]
+
+    def committed(self, *names: str) -> list[Col]:
+        """The numbers in some attributes of the real estimator, as scalars of a table of their own."""
+        key = " ".join(names)
+        if key not in self._tables:
+            cells = {
+                f"{name}{at}": [value]
+                for name in names
+                for at, value in enumerate(np.ravel(np.asarray(self.learned(name), float)))
+            }
+            source = CONTEXT.get().add_source(pd.DataFrame(cells), f"{type(self.real()).__name__} parameters")
+            rows = Rows.scan(source)
+            self._tables[key] = [
+                Col(rows.scalar("max", Column(name=it)), nullable=False) for it in source.names
+            ]
+        return self._tables[key]
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        """The output columns, under their feature names."""
+        raise Unsupported(f"`{type(self).__name__}` is not supported as a transformer.")
+
+    def formatted(self, frame: DataFrame) -> Any:
+        """In the container that `set_output` chose."""
+        return (
+            frame
+            if self._output == "pandas"
+            else polars.converted(frame)
+            if self._output == "polars"
+            else matrix_of(frame)
+        )
+
+    def transform(self, X: Any) -> Any:
+        return self.formatted(self.transformed(features(X)))
+
+    def fit_transform(self, X: Any, y: Any = None, **_: Any) -> Any:
+        return self.fit(X, y).transform(X)
+
+    def get_feature_names_out(self, input_features: Sequence[str] | None = None) -> Any:
+        if self.training is None:
+            raise Unsupported("The table that the estimator was fitted on is not known.")
+        named = (
+            self.training
+            if input_features is None
+            else self.training.but(columns=labels_index(input_features))
+        )
+        return np.array([*self.transformed(named).columns], object)
+
+
+class Columnwise(Estimator):
+    """A transformer that changes each column on its own."""
+
+    def changed(self, at: int, col: Col) -> Col:
+        """The output for the column at a place."""
+        raise NotImplementedError
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        cols = (c.guarded(self.changed, at, col) for at, col in enumerate(frame.cols))
+        return holding(frame, zip(frame.columns, cols, strict=True))

@@ -1,0 +1,88 @@
+"""Encoders of categories. The code of a value is its rank among the distinct training values, so none is named."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any, ClassVar
+
+import pandas as pd
+
+from zkp_nb.frontends.numpy.arrays import Array, as_array
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.relations.rows import ascending
+from zkp_nb.frontends.sklearn.base import Columnwise, holding
+from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.plan.expressions import Unsupported
+
+
+class _Encoder(Columnwise):
+    defaults: ClassVar[dict[str, Any]] = {"categories": "auto", "min_frequency": None, "max_categories": None}
+
+    def categories(self, at: int) -> Sequence[Any]:
+        """The values of a training column in the order of their codes."""
+        if not isinstance(given := self.params["categories"], str):
+            return list(given[at])
+        CONTEXT.get().computed = True
+        col = None if self.training is None else self.training.cols[at]
+        known = col and col.values()
+        if known is None or (col and not col.exact and self.real() is not None):
+            return list(self.learned_categories(at))
+        return sorted(known, key=lambda each: (pd.isna(each), 0 if pd.isna(each) else each))
+
+    def learned_categories(self, at: int) -> Any:
+        """Those of the real encoder."""
+        return self.learned("categories_")[at]
+
+    def code(self, at: int, col: Col) -> Col:
+        """The number of each value. Null comes last, and a value that the training table lacks has none."""
+        if self.params["min_frequency"] or self.params["max_categories"]:
+            raise Unsupported("Infrequent categories are not supported.")
+        if self.training is None or not isinstance(self.params["categories"], str):
+            return c.mapped(col, {each: place for place, each in enumerate(self.categories(at))})
+        known = self.training.cols[at]
+        groups = self.training.rows.group([known.expr])
+        rank = groups.window("row_number", order=ascending(groups.key))
+        found = groups.lookup(rank, groups.key, [col.expr], nulls_match=known.nullable and col.nullable)
+        return a.subtract(Col(found, "int"), constant(1))
+
+
+class OrdinalEncoder(_Encoder):
+    defaults: ClassVar = {**_Encoder.defaults, "unknown_value": None, "encoded_missing_value": None}
+
+    def changed(self, at: int, col: Col) -> Col:
+        code = c.filled(self.code(at, col), constant(self.params["unknown_value"]))
+        return c.case([(c.is_null(col), constant(self.params["encoded_missing_value"]))], code)
+
+
+class LabelEncoder(_Encoder):
+    def learned_categories(self, at: int) -> Any:
+        return self.learned("classes_")
+
+    def changed(self, at: int, col: Col) -> Col:
+        return replace(self.code(at, col), nullable=False)
+
+    def formatted(self, frame: DataFrame) -> Any:
+        return as_array(frame, Array)
+
+
+class OneHotEncoder(_Encoder):
+    defaults: ClassVar = {**_Encoder.defaults, "drop": None}
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        columns, drop = [], self.params["drop"]
+        for at, (name, col) in enumerate(zip(frame.columns, frame.cols, strict=True)):
+            code, categories = c.once(c.guarded(self.code, at, col)), self.categories(at)
+            if drop is None or isinstance(drop, str):
+                dropped = 0 if drop == "first" or (drop == "if_binary" and len(categories) == 2) else None
+            else:
+                dropped = categories.index(drop[at])
+            columns += [
+                (f"{name}_{'nan' if each is None else each}", c.number(a.compare("=", code, constant(place))))
+                for place, each in enumerate(categories)
+                if place != dropped
+            ]
+        return holding(frame, columns)

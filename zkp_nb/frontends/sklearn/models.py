@@ -1,0 +1,188 @@
+"""Predictions of linear models, and scores. Coefficients are a committed table; their training is not proven."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import reduce
+from typing import Any, Final
+
+import numpy as np
+
+from zkp_nb.frontends.numpy.arrays import Array, as_array, matrix_of
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.reductions import across
+from zkp_nb.frontends.sklearn.base import Estimator, features, holding
+from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.plan.expressions import Unsupported
+
+_NOT_LINEAR: Final = (
+    "It is what a model predicts, and a proof would disclose the model."
+    ' To prove it all the same: df.zkp.prove(zkp.predicted("column", model)).'
+)
+
+
+def _array(frame: DataFrame, cols: list[Col]) -> Any:
+    found = holding(frame, enumerate(cols))
+    return as_array(found, Array) if len(cols) == 1 else matrix_of(found)
+
+
+def _vector(values: Any) -> Any:
+    return as_array(features(values), Array)
+
+
+def accuracy_score(y_true: Any, y_pred: Any) -> Any:
+    """The share of equal labels."""
+    return (_vector(y_true) == _vector(y_pred)).mean()
+
+
+def mean_squared_error(y_true: Any, y_pred: Any) -> Any:
+    """The mean of the squared differences."""
+    return ((_vector(y_true) - _vector(y_pred)) ** 2).mean()
+
+
+def root_mean_squared_error(y_true: Any, y_pred: Any) -> Any:
+    """Its square root."""
+    return mean_squared_error(y_true, y_pred) ** 0.5
+
+
+def mean_absolute_error(y_true: Any, y_pred: Any) -> Any:
+    """The mean of the absolute differences."""
+    return abs(_vector(y_true) - _vector(y_pred)).mean()
+
+
+def r2_score(y_true: Any, y_pred: Any) -> Any:
+    """The coefficient of determination."""
+    return 1 - mean_squared_error(y_true, y_pred) / features(y_true).iloc[:, 0].var(ddof=0)
+
+
+def _hits(y_true: Any, y_pred: Any) -> tuple[Any, Any, Any]:
+    actual, predicted = _vector(y_true) == 1, _vector(y_pred) == 1
+    return (actual & predicted).sum(), actual.sum(), predicted.sum()
+
+
+def precision_score(y_true: Any, y_pred: Any) -> Any:
+    """Of the label 1."""
+    both, _, predicted = _hits(y_true, y_pred)
+    return both / predicted
+
+
+def recall_score(y_true: Any, y_pred: Any) -> Any:
+    """Of the label 1."""
+    both, actual, _ = _hits(y_true, y_pred)
+    return both / actual
+
+
+def f1_score(y_true: Any, y_pred: Any) -> Any:
+    """Of the label 1."""
+    both, actual, predicted = _hits(y_true, y_pred)
+    return 2 * both / (actual + predicted)
+
+
+METRICS: Final[tuple[Callable[..., Any], ...]] = (
+    accuracy_score, f1_score, mean_absolute_error, mean_squared_error, precision_score, r2_score, recall_score,
+    root_mean_squared_error,
+)  # fmt: skip
+
+
+class Model(Estimator):
+    """Any other estimator. Its predictions are opaque columns."""
+
+    def predict(self, X: Any) -> Any:
+        return _array(features(X), [c.opaque(_NOT_LINEAR, "float")])
+
+    decision_function = predict
+
+    def predict_proba(self, X: Any) -> Any:
+        count = len(getattr(self.real(), "__dict__", {}).get("classes_", "01"))
+        return _array(features(X), [c.opaque(_NOT_LINEAR, "float")] * count)
+
+    def fit_predict(self, X: Any, y: Any = None) -> Any:
+        return self.fit(X, y).predict(X)
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        raise Unsupported("This transformer is not supported.")
+
+
+class Regressor(Model):
+    """A linear regression."""
+
+    def _margins(self, frame: DataFrame) -> list[Col]:
+        width, cells = len(frame.cols), self.committed("coef_", "intercept_")
+        count = np.size(self.learned("coef_")) // width
+        cols, intercepts = [c.once(c.number(each)) for each in frame.cols], cells[count * width :] * count
+        return [
+            c.once(reduce(a.add, [*map(a.multiply, cols, cells[at * width :]), intercepts[at]]))
+            for at in range(count)
+        ]
+
+    def _output_of(self, X: Any, finish: Callable[[list[Col]], list[Col]]) -> Any:
+        frame = features(X)
+        return _array(frame, finish(self._margins(frame)))
+
+    def predict(self, X: Any) -> Any:
+        found = self._output_of(X, list)
+        return matrix_of(found) if np.ndim(self.learned("coef_")) > 1 else found
+
+    def score(self, X: Any, y: Any) -> Any:
+        return r2_score(y, self.predict(X))
+
+
+class Classifier(Regressor):
+    """A linear classifier."""
+
+    def decision_function(self, X: Any) -> Any:
+        return self._output_of(X, list)
+
+    def predict(self, X: Any) -> Any:
+        real = self.real()
+        # Ridge classifiers keep their classes in a binarizer.
+        classes = getattr(real, "__dict__", {}).get("_label_binarizer", real).classes_.tolist()
+        CONTEXT.get().computed |= classes != list(range(len(classes)))
+
+        def best(margins: list[Col]) -> list[Col]:
+            if len(margins) > 1:
+                return [across("idxmax", classes, margins)]
+            return [
+                c.case(
+                    [(a.compare(">", margins[0], constant(0)), constant(classes[1]))], constant(classes[0])
+                )
+            ]
+
+        return self._output_of(X, best)
+
+    def predict_proba(self, X: Any) -> Any:
+        def probabilities(margins: list[Col]) -> list[Col]:
+            if len(margins) == 1:
+                positive = c.once(a.real("sigmoid", margins[0]))
+                return [a.subtract(constant(1), positive), positive]
+            largest = c.once(across("max", (), margins))
+            weights = [c.once(a.real("exp", a.subtract(each, largest))) for each in margins]
+            total = c.once(reduce(a.add, weights))
+            return [a.divide(each, total) for each in weights]
+
+        return self._output_of(X, probabilities)
+
+    def score(self, X: Any, y: Any) -> Any:
+        return accuracy_score(y, self.predict(X))
+
+
+LINEAR: Final[dict[str, type[Model]]] = {
+    **dict.fromkeys(
+        (
+            "LinearRegression", "Ridge", "RidgeCV", "Lasso", "LassoCV", "LassoLars", "Lars", "ElasticNet",
+            "ElasticNetCV", "BayesianRidge", "ARDRegression", "HuberRegressor", "QuantileRegressor", "SGDRegressor",
+            "TheilSenRegressor", "LinearSVR",
+        ),
+        Regressor,
+    ),
+    **dict.fromkeys(
+        (
+            "LogisticRegression", "LogisticRegressionCV", "RidgeClassifier", "RidgeClassifierCV", "SGDClassifier",
+            "Perceptron", "LinearSVC", "LinearDiscriminantAnalysis",
+        ),
+        Classifier,
+    ),
+}  # fmt: skip

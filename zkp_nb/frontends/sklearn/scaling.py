@@ -1,0 +1,235 @@
+"""Transformers of numbers: scalers, imputers, and functions that learn nothing."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial, reduce
+from itertools import combinations, combinations_with_replacement
+from typing import Any, ClassVar, TypeAlias
+
+import pandas as pd
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.reductions import across, reduced
+from zkp_nb.frontends.sklearn.base import Columnwise, Estimator, features, holding
+from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.plan.operators import SortKey
+
+Statistic: TypeAlias = Callable[..., Col]
+"""Takes the name of a reduction and its arguments."""
+
+
+def _nonzero(scale: Col) -> Col:
+    """scikit-learn does not scale a constant column."""
+    return c.case([(a.compare("=", scale := c.once(scale), constant(0)), constant(1))], scale)
+
+
+class _Scaler(Columnwise):
+    """`(x - centre) / scale`.
+
+    Attributes:
+        attributes: those of the real scaler that hold the two, for one whose training table is not known.
+    """
+
+    attributes: ClassVar[tuple[str, str]]
+
+    def fitted(self, of: Statistic) -> tuple[Col, Col]:
+        """The centre and the scale of a training column."""
+        raise NotImplementedError
+
+    def uses(self) -> tuple[bool, bool]:
+        """Whether it centres, and whether it scales."""
+        return True, True
+
+    def _parameters(self, at: int) -> tuple[Col | None, Col | None]:
+        if self.training is None:
+            used = [name for name, is_used in zip(self.attributes, self.uses(), strict=True) if is_used]
+            cells = self.committed(*used)
+            found = dict(zip(used, cells[at :: len(cells) // len(used)], strict=True))
+            centre, scale = map(found.get, self.attributes)
+            return centre, scale and _nonzero(scale)
+        over, col = self.training.over(), c.number(self.training.cols[at])
+        centre, scale = self.fitted(lambda name, *args, **options: reduced(name, over, col, *args, **options))
+        return centre if self.uses()[0] else None, scale if self.uses()[1] else None
+
+    def changed(self, at: int, col: Col) -> Col:
+        centre, scale = self._parameters(at)
+        col = c.number(col) if centre is None else a.subtract(col, centre)
+        return col if scale is None else a.divide(col, scale)
+
+    def restored(self, at: int, col: Col) -> Col:
+        """The inverse of `changed`."""
+        centre, scale = self._parameters(at)
+        col = col if scale is None else a.multiply(col, scale)
+        return col if centre is None else a.add(col, centre)
+
+    def inverse_transform(self, X: Any) -> Any:
+        frame = features(X)
+        cols = (c.guarded(self.restored, at, col) for at, col in enumerate(frame.cols))
+        return holding(frame, zip(frame.columns, cols, strict=True)).to_numpy()
+
+
+class StandardScaler(_Scaler):
+    defaults: ClassVar = {"with_mean": True, "with_std": True}
+    attributes = "mean_", "scale_"
+
+    def uses(self) -> tuple[bool, bool]:
+        return self.params["with_mean"], self.params["with_std"]
+
+    def fitted(self, of: Statistic) -> tuple[Col, Col]:
+        return of("mean"), a.real("sqrt", _nonzero(of("var", ddof=0)))
+
+
+class RobustScaler(_Scaler):
+    defaults: ClassVar = {"with_centering": True, "with_scaling": True, "quantile_range": (25, 75)}
+    attributes = "center_", "scale_"
+
+    def uses(self) -> tuple[bool, bool]:
+        return self.params["with_centering"], self.params["with_scaling"]
+
+    def fitted(self, of: Statistic) -> tuple[Col, Col]:
+        low, high = (of("quantile", each / 100) for each in self.params["quantile_range"])
+        return of("median"), _nonzero(a.subtract(high, low))
+
+
+class MaxAbsScaler(_Scaler):
+    attributes = "", "scale_"
+
+    def uses(self) -> tuple[bool, bool]:
+        return False, True
+
+    def fitted(self, of: Statistic) -> tuple[Col, Col]:
+        return constant(0), _nonzero(a.extreme("greatest", of("max"), a.negative(of("min")), skip=True))
+
+
+class MinMaxScaler(_Scaler):
+    defaults: ClassVar = {"feature_range": (0, 1), "clip": False}
+    attributes = "data_min_", "data_range_"
+
+    def fitted(self, of: Statistic) -> tuple[Col, Col]:
+        return of("min"), _nonzero(a.subtract(of("max"), of("min")))
+
+    def changed(self, at: int, col: Col) -> Col:
+        (low, high), col = self.params["feature_range"], super().changed(at, col)
+        col = col if (low, high) == (0, 1) else a.add(a.multiply(col, constant(high - low)), constant(low))
+        return a.clipped(col, constant(low), constant(high)) if self.params["clip"] else col
+
+    def restored(self, at: int, col: Col) -> Col:
+        low, high = self.params["feature_range"]
+        unit = (
+            col if (low, high) == (0, 1) else a.divide(a.subtract(col, constant(low)), constant(high - low))
+        )
+        return super().restored(at, unit)
+
+
+class SimpleImputer(Columnwise):
+    defaults: ClassVar = {
+        "missing_values": None,
+        "strategy": "mean",
+        "fill_value": None,
+        "add_indicator": False,
+    }
+
+    def _with_nulls(self, col: Col) -> Col:
+        missing = self.params["missing_values"]
+        return col if pd.isna(missing) else c.mapped(col, {missing: None}, col)
+
+    def _fill(self, at: int, col: Col) -> Col:
+        strategy, value = self.params["strategy"], self.params["fill_value"]
+        if strategy == "constant":
+            return constant(value if value is not None else 0 if col.kind in c.NUMERIC else "missing_value")
+        if self.training is None:
+            CONTEXT.get().computed = True
+            return constant(self.learned("statistics_")[at])
+        known = self._with_nulls(self.training.cols[at])
+        if strategy != "most_frequent":
+            return reduced({"mean": "mean", "median": "median"}[strategy], self.training.over(), known)
+        groups = self.training.rows.group([known.expr])
+        order = (
+            SortKey(expr=groups.measure("count", known.expr), descending=True),
+            SortKey(expr=groups.key[0]),
+        )
+        return known.moved(groups.scalar("first", groups.key[0], order=order))
+
+    def changed(self, at: int, col: Col) -> Col:
+        col = self._with_nulls(col)
+        return replace(c.filled(col, self._fill(at, col)), nullable=False) if col.nullable else col
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        found = super().transformed(frame)
+        if not self.params["add_indicator"]:
+            return found
+        flags = (
+            (f"missingindicator_{frame.columns[at]}", c.number(c.is_null(self._with_nulls(frame.cols[at]))))
+            for at in self.learned("indicator_").features_
+        )
+        return holding(frame, [*zip(found.columns, found.cols, strict=True), *flags])
+
+
+class Binarizer(Columnwise):
+    defaults: ClassVar = {"threshold": 0}
+
+    def changed(self, at: int, col: Col) -> Col:
+        return c.number(a.compare(">", col, constant(self.params["threshold"])))
+
+
+class Normalizer(Estimator):
+    defaults: ClassVar = {"norm": "l2"}
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        norm = self.params["norm"]
+        sizes = [a.UNARY["square" if norm == "l2" else "abs"](each) for each in frame.cols]
+        total = _nonzero(across("max" if norm == "max" else "sum", (), sizes))
+        return frame.each(a.divide, c.once(a.real("sqrt", total) if norm == "l2" else total))
+
+
+class PolynomialFeatures(Estimator):
+    defaults: ClassVar = {"degree": 2, "interaction_only": False, "include_bias": True}
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        degree = self.params["degree"]
+        low, high = (1, degree) if isinstance(degree, int) else (max(degree[0], 1), degree[1])
+        choose = partial(
+            combinations if self.params["interaction_only"] else combinations_with_replacement,
+            range(len(frame.cols)),
+        )
+        columns = [("1", constant(1))] * bool(self.params["include_bias"])
+        for places in (each for size in range(low, high + 1) for each in choose(size)):
+            powers = (
+                f"{frame.columns[at]}^{power}".removesuffix("^1") for at, power in Counter(places).items()
+            )
+            columns.append(
+                (" ".join(powers), reduce(a.multiply, (c.number(frame.cols[at]) for at in places)))
+            )
+        return holding(frame, columns)
+
+
+class FunctionTransformer(Estimator):
+    defaults: ClassVar = {"func": None, "inverse_func": None, "kw_args": None}
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        function = self.params["func"]
+        return frame if function is None else features(function(frame, **self.params["kw_args"] or {}))
+
+    def formatted(self, frame: DataFrame) -> Any:
+        return frame if self._output is None else super().formatted(frame)
+
+
+class PCA(Estimator):
+    """The components are not proven to be those of the training table."""
+
+    defaults: ClassVar = {"n_components": None, "whiten": False}
+
+    def transformed(self, frame: DataFrame) -> DataFrame:
+        if self.params["whiten"]:
+            raise Unsupported("`PCA` is not supported with `whiten`.")
+        width, cells = len(frame.cols), self.committed("mean_", "components_")
+        centred = [c.once(a.subtract(col, mean)) for col, mean in zip(frame.cols, cells, strict=False)]
+        sums = (reduce(a.add, map(a.multiply, centred, cells[at:])) for at in range(width, len(cells), width))
+        return holding(frame, ((f"pca{at}", col) for at, col in enumerate(sums)))
