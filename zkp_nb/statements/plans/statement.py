@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Annotated, ClassVar, Self
@@ -38,6 +38,7 @@ class PlanStatement(Statement):
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
         rounded: the output columns of a rounded type with their scales; they may be off by one unit.
         renamed: the names of all output columns if they are not those of the plan; otherwise empty.
+        has_rowid: an input has a column called `rowid`, which is otherwise the name of row numbers in the sentence.
         floats: the tolerances of calculated floats; None if the result is exact.
     """
 
@@ -52,6 +53,7 @@ class PlanStatement(Statement):
     ordered_by: int
     rounded: tuple[tuple[str, Annotated[int, Field(ge=0, le=MAX_SCALE)]], ...]
     renamed: tuple[str, ...]
+    has_rowid: bool
     floats: FloatTerms | None = Field(default=None, exclude_if=lambda terms: terms is None)
 
     @model_validator(mode="after")
@@ -97,7 +99,8 @@ class PlanStatement(Statement):
         notes += self.floats.notes() if self.floats else []
         exactly = "" if self.floats and (self.floats.tolerances or self.floats.margins) else "exactly "
         remark = f" ({'; '.join(notes)})" if notes else ""
-        return f"{name_of(names, self.outputs[0])} is {exactly}the result{remark} of {describe(self.plan, tables)}."
+        query = describe(self.plan, tables, has_rowid=self.has_rowid)
+        return f"{name_of(names, self.outputs[0])} is {exactly}the result{remark} of {query}."
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         circuit = self.circuit(builder)
@@ -130,6 +133,8 @@ class PlanStatement(Statement):
         leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
         found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
+        if self.has_rowid != _has_rowid(sources.values()):
+            raise StatementError("The parameters of the statement do not fit its tables.")
         narrow = tuple(each for each in circuit.narrowable() if each in self.narrow)
         derived = narrow, leeway_of(circuit).terms(), *found
         if derived != (self.narrow, self.floats, self.ordered_by, self.rounded, self.renamed, self.choices):
@@ -139,6 +144,10 @@ class PlanStatement(Statement):
 
 def _rounded(output: Source) -> tuple[tuple[str, int], ...]:
     return tuple((each.name, each.type.scale or 0) for each in output.columns if each.type.rounded)
+
+
+def _has_rowid(sources: Iterable[Source]) -> bool:
+    return any(name.lower() == "rowid" for each in sources for name in each.names)
 
 
 def _renamed(plan: Plan, sources: Mapping[str, Source], output: Source) -> tuple[str, ...]:
@@ -201,6 +210,7 @@ def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable)
         narrow=circuit.narrowable(),
         choices=tuple(circuit.choices),
         ordered_by=ordered_by,
+        has_rowid=_has_rowid(tables[each].source for each in tables_of(plan)),
         rounded=_rounded(output.source),
         renamed=_renamed(plan, {name: each.source for name, each in tables.items()}, output.source),
         floats=leeway_of(circuit).terms(),
