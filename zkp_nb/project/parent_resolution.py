@@ -91,7 +91,7 @@ class Parentage:
         return {variable for each in ids or self._tables for variable in self._variables(each)}
 
     def latest(self, count: int) -> dict[str, VariableAt]:
-        """The newest loaded tables that a variable held and that no code made from others, each with such a variable."""
+        """The newest loaded tables that no code made from others, each with a variable that held it."""
         held = ((each, max(found)) for each in self._tables if (found := self._variables(each)))
         return dict(islice(((each, at) for each, at in held if not self.said(at)), count))
 
