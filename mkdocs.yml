@@ -79,6 +79,7 @@ nav:
   - Reference:
       - Statement catalogue: catalogue.md
       - Claims: reference/claims.md
+      - Supported operations: reference/operations.md
       - Tables and types: tables.md
       - Reading files: files.md
       - Python API: reference/python.md

@@ -1,10 +1,11 @@
-"""Generated pages of the site: tutorials, the claims reference, and the Markdown files of the repository's root.
+"""Generated pages of the site: tutorials, the references of claims and operations, and the Markdown files of the repository's root.
 
 Run by mkdocs (mkdocs.yml). Pages are made in memory; nothing is written next to their sources.
 """
 
 from __future__ import annotations
 
+import ast
 import re
 from pathlib import Path
 from typing import Any
@@ -29,6 +30,7 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
         text = (ROOT / source).read_text("utf-8")
         files.append(File.generated(config, target, content=text.replace("](docs/", "](")))
     files.append(File.generated(config, "reference/claims.md", content=_claims()))
+    files.append(File.generated(config, "reference/operations.md", content=_operations()))
     return files
 
 
@@ -58,4 +60,26 @@ def _claims() -> str:
     ]
     for name in claims.__all__:
         parts.append(f"::: {getattr(claims, name).__module__}.{name}")
+    return "\n\n".join(parts) + "\n"
+
+
+def _operations() -> str:
+    """The functions and methods in the cells that the tests prove exactly, each with its shortest cell."""
+    found: dict[str, dict[str, str]] = {"pandas and numpy": {}, "polars": {}}
+    for path in sorted((ROOT / "tests/notebook/corpus").glob("*.txt")):
+        _, *cells = path.read_text("utf-8").split("# %%\n")
+        for cell in cells:
+            is_polars = path.stem == "polars" or re.search(r"\bpl\.|group_by|join_asof|_nulls", cell)
+            examples = found["polars" if is_polars else "pandas and numpy"]
+            calls = (each.func for each in ast.walk(ast.parse(cell)) if isinstance(each, ast.Call))
+            for name in (each.attr for each in calls if isinstance(each, ast.Attribute)):
+                examples[name] = min(examples.get(name, cell), cell, key=len)
+    parts = [
+        "# Supported operations",
+        "The test suite proves each example exactly. Many more spellings work; "
+        "[Notebooks](../notebook.md#where-the-statement-comes-from) says what happens to those that do not.",
+    ]
+    for library, examples in found.items():
+        rows = (f"| `{name}` | `{'; '.join(cell.splitlines())}` |" for name, cell in sorted(examples.items()))
+        parts += [f"## {library}", "\n".join(["| Operation | Example |", "|---|---|", *rows])]
     return "\n\n".join(parts) + "\n"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from importlib.util import find_spec
@@ -84,6 +85,7 @@ def test_in_a_marimo_notebook(here: Path) -> None:
     command = [sys.executable, "-m", "marimo", "-q", "-y", "export", "html", "notebook.py", "-o", "page.html"]
     subprocess.run(command, check=True, capture_output=True)
     shown = (here / "page.html").read_text("utf-8")
+    shown = re.sub(r"\\u003C/?code\\u003E", "`", shown)
     assert "`adults` is exactly the rows of `people` with age" in shown
     assert "The mean of income in `adults`" in shown
     assert "Log entry" in shown  # which only a card has
