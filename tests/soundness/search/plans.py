@@ -45,4 +45,5 @@ PLANS = {
     "foreign-key": _query("SELECT v.y FROM v JOIN u USING (j) WHERE u.y = 7", y=[4, 6]),
     "list": _query("SELECT y FROM v WHERE y IN (1, 2, 3, 4, 8)", y=[4, 8]),
     "limit": _query("SELECT y FROM v ORDER BY y DESC LIMIT 2", y=[8, 6]),
+    "strings": _query("SELECT replace(s, 'a', 'xy') AS r FROM t WHERE s < 'c'", r=["xy", "b", "xy"]),
 }

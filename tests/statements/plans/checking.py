@@ -24,9 +24,14 @@ def run(query: str, frames: dict[str, pd.DataFrame]) -> pd.DataFrame:
         return connection.sql(query).df()
 
 
+def cells_of(circuit, rows, term) -> list[int]:
+    # A public table has a side of constants for each of its rows.
+    return circuit.space(rows).values(term).tolist() if term.constant is None else [term.constant] * rows
+
+
 def holds(circuit, constraint) -> bool:
     def values(rows, *terms):
-        return zip(*(circuit.space(rows).values(each).tolist() for each in terms), strict=True)
+        return zip(*(cells_of(circuit, rows, each) for each in terms), strict=True)
 
     def totals(sides):
         found = Counter()

@@ -10,6 +10,7 @@ import numpy as np
 import pandas as pd
 
 from tests.statements.frames import committed
+from tests.statements.plans.checking import cells_of
 from zkp_nb.statements.bound_table import records_of
 from zkp_nb.statements.plans import integers, lowering
 from zkp_nb.statements.plans.circuit import Circuit
@@ -87,7 +88,7 @@ class Forger(Circuit):
         raise AssertionError(constraint)
 
     def _rows(self, rows, *terms):
-        columns = (self.space(rows).values(each).tolist() for each in terms)
+        columns = (cells_of(self, rows, each) for each in terms)
         return [[cell % FIELD_MODULUS for cell in row] for row in zip(*columns, strict=True)]
 
     def _totals(self, sides):

@@ -1,0 +1,256 @@
+"""Every transducer against Python, and its table against the claim that no other run gives another result."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from datetime import datetime, timedelta
+from decimal import Decimal
+from functools import cache
+
+import duckdb
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans.strings import parsing, programs
+from zkp_nb.statements.plans.strings.runs import register_totals, written_strings
+
+TEXTS = st.lists(st.text("abA ,\0\n1é€😀Я", max_size=9), min_size=8, max_size=20)
+
+
+@cache
+def compiled(name, *args):
+    other = {
+        "length": programs.length,
+        "number": parsing.number,
+        "time": parsing.time,
+        "integer": parsing.integer,
+    }
+    make = programs.TESTS.get(name) or other.get(name) or programs.REWRITES[name][0]
+    transducer, leaving = make(*args), defaultdict(list)
+    for each in transducer.automaton.transitions:
+        leaving[each.state].append(each)
+    return transducer, leaving
+
+
+def all_runs(name, args, text):
+    """What every accepting run of the table writes and sums. This is all that a proof lets a prover choose from."""
+    transducer, leaving = compiled(name, *args)
+    symbols, groups = [*(each + 1 for each in text.encode()), 0], transducer.automaton.groups
+    found, waiting = [], [(0, 0, (), (0,) * transducer.registers)]
+    while waiting:
+        state, at, written, totals = waiting.pop()
+        for step in leaving[state]:
+            symbol = symbols[at] if step.reads else 0
+            if step.group == groups[symbol]:
+                more = (*written, step.copies * symbol + step.offset) if step.writes else written
+                sums = tuple(map(sum, zip(totals, step.amounts, strict=True)))
+                if step.last:
+                    found.append((bytes(each - 1 for each in more[:-1]).decode(), sums))
+                else:
+                    waiting.append((step.following, at + step.reads, more, sums))
+    return found
+
+
+def results(name, args, texts):
+    """The string and the registers of each text, which the prover's run and the only accepting one agree on."""
+    transducer = compiled(name, *args)[0]
+    steps, automaton = transducer.run([each.encode() for each in texts]), transducer.automaton
+    registers = [register_totals(automaton, steps, at).tolist() for at in range(transducer.registers)]
+    found = [
+        (written.decode(), tuple(each[at] for each in registers))
+        for at, written in enumerate(written_strings(automaton, steps))
+    ]
+    assert [all_runs(name, args, each) for each in texts] == [[each] for each in found]
+    return found
+
+
+def part(separator, number):
+    def expected(text):
+        parts = text.split(separator)
+        return parts[number - (number > 0)] if abs(number) <= len(parts) else None
+
+    return expected
+
+
+def as_python(pattern):
+    return re.compile(pattern.replace("$", r"\Z"), re.ASCII)
+
+
+PATTERNS = [
+    "a", "^a|b$", "a+b?", "(a|ab)(,|b,)?", "(a*?)b", r"\b(\w+)\b", r"\B(a)", r"([^a,]{2,3})", "(.)(.)$", "(?s)a(.+)",
+    r"(\d|\s)\D", "([é-€]+)", r"(?:(a)|b)\x2c?", "(?i)(a[B-C]?)", r"([]\-a]+?),", r"(\W{2})", "^()$",
+]  # fmt: skip
+TESTS = [
+    ("like", ("%a_",), re.compile("(?s).*a.").fullmatch),
+    ("like", ("_%é%\0%",), re.compile("(?s)..*é.*\0.*").fullmatch),
+    ("like", ("",), lambda text: not text),
+    ("like", ("a,%", "a"), lambda text: text.startswith(",")),
+    ("ilike", ("%A%я",), lambda text: re.fullmatch("(?s).*a.*я", text.lower())),
+    ("ilike", ("%É%",), lambda text: "é" in text),
+    ("starts_with", ("a",), lambda text: text.startswith("a")),
+    ("ends_with", ("😀",), lambda text: text.endswith("😀")),
+    ("contains", ("aa",), lambda text: "aa" in text),
+    ("contains", ("",), lambda _: True),
+    *(("regexp_matches", (each,), as_python(each).search) for each in PATTERNS),
+    *(("regexp_full_match", (each,), as_python(each).fullmatch) for each in (".*a.*", "[^a]*", "(?:a|é)*.?")),
+]
+REWRITES = [
+    ("lower", (), str.lower),
+    ("upper", (), str.upper),
+    ("trim", (), lambda text: text.strip(" ")),
+    ("trim", ("aé\0",), lambda text: text.strip("aé\0")),
+    ("ltrim", ("a€",), lambda text: text.lstrip("a€")),
+    ("rtrim", ("a€",), lambda text: text.rstrip("a€")),
+    ("trim", ("",), str),
+    ("replace", ("a", "é€"), lambda text: text.replace("a", "é€")),
+    ("replace", ("aa", ""), lambda text: text.replace("aa", "")),
+    ("regexp_replace", (r"\s+|,", "_"), lambda text: as_python(r"\s+|,").sub("_", text)),
+    ("regexp_replace", (r"^\s*|a*?b?", ""), lambda text: as_python(r"^\s*|a*?b?").sub("", text)),
+    ("regexp_replace", (r"a(\w+)", r"<\1>"), lambda text: as_python(r"a(\w+)").sub(r"<\1>", text)),
+    ("regexp_replace", (".{1,2}$", ""), lambda text: as_python(".{1,2}$").sub("", text)),
+    ("regexp_extract", ("a.",), lambda text: (found := re.search("a.", text)) and found[0]),
+    *(
+        (
+            "regexp_extract",
+            (each, 1),
+            lambda text, it=each: (found := as_python(it).search(text)) and found[1],
+        )
+        for each in PATTERNS[3:]
+    ),
+    *(("split_part", each, part(*each)) for each in [(",", 1), (",", 2), ("aa", 2), (",", -1), ("é", -2)]),
+    ("substring", (2, 3), lambda text: text[1:4]),
+    ("substring", (3,), lambda text: text[2:]),
+    ("substring", (-2,), lambda text: text[-2:]),
+    ("substring", (-5, 3), lambda text: text[-5:-2]),
+]
+
+
+def each_of(cases):
+    return pytest.mark.parametrize(
+        ("name", "args", "expected"), cases, ids=[f"{it[0]}{it[1]}" for it in cases]
+    )
+
+
+@each_of(TESTS)
+@settings(max_examples=10)
+@given(texts=TEXTS)
+def test_a_test(name, args, expected, texts):
+    assert [bit for _, (bit,) in results(name, args, texts)] == [int(bool(expected(each))) for each in texts]
+
+
+@each_of(REWRITES)
+@settings(max_examples=10)
+@given(texts=TEXTS)
+def test_a_rewrite(name, args, expected, texts):
+    found = [text if all(bits) else None for text, bits in results(name, args, texts)]
+    assert found == [*map(expected, texts)]
+
+
+@settings(max_examples=20)
+@given(st.lists(st.text(max_size=9), min_size=1))
+def test_length_counts_characters(texts):
+    assert [count for _, (count,) in results("length", (), texts)] == [*map(len, texts)]
+
+
+def test_substring_is_that_of_duckdb():
+    texts, cases = ["", "é", "ab€", "a😀cde"], [(a, b) for a in (-6, -2, 0, 1, 4) for b in (-3, 0, 2)]
+    calls = ", ".join(f"substring(s, {start}, {size})" for start, size in cases)
+    with duckdb.connect(config={"threads": 1}) as connection:
+        rows = connection.execute(f"SELECT {calls} FROM unnest(?) t(s)", [texts]).fetchall()
+    assert [tuple(text for text, _ in results("substring", each, texts)) for each in cases] == [
+        *zip(*rows, strict=True)
+    ]
+
+
+@pytest.mark.parametrize("name", ["lower", "upper"])
+def test_a_character_is_mapped_as_in_python_or_refused(name):
+    transducer = compiled(name)[0]
+    codes = [*range(0x600), *range(0x600, 0xD800, 7), *range(0xE000, 0x20000, 11)]
+    refused = {each for each in map(chr, codes) if not all_runs(name, (), each)}
+    mapped = [each for each in map(chr, codes) if each not in refused]
+    assert [text for text, _ in results(name, (), mapped)] == [getattr(each, name)() for each in mapped]
+    assert refused.isdisjoint("aZéÉłŁωЖ\0")
+    assert refused >= {*("İΣǅ" if name == "lower" else "ßſǅ")}
+    assert transducer.run([b"a", "aǅ".encode()]) is None
+
+
+@settings(max_examples=30)
+@given(st.lists(st.text("0019.-+ x", max_size=6), min_size=20, max_size=40))
+def test_numbers(texts):
+    texts = [*texts, "9" * 18 + "." + "9" * 8 + "000", "0" * 30 + "1"]
+    for text, (_, (read, negative, whole, fraction)) in zip(
+        texts, results("number", (8,), texts), strict=True
+    ):
+        try:
+            expected = Decimal(text)
+        except ArithmeticError:
+            assert not read
+        else:
+            assert (read, (1 - 2 * negative) * (whole + Decimal(fraction) / 10**8)) == (1, expected)
+
+
+@pytest.mark.parametrize("text", ["1e5", "-inf", " Infinity", "1" * 19, "0.123456789"])
+def test_other_numbers_are_neither_read_nor_null(text):
+    assert all_runs("number", (8,), text) == []
+
+
+def test_an_integer_has_one_string():
+    assert [registers[1:] for _, registers in results("integer", (), ["0", "-10", "9" * 18])] == [
+        (0, 0),
+        (1, 10),
+        (0, 10**18 - 1),
+    ]
+    assert not any(all_runs("integer", (), each) for each in ("", "-0", "01", "+1", "1 ", "1" * 19))
+
+
+@pytest.mark.parametrize("form", ["%Y-%m-%d %H:%M:%S.%f", "%a, %d %b %y %I%p", "%B %d%%", "%Y%m%d"])
+@settings(max_examples=20)
+@given(
+    moment=st.datetimes(datetime(1000, 1, 1)),
+    cut=st.integers(0, 25),
+    put=st.sampled_from(["", "1", "9", " "]),
+)
+def test_times(form, moment, cut, put):
+    text = moment.strftime(form)
+    texts = [text, text.upper(), text[:cut] + put + text[cut + 1 :]]
+    for each, (_, (read, year, day, spare, _, micros)) in zip(
+        texts, results("time", (form,), texts), strict=True
+    ):
+        try:
+            expected = datetime.strptime(each, form)
+        except ValueError:
+            assert not read or spare < 0 or not year
+            continue
+        if read and spare >= 0:
+            assert expected == (datetime(2001, 1, 1) + timedelta(day, microseconds=micros)).replace(year)
+        else:  # Python also takes a blank for a leading zero, and the seconds 60 and 61.
+            assert (expected.month, expected.day) == (2, 29) or each == texts[2]
+
+
+@pytest.mark.parametrize(
+    ("name", "args", "message"),
+    [
+        *(("regexp_matches", (each,), "regular expression has") for each in (
+            "(", ")", "[a", "a**", "*", r"(a)\1", "(?=a)", "a(?i)", "(a*)*", "a{3,2}", "[z-a]", "[[:alpha:]]", r"\pL",
+            "(" * 30 + ")" * 30, "a{,2}", "\\",
+        )),
+        ("regexp_matches", ("(?:a{9999}){9999}",), "larger automaton"),
+        ("regexp_matches", ("^[ab]{25}a",), "larger automaton"),
+        ("regexp_matches", ("(?i)ǅ",), "case is not known"),
+        ("regexp_extract", ("(a)+", 1), "repetition of the extracted group"),
+        ("regexp_extract", ("(a)", 2), "lacks the group"),
+        ("regexp_replace", ("a*", "x"), "empty string"),
+        ("regexp_replace", ("(a)(b)", r"\2\1"), "one group"),
+        ("like", ("a!", "!"), "escape"),
+        ("split_part", ("--", -1), "overlap"),
+        ("substring", (10**30,), "larger automaton"),
+        ("time", ("%Y %z",), "unknown directive"),
+        ("time", ("%d %d",), "twice"),
+    ],
+)  # fmt: skip
+def test_what_is_not_supported_is_refused(name, args, message):
+    with pytest.raises(Unsupported, match=message):
+        compiled(name, *args)
