@@ -1,4 +1,4 @@
-"""Generated pages of the site: tutorials, the references of claims and operations, and the Markdown files of the repository's root.
+"""Generated pages of the site: tutorials, two references, and the Markdown files of the repository's root.
 
 Run by mkdocs (mkdocs.yml). Pages are made in memory; nothing is written next to their sources.
 """

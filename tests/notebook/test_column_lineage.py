@@ -101,3 +101,14 @@ def test_a_constant_that_nobody_wrote_is_committed_and_not_shown(notebook, mid, 
     assert "out: constants" in receipt.sentence
     ledger = session.project().ledger
     assert not any(b"987654321" in each.entry.leaf() for each in ledger.entries(0, ledger.size))
+
+
+@pytest.mark.parametrize(
+    ("code", "exact"),
+    [("src.sort_values('k')", True), ("src.assign(b=src.a + 1)", True), ("src[src.a > 2]", False)],
+)
+def test_the_first_rows_are_exact_after_a_step_that_proves_the_order(notebook, mid, code, exact):
+    notebook.run(f"before = {code}")
+    before = notebook.run("%zkp_prove before")
+    notebook.run("out = before.head(3)")
+    assert zkp.trace([before, notebook.run("%zkp_prove out")]).came_from("out").exact == exact

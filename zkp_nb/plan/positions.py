@@ -35,6 +35,13 @@ def has_total_order(plan: Plan, schemas: Schemas, keys: int | None = None) -> bo
     return ties_are_equal or _is_key(sort, known, schemas)
 
 
+def sorts_by_values(plan: Plan, schemas: Schemas) -> bool:
+    """Whether the first key of the top sort is computed from columns, and from no row number."""
+    sort = top_sort(plan)
+    first = sort.keys[0].expr if sort else None
+    return bool(sort and first and columns_of(first) and not _read(_traced(sort, schemas)[1], first))
+
+
 def _determined(exprs: Iterable[Expr]) -> set[str]:
     """The columns whose values follow from those of the expressions."""
     found: set[str] = set()

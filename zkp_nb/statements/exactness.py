@@ -158,13 +158,16 @@ class Chain:
         """The inputs of a plan on whose order its content depends, and its order; None if that is open anyway."""
         # Imported here: building the classes of plans takes time, and most receipts have none.
         from zkp_nb.plan.operators import tables_of
-        from zkp_nb.plan.positions import has_total_order, position_dependence
+        from zkp_nb.plan.positions import has_total_order, position_dependence, sorts_by_values
 
         plan = dict(parse(step))["plan"]
         ids = dict(zip(tables_of(plan), step["inputs"], strict=True))
         schemas = {name: [it.name for it in self._records[each].columns] for name, each in ids.items()}
         content, order = ([ids[name] for name in each] for each in position_dependence(plan, schemas))
-        return content, order if has_total_order(plan, schemas, step["parameters"]["ordered_by"]) else None
+        keys = step["parameters"]["ordered_by"]
+        if keys and sorts_by_values(plan, schemas):
+            return content, []  # as after a `sorted` fact: only ties are left open
+        return content, order if has_total_order(plan, schemas, keys) else None
 
     def _rows(self, tables: Sequence[str]) -> int:
         return self._records[tables[0]].n_rows
