@@ -1,4 +1,4 @@
-"""Makes the pictures in docs/images: a session's graph and card, light and dark, in a real browser.
+"""Makes the pictures in docs/images: a session's graph, card and report, light and dark, in a real browser.
 
     .venv/bin/python docs/screenshots.py
 
@@ -25,16 +25,17 @@ CELLS = (
     "late = flights[flights.dep_delay > 60]",
     "named = late.merge(airlines, on='carrier', how='left')",
     "totals = named.groupby('name', as_index=False).agg(n=('dest', 'count'), miles=('distance', 'sum'))",
-    "late['score'] = late.distance ** 0.3",
+    "late['score'] = late.dest.map(lambda name: hash(name) % 100)",
     "%zkp_track wait",
 )
 
 
-def session() -> tuple[dict[str, Any], str]:
-    """What the graph draws, and the card of a receipt."""
+def session(folder: Path) -> tuple[dict[str, Any], str, Path]:
+    """What the graph draws, the card of a receipt, and the path of a report."""
     from IPython.core.interactiveshell import InteractiveShell
     from traitlets.config import Config
 
+    from zkp_nb.notebook.reporting import report
     from zkp_nb.notebook.session import graph
 
     quiet = Config()
@@ -43,11 +44,11 @@ def session() -> tuple[dict[str, Any], str]:
     shell.run_line_magic("load_ext", "zkp_nb")
     for cell in CELLS:
         shell.run_cell(cell, store_history=True).raise_error()
-    receipt = shell.run_cell("totals.zkp.history()[-1]").result
+    receipt = shell.run_cell("%zkp_prove flights group_rates('origin', 'dep_delay > 60')").result
     shown = shell.display_formatter.format(receipt)[0]["text/html"]
     made = graph().to_json()
     shell.run_line_magic("zkp_track", "off")
-    return made, shown
+    return made, shown, report(None, folder / "report.html", title="Late flights").path
 
 
 def page(theme: str, body: str) -> str:
@@ -56,11 +57,11 @@ def page(theme: str, body: str) -> str:
     return f'<html style="background: {back}; color-scheme: {theme}"><body style="margin: 12px">{body}</body></html>'
 
 
-def main() -> None:
+def main(folder: Path) -> None:
     """Takes every picture anew."""
     from playwright.sync_api import sync_playwright
 
-    graph, receipt = session()
+    graph, receipt, report = session(folder)
     static = Path(__file__).parents[1] / "zkp_nb/notebook/views/static"
     script = f"showGraph(document.getElementById('here'), {json.dumps(graph)}, {{ saveReceipt() {{}} }});"
     drawing = (
@@ -78,6 +79,9 @@ def main() -> None:
             view.screenshot(path=IMAGES / f"graph-{theme}.png", full_page=True)
             view.set_content(page(theme, receipt))
             view.locator(".zkp-card").screenshot(path=IMAGES / f"card-{theme}.png")
+            view.set_viewport_size({"width": 1000, "height": 1000})
+            view.goto(report.as_uri())
+            view.screenshot(path=IMAGES / f"report-{theme}.png")
         browser.close()
 
 
@@ -88,4 +92,4 @@ if __name__ == "__main__":
             "ZKP_NB_DATA": f"{folder}/data",
             "ZKP_NB_QUIET": "1",
         }
-        main()
+        main(Path(folder))

@@ -212,3 +212,16 @@ def test_folding_keeps_branches_and_never_hides_an_asserted_step() -> None:
     assert (nodes["df"].parents, nodes["df"].kind) == (("raw",), "filter, derive")
     assert (nodes["df, version 3"].state, nodes["df, version 3"].absorbed) == ("asserted", ("df, version 2",))
     assert graph.chains["train"] == "broken"
+
+
+def test_a_column_that_is_only_asserted_breaks_its_own_chain(notebook: Notebook) -> None:
+    notebook.run("%zkp_track on")
+    notebook.run("import pandas as pd\nbase = pd.DataFrame({'x': range(30), 'y': range(30, 60)})")
+    notebook.run("scored = base.assign(z=base.x.map(lambda x: hash(str(x)) % 97))")
+    notebook.run("small = scored[scored.x < 20]")
+    notebook.run("%zkp_track wait")
+    graph = session.graph().read()
+    nodes = _by_name(graph.nodes)
+    assert (nodes["scored"].kind, nodes["small"].kind) == ("compute", "filter")
+    assert (nodes["small"].unlinked, graph.chains[nodes["small"].id]) == (("z",), "partial")
+    assert "2/3 columns" in graph_svg(graph)

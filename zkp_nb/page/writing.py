@@ -6,7 +6,6 @@ import base64
 import hashlib
 from collections.abc import Iterable
 from html import escape
-from importlib.metadata import version
 from importlib.resources import files
 from pathlib import Path
 
@@ -14,6 +13,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.page.runtime import Part, Runtime, assemble, own_files, parts, read_bundle, source_key, tarred
 from zkp_nb.srs import cache_folder
 from zkp_nb.util.files import save
+from zkp_nb.util.version import package_version
 
 
 class PageError(ZkpError):
@@ -50,7 +50,7 @@ def _page(receipts: Iterable[tuple[str, bytes]]) -> str:
     filled = {
         "policy": _policy(script),
         "style": "".join(each.read_text("utf-8") for each in styles),
-        "version": version("zkp-nb"),
+        "version": package_version(),
         "contents": escape(", ".join(each.name for each in parts())),
         "parts": "\n".join(
             [
@@ -113,8 +113,8 @@ def _fetched(part: Part) -> bytes:
 
 def _own_archive(runtime: Runtime) -> bytes:
     """This package: each module as bytecode if the runtime has that of its current source."""
-    metadata = f"Metadata-Version: 2.1\nName: zkp-nb\nVersion: {version('zkp-nb')}\n"
-    held = {f"page/zkp_nb-{version('zkp-nb')}.dist-info/METADATA": metadata.encode()}
+    metadata = f"Metadata-Version: 2.1\nName: zkp-nb\nVersion: {package_version()}\n"
+    held = {f"page/zkp_nb-{package_version()}.dist-info/METADATA": metadata.encode()}
     for name, source in own_files().items():
         bytecode = runtime.bytecode.get(source_key(name, source))
         held |= {name: source} if bytecode is None else {f"{name}c": bytecode}

@@ -25,6 +25,7 @@ from zkp_nb.verification.verdict import made_by, sentence_of
 if TYPE_CHECKING:
     from zkp_nb.ledger.log import LoggedEntry
     from zkp_nb.notebook.versions import Version
+    from zkp_nb.plan.operators import Plan
     from zkp_nb.project import Project
 
 State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]
@@ -162,14 +163,30 @@ def operations_of(statements: Iterable[Statement]) -> str:
     """What some steps do, for the label of an edge: "filter, join"."""
     found: list[str] = []
     for part in (part for each in statements for part in each.parts if part.outputs):
-        if part.kind != "plan":
-            found.append(part.kind.replace("-", " "))
-            continue
-        from zkp_nb.plan.operators import operators_of
-
-        operators = [each.op for each in operators_of(vars(part)["plan"])]
-        found += [each for each in operators if each not in ("scan", "project")] or ["select"]
+        found += (
+            _plan_operations(vars(part)["plan"]) if part.kind == "plan" else [part.kind.replace("-", " ")]
+        )
     return ", ".join(dict.fromkeys(found))
+
+
+def _plan_operations(plan: Plan) -> list[str]:
+    from zkp_nb.plan.expressions import Column
+    from zkp_nb.plan.expressions import columns_of as read_by
+    from zkp_nb.plan.operators import Scan, Sort, operators_of
+
+    operators = [*operators_of(plan)]
+    positions = {each.position for each in operators if isinstance(each, Scan)}
+    found = []
+    for each in operators:
+        if each.op == "project":
+            found += ["compute"] if not all(isinstance(it.expr, Column) for it in each.columns) else []
+        elif isinstance(each, Sort):
+            # A sort by row position only keeps the order of the input.
+            found += [] if positions.issuperset(read_by(each.keys[0].expr)) else ["sort"]
+            found += ["limit"] if each.limit else []
+        elif not isinstance(each, Scan):
+            found.append(each.op)
+    return found or ["select"]
 
 
 def graph_of(project: Project, versions: Sequence[Version] = (), about: str | None = None) -> Graph:

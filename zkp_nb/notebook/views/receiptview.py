@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection, Iterable
-from importlib.metadata import version
 from itertools import islice
 from typing import Any, Final
 
@@ -30,6 +29,7 @@ from zkp_nb.results import Results
 from zkp_nb.results.result import json_value
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import quoted
+from zkp_nb.util.version import package_version
 from zkp_nb.verification.verdict import verify
 
 MAX_RESULTS: Final = 200
@@ -72,7 +72,7 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         "tone": tone,
         "sentence": sentence,
         "summary": summary_of(verdict.results, sentence)._asdict(),
-        "checked_by": f"zkp-nb {version('zkp-nb')} {where}, offline, in {seconds(spent)}",
+        "checked_by": f"zkp-nb {package_version()} {where}, offline, in {seconds(spent)}",
         "checks": _rows(
             (each.name, "✓ holds" if each.ok else "✗ fails", each.detail) for each in verdict.checks
         ),

@@ -6,7 +6,6 @@ import base64
 import hashlib
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import UTC, datetime
-from importlib.metadata import version
 from importlib.resources import files
 from os import PathLike
 from pathlib import Path, PurePath
@@ -29,6 +28,7 @@ from zkp_nb.provenance import Table, Trace
 from zkp_nb.provenance.words import answers, remarks
 from zkp_nb.statements.statement import count_of, listed, name_of
 from zkp_nb.util.files import save
+from zkp_nb.util.version import package_version
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import shape_of
@@ -65,7 +65,7 @@ def write_report(
         "Receipts": to_html(_receipts(trace)),
     }
     anchors = {name: name.lower().replace(" ", "-") for name in sections}
-    written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {version('zkp-nb')}."
+    written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}."
     header = to_html(
         element("h1", title),
         quiet([written]),
