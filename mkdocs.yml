@@ -60,6 +60,7 @@ nav:
       - tutorials/06-a-shared-server.md
       - tutorials/07-the-catalogue.md
       - tutorials/08-a-failover.md
+      - tutorials/09-from-data-to-audit.md
   - Guides:
       - Notebooks: notebook.md
       - Tracking: tracking.md

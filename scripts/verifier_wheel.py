@@ -1,4 +1,4 @@
-"""Repacks wheels of zkp-nb as zkp-nb-verifier: the same code, with only the dependencies that verifying needs.
+"""Repacks wheels of zkp-nb as zkp-nb-verifier: the code and the dependencies that verifying needs.
 
     python scripts/verifier_wheel.py dist/zkp_nb-*.whl
 
@@ -19,8 +19,12 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 ROOT = Path(__file__).parents[1]
 
-LEFT_OUT = ("zkp_nb/page/runtime.zip",)
-"""The runtime of the page that verifies in a browser."""
+LEFT_OUT = (
+    "benchmark/", "frontends/numpy/", "frontends/pandas/", "frontends/polars/",
+    "frontends/python/", "frontends/sklearn/", "notebook/scripts/", "page/runtime.zip", "planner/", "server/api/",
+    "server/jobs/", "statements/inference/",
+)  # fmt: skip
+"""Large parts of the package that verifying never uses."""
 
 DESCRIPTION = """`zkp audit`, `zkp verify` and `zkp trace` from zkp-nb, without the data libraries.
 Both distributions provide the package `zkp_nb`, so install only one of them in an environment.
@@ -62,7 +66,7 @@ def repack(wheel: Path) -> Path:
             # The data folder holds the JupyterLab extension.
             if entry.is_dir() or folder.endswith(".data") or (is_info and inner == "RECORD"):
                 continue
-            if entry.filename in LEFT_OUT:
+            if inner.startswith(LEFT_OUT):
                 continue
             content = metadata(source.read(entry)) if is_info and inner == "METADATA" else source.read(entry)
             copy = ZipInfo(f"{folder}/{inner}", entry.date_time)

@@ -1,4 +1,4 @@
-"""The verifier's wheel, installed by pip into an empty environment."""
+"""The verifier's wheel, installed into an empty environment."""
 
 from __future__ import annotations
 
@@ -32,10 +32,11 @@ def test_the_verifier_is_small_and_verifies(
     wheel = run(sys.executable, ROOT / "scripts" / "verifier_wheel.py", *tmp_path.glob("*.whl")).strip()
     venv.create("light", symlinks=True)
     python, program = Path("light/bin/python").absolute(), Path("light/bin/zkp").absolute()
-    run(sys.executable, "-m", "pip", "--python", python, "install", "--quiet", wheel)
+    install = (sys.executable, "-m", "uv", "pip", "install", "--python", python, "--compile-bytecode")
+    run(*install, wheel)
     size = sum(each.stat().st_size for each in Path("light/lib").rglob("*") if each.is_file())
     print(f"The verifier takes {size / 1e6:.1f} MB.")
-    assert size < 60e6
+    assert size < 65e6  # it leaves room for new releases of the dependencies, but not for a data library
 
     loans = pd.DataFrame({"age": [17, 40, 65], "state": ["CA", "NY", "CA"]})
     query = "SELECT state, SUM(age) AS age FROM loans GROUP BY state"
@@ -52,7 +53,8 @@ def test_the_verifier_is_small_and_verifies(
     assert '"metric": "mean"' in run(program, "verify", "receipts", "--json")
     run(program, "verify", "forged.zkp", code=1)
     run(program, "trace", "receipts", "--to", "totals", "--from", "loans")
-    assert "development" in run(program, "audit", "receipts", code=1)
+    assert "development" in run(program, "audit", "receipts", "--report", "report.html", code=1)
+    run(program, "verify", "report.html")
     # Receipts of every kind. None may need a missing library.
     stored = [ROOT / "tests" / "compatibility" / each for each in ("v1/receipts", "v2")]
     run(program, "verify", *stored, "--allow-asserted", "--json")
@@ -61,5 +63,5 @@ def test_the_verifier_is_small_and_verifies(
 
     both = ("verify", "receipts/totals.zkp", "--query", "query.sql", "--verifier", "both")
     assert "zkp-nb-verifier[" in run(program, *both, code=1)
-    run(sys.executable, "-m", "pip", "--python", python, "install", "--quiet", f"{wheel}[query,reference]")
+    run(*install, f"{wheel}[query,reference]")
     run(program, *both)

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 import click
 
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.util.files import save
+
+Command = TypeVar("Command", bound=Callable[..., Any])
 
 _receipts = click.argument("receipts", nargs=-1, required=True, metavar="PATH...", type=data_file)
 _table = click.option(
@@ -21,7 +23,7 @@ _file = click.option(
 )
 
 
-def _out(default: str) -> Any:
+def _out(default: str) -> Callable[[Command], Command]:
     return click.option(
         "--out", type=data_file, default=Path(default), show_default=True, help="The output file."
     )
