@@ -44,10 +44,12 @@ class Followed:
 
     def fit(self, real=None, *, partial=False):
         """Raises a `StatementError` unless the plan of some reading gives the table."""
-        table, errors = from_frame(self.real if real is None else real), []
+        table, fits, errors = from_frame(self.real if real is None else real), [], []
         for reading in self.readings:
             try:
-                return Search(reading.result, self.tables, table, partial=partial).run()
+                fits.append(Search(reading.result, self.tables, table, partial=partial).run())
             except StatementError as error:
                 errors.append(error)
-        raise errors[-1]
+        if not fits:
+            raise errors[0]
+        return min(fits, key=lambda each: len(each.unproven))

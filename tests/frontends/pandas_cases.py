@@ -140,6 +140,8 @@ t.assign(y=t.d.dt.date, w=t.d.dt.isocalendar().week, e=t.d.dt.is_month_end, l=t.
 t.assign(y=t.d.dt.to_period("M"), z=t.d.dt.strftime("%d %b %Y"))
 t.assign(y=(t.d - t.d.min()).dt.days, z=t.d + pd.Timedelta(days=2), e=t.d - pd.DateOffset(months=1))
 t[t.d >= "2021-03-01"]
+t.assign(y=t.d.dt.tz_localize("UTC").dt.tz_convert("Europe/Berlin").dt.tz_localize(None))
+t.groupby(pd.Grouper(key="d", freq="W-WED")).n.sum()
 w.assign(day=pd.to_datetime(w.day))
 t.assign(y=pd.to_datetime(pd.DataFrame({"year": t.id + 2000, "month": t.g, "day": 1})))
 t.set_index("d").loc["2021-02"]
@@ -202,6 +204,9 @@ pd.merge(t, u, how="outer", on="k", indicator=True)
 t.merge(u, left_on="g", right_on="n", how="right")
 t.merge(t.groupby("g", as_index=False).n.max())
 u.merge(u, how="cross")
+pd.merge_asof(t.sort_values("id"), u, left_on="id", right_on="m", by="k", direction="forward", tolerance=12)
+pd.merge_asof(t.sort_values("n"), u, on="n", direction="nearest", allow_exact_matches=False)
+t.set_index("d").between_time("18:00", "04:30")
 t.join(w, on="k")
 w.join(u.dropna().set_index("k"), how="outer")
 t.merge(w, left_on="k", right_index=True)

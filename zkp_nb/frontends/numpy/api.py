@@ -78,7 +78,11 @@ def _quantile(scale: int, value: Any, q: Any, axis: Any = None) -> Any:
 
 
 def _average(value: Any, axis: Any = None, weights: Any = None) -> Any:
-    return _reduction("mean", value, axis) if weights is None else (value * weights).sum() / weights.sum()
+    return (
+        _reduction("mean", value, axis)
+        if weights is None
+        else (value * weights).sum(skipna=False) / weights.sum()
+    )
 
 
 def _digitize(x: Any, bins: Any, right: bool = False) -> Any:

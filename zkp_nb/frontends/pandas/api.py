@@ -31,6 +31,7 @@ from zkp_nb.frontends.pandas.construction import stand_in as stand_in
 from zkp_nb.frontends.pandas.groupby import Grouper
 from zkp_nb.frontends.pandas.index import Index as _Index
 from zkp_nb.frontends.pandas.merging import concat, merge, table_of
+from zkp_nb.frontends.pandas.nearest import merge_asof
 from zkp_nb.frontends.pandas.reshaping import crosstab, get_dummies, melt, pivot, pivot_table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.symbolic import Symbolic
@@ -38,7 +39,8 @@ from zkp_nb.frontends.symbolic import Symbolic
 __all__ = [
     "NA", "Categorical", "CategoricalDtype", "CategoricalIndex", "DataFrame", "DateOffset", "DatetimeIndex", "Grouper",
     "Index", "IndexSlice", "Interval", "NaT", "NamedAgg", "Period", "PeriodIndex", "Series", "Timedelta", "Timestamp",
-    "concat", "crosstab", "cut", "date_range", "factorize", "get_dummies", "isna", "isnull", "melt", "merge", "notna",
+    "concat", "crosstab", "cut", "date_range", "factorize", "get_dummies", "isna", "isnull", "melt", "merge",
+    "merge_asof", "notna",
     "notnull", "pivot", "pivot_table", "qcut", "to_datetime", "to_numeric", "to_timedelta", "unique", "value_counts",
 ]  # fmt: skip
 

@@ -31,7 +31,8 @@ def _arithmetic(function: str, a: Col, b: Col) -> Col:
 
 def _shifted(time: Col, by: Col, sign: int) -> Col:
     amount = number(by) if sign > 0 else negative(number(by))
-    return computed("add_months" if by.kind == "months" else "add_seconds", "time", time, amount)
+    found = computed("add_months" if by.kind == "months" else "add_seconds", "time", time, amount)
+    return replace(found, unit=time.unit)
 
 
 def add(a: Col, b: Col) -> Col:

@@ -33,7 +33,7 @@ class Col:
         values: all values that it can have, if they are few; with `exact` each of them occurs.
         first: one of its values, for formats that pandas infers.
         dtype: the real one, if it is known.
-        unit: of a period.
+        unit: of a period, or the zone of a time.
     """
 
     expr: Expr
@@ -252,13 +252,11 @@ def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     )
 
 
-def as_time(col: Col) -> Col:
+def as_time(col: Col, zone: str = "") -> Col:
     """A constant string as the time that it names; any other column unchanged."""
-    return (
-        constant(pd.Timestamp(value_of(col)))
-        if col.kind == "string" and isinstance(col.expr, Literal)
-        else col
-    )
+    if col.kind != "string" or not isinstance(col.expr, Literal):
+        return col
+    return constant(pd.Timestamp(value_of(col), tz=zone or None))
 
 
 def _given(condition: Col, value: Col) -> Col:
@@ -315,7 +313,7 @@ def key_for(col: Col, value: Any) -> Col:
         return constant(str(value))
     if col.kind in NUMERIC and isinstance(value, bool | np.bool_ | int) and value in (0, 1):
         return constant(bool(value) if col.kind == "bool" else int(value))
-    return as_time(constant(value)) if col.kind == "time" else constant(value)
+    return as_time(constant(value), col.unit) if col.kind == "time" else constant(value)
 
 
 def mapped(col: Col, mapping: Mapping[Any, Any], otherwise: Col | None = None) -> Col:

@@ -18,7 +18,7 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
-from zkp_nb.plan.expressions import Column, Unsupported
+from zkp_nb.plan.expressions import NULL, Column, Unsupported
 
 
 def stand_in(source: Source) -> Table:
@@ -40,17 +40,21 @@ def stand_in(source: Source) -> Table:
 
 
 def _column(source: Source, name: str, dtype: Any) -> Col:
-    categories = getattr(dtype, "categories", None)
+    categories, kind = getattr(dtype, "categories", None), c.kind_of(dtype)
+    values, first = cache(partial(source.distinct, name)), cache(partial(source.first, name))
+    # A column of nothing but nulls is committed as integers, whatever its dtype.
+    is_empty = kind not in c.NUMERIC and name in source.nullable and first() is None and values() == [None]
     return Col(
-        Column(name=name),
-        c.kind_of(dtype),
+        NULL if is_empty else Column(name=name),
+        kind,
         name in source.nullable,
         masked=getattr(dtype, "na_value", None) is pd.NA,
         categories=None if categories is None else tuple(map(c.plain, categories)),
-        values=cache(partial(source.distinct, name)),
+        values=values,
         exact=True,
-        first=cache(partial(source.first, name)),
+        first=first,
         dtype=dtype,
+        unit=str(getattr(dtype, "tz", None) or ""),
     )
 
 

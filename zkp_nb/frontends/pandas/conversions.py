@@ -15,7 +15,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import strings, times
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.reductions import Over, reduced
-from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
 from zkp_nb.plan.expressions import NULL, Unsupported
 
 
@@ -30,6 +30,11 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
             col = times.period_text(col) if col.kind == "period" else times.strftime(col, "%Y-%m-%d")
         if col.kind == "bins":
             return col
+        bins = [each for each in col.categories or () if re.fullmatch(r"[\[(]-?\d+, -?\d+[\])]", str(each))]
+        if (
+            bins and col.nullable and not CONTEXT.get().guess()
+        ):  # with a null, pandas prints the edges as floats
+            col = c.mapped(col, {each: re.sub(r"\d+", r"\g<0>.0", each) for each in bins})
         col = c.text(col) if masked or c.COPY_ON_WRITE else c.filled(c.text(col), constant("nan"))
     elif kind == "bool":
         col = c.case([(c.is_null(col), constant(None))], c.truth(col)) if masked else c.truth(col)

@@ -284,12 +284,12 @@ class GroupBy(Symbolic):
 
     aggregate = agg
 
-    def describe(self, percentiles: Any = None) -> Any:
+    def describe(self, percentiles: Any = None, include: Any = "number") -> Any:
         table = self.inside()
         if isinstance(table, Series):
             cells: Mapping[Any, Col] = description(table, percentiles)
         else:
-            each = table.select_dtypes("number").items()
+            each = table.select_dtypes(include).items()
             cells = {
                 (label, name): col for label, it in each for name, col in description(it, percentiles).items()
             }

@@ -26,6 +26,8 @@ class Index(Array):
     def __getattr__(self, name: str) -> Any:
         if name in times.PROPERTIES or name in times.METHODS or name == "isocalendar":
             return getattr(self.dt, name)
+        if name in ("codes", "categories"):
+            return getattr(self.cat, name)
         return super().__getattr__(name)
 
     def __getitem__(self, key: Any) -> Any:
@@ -220,9 +222,26 @@ def reorder_levels(self: Table, order: Any) -> Any:
     return self.but(levels=[self.levels[self.level_at(each)] for each in order])
 
 
+def _on_times(name: str) -> Callable[..., Any]:
+    return lambda self, *args, **options: self.set_axis(getattr(self.index.dt, name)(*args, **options))
+
+
+for _name in ("to_period", "to_timestamp", "tz_localize", "tz_convert"):
+    method(Table, names=_name)(_on_times(_name))
+    setattr(Index, _name, lambda self, *args, name=_name: getattr(self.dt, name)(*args))
+
+
 @method(Table)
-def to_period(self: Table, freq: str) -> Any:
-    return self.set_axis(self.index.dt.to_period(freq))
+def between_time(self: Table, start_time: Any, end_time: Any, inclusive: str = "both") -> Any:
+    start, end = (pd.Timestamp(f"1970-01-01 {each}").timestamp() for each in (start_time, end_time))
+    since = (self.index - self.index.normalize()).total_seconds()
+    after, before = since.between(start, 86_400, inclusive), since.between(-1, end, inclusive)
+    return self.kept((after & before if start <= end else after | before).col)
+
+
+@method(Table)
+def at_time(self: Table, time: Any) -> Any:
+    return between_time(self, time, time)
 
 
 def _on_labels(name: str) -> Callable[..., Any]:

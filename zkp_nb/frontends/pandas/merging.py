@@ -30,7 +30,17 @@ def table_of(value: Any) -> Table:
     return value
 
 
-def _frame(value: Any) -> DataFrame:
+def suffixed(sides: Sequence[list[tuple[Any, Col]]], suffixes: Sequence[str | None]) -> list[tuple[Any, Col]]:
+    """The columns of both sides of a join, with a suffix for each label that both have."""
+    twice = {label for label, _ in sides[0]} & {label for label, _ in sides[1]}
+    pairs = zip(sides, suffixes, strict=True)
+    return [
+        (f"{it}{suffix}" if it in twice and suffix else it, col) for own, suffix in pairs for it, col in own
+    ]
+
+
+def frame_of(value: Any) -> DataFrame:
+    """An argument that must be a frame, or a series that stands for one."""
     table = table_of(value)
     return table if isinstance(table, DataFrame) else table.to_frame()
 
@@ -56,7 +66,7 @@ def merge(
     validate: Any = None,
     copy: Any = None,
 ) -> Any:
-    sides, by_index = (_frame(left), _frame(right)), (left_index, right_index)
+    sides, by_index = (frame_of(left), frame_of(right)), (left_index, right_index)
     if how != "cross" and on is left_on is right_on is None and not left_index:
         on = [each for each in sides[0].columns if each in sides[1].columns]
     given = [listed(on if each is None else each) for each in (left_on, right_on)]
@@ -130,12 +140,7 @@ def merge(
             index, lacking = [Level(*each) for each in lacking], []
         columns[0] = [*lacking, *((label, same.get(label, col)) for label, col in columns[0])]
         columns[1] = [(label, col) for label, col in columns[1] if label not in same]
-    twice = {label for label, _ in columns[0]} & {label for label, _ in columns[1]}
-    named = [
-        (f"{label}{suffix}" if label in twice and suffix else label, col)
-        for own, suffix in zip(columns, suffixes, strict=True)
-        for label, col in own
-    ]
+    named = suffixed(columns, suffixes)
     if indicator:
         texts = [constant(each) for each in ("left_only", "right_only", "both")]
         source = c.case([(c.is_null(marks[1]), texts[0]), (c.is_null(marks[0]), texts[1])], texts[2])
@@ -167,14 +172,11 @@ def join(
         for each in other:
             self = join(self, each, how=how)
         return self
-    other = _frame(other)
+    other = frame_of(other)
     if on is None and how == "left" and not sort and self.is_aligned_with(other):
-        twice = {*self.columns} & {*other.columns}
-        own, its = (
-            [f"{it}{suffix}" if it in twice else it for it in side.columns]
-            for side, suffix in ((self, lsuffix), (other, rsuffix))
-        )
-        return self.but(columns=labels_index([*own, *its]), cols=[*self.cols, *self.brought(other).cols])
+        sides = [list(zip(it.columns, it.cols, strict=True)) for it in (self, self.brought(other))]
+        named = suffixed(sides, (lsuffix, rsuffix))
+        return self.but(columns=labels_index(it for it, _ in named), cols=[col for _, col in named])
     return merge(self, other, how, None, on, None, on is None, True, sort, (lsuffix, rsuffix))
 
 
@@ -250,7 +252,7 @@ def concat(
         frame = _side_by_side(tables, "full" if join == "outer" else "inner", keys)
         return frame.but(columns=labels_index(range(len(frame.cols)))) if ignore_index else frame
     are_series = all(isinstance(each, Series) for each in tables)
-    frames = [each.to_frame(0) if are_series else _frame(each) for each in tables]
+    frames = [each.to_frame(0) if are_series else frame_of(each) for each in tables]
     labels = pd.concat([each.ruler() for each in frames], join=join, sort=sort).columns  # type: ignore[call-overload]
     frames = [each if each.columns.equals(labels) else each.reindex(columns=labels) for each in frames]
     levels = [[] if ignore_index else list(each.levels) for each in frames]

@@ -114,10 +114,10 @@ class Scalar(Values):
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         col = self.col
         match builtin, args:
-            case "int" | "float" | "str" | "bool", ():
+            case "int" | "float" | "bool", ():
                 return self.each(conversions.cast, builtin)
-            case "format", () | ("",):
-                return Scalar(conversions.cast(col, "str"))
+            case "str" | "format", () | ("",):
+                return Scalar(c.filled(conversions.cast(col, "str"), c.constant("nan")))
             case "format", (str(spec),) if re.fullmatch(r"0\d+d?", spec) and col.kind == "int":
                 return Scalar(strings.applied("zfill", c.text(col), int(spec.removesuffix("d"))))
             case "len", ():

@@ -26,7 +26,13 @@ _floor_div, _floor_mod = a.BINARY["floordiv"], a.BINARY["mod"]
 
 
 def _part(function: str, col: Col) -> Col:
-    return replace(computed(function, "int", col), values=lambda: _RANGES.get(function))
+    def values() -> Any:
+        known = col.values() if hasattr(pd.DatetimeIndex, function) else None
+        if known is None:
+            return _RANGES.get(function)
+        return list(getattr(pd.DatetimeIndex(known), function).dropna().unique().astype(int))
+
+    return replace(computed(function, "int", col), values=values)
 
 
 def _plus(col: Col, amount: Any, unit: int = _DAY) -> Col:
@@ -77,6 +83,9 @@ def floor(col: Col, freq: Any) -> Col:
 def bucket(col: Col, freq: Any) -> Col:
     """The label that `resample` gives each time."""
     name = freq if isinstance(freq, str) else freq.freqstr
+    if weekly := re.fullmatch(r"1?W-(MON|TUE|WED|THU|FRI|SAT)", name):
+        ahead = 6 - "MONTUEWEDTHUFRISAT".index(weekly[1]) // 3
+        return _plus(_last_day("week", _plus(col, ahead)), -ahead)
     if not (found := re.fullmatch(r"1?([MQYAW])([SE]?)(-DEC|-SUN|(?<=S)-JAN)?", name)):
         return floor(col, freq)
     return (_start if found[2] == "S" else _last_day)(_PERIODS[found[1]], col)
@@ -134,10 +143,14 @@ def to_datetime(
     format: str | None = None,
     unit: str | None = None,
     infer_datetime_format: bool = False,
+    utc: bool = False,
 ) -> Col:
     """Strings or numbers as times."""
+    if utc:
+        found = to_datetime(col, errors, dayfirst, format, unit)
+        return (_converted if found.unit else _localized)(found, "UTC")
     if col.kind in ("time", "period") or (col.kind == "object" and hasattr(col.first(), "year")):
-        return replace(col, kind="time", dtype=None)
+        return _as_kind("time", col) if col.kind == "period" else replace(col, kind="time")
     if unit is not None:
         return a.add(constant(pd.Timestamp(0)), to_timedelta(col, unit))
     if col.kind in ("int", "float") and format == "%Y":
@@ -158,8 +171,20 @@ def to_timedelta(col: Col, unit: Any = "ns") -> Col:
     return col if col.kind == "duration" else a.multiply(col, constant(pd.Timedelta(1, unit)))
 
 
+def _localized(col: Col, tz: Any) -> Col:
+    """A local time as one in a zone; without a zone, the reverse."""
+    if tz is None and not col.unit:
+        return col
+    return replace(computed("timezone", "time", str(tz or col.unit), col), unit=str(tz or ""))
+
+
+def _converted(col: Col, tz: Any) -> Col:
+    local = computed("timezone", "time", str(tz or "UTC"), col)
+    return _localized(local, tz)
+
+
 def _as_kind(kind: str, col: Col) -> Col:
-    return replace(col, kind=kind, dtype=None)
+    return replace(col, kind=kind, dtype=None, unit="")
 
 
 PROPERTIES: Final[dict[str, Callable[[Col], Col]]] = {
@@ -185,6 +210,8 @@ METHODS: Final[dict[str, Callable[..., Col]]] = {
     "month_name": _DIRECTIVES["B"],
     "normalize": partial(_start, "day"),
     "floor": floor,
+    "tz_localize": _localized,
+    "tz_convert": _converted,
     "strftime": strftime,
     "to_period": to_period,
     "to_timestamp": partial(_as_kind, "time"),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import wraps
-from typing import Any, ClassVar, Self, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Self, TypeVar
 
 import pandas as pd
 
@@ -15,6 +15,7 @@ from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.symbolic import Symbolic
 from zkp_nb.plan.expressions import Unsupported
 
+_OPERATOR: Any = None
 F = TypeVar("F", bound=Callable[..., Any])
 
 
@@ -43,6 +44,10 @@ class Values(Symbolic):
     by_position = False
     columns: pd.Index[Any]
     cols: list[Col]
+    if TYPE_CHECKING:  # the operators are added below
+        __add__ = __sub__ = __mul__ = __truediv__ = __and__ = __or__ = __lt__ = __le__ = __gt__ = __ge__ = (
+            _OPERATOR
+        )
 
     def but(self, **changes: Any) -> Self:
         """A copy with other attributes."""

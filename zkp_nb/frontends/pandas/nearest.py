@@ -1,0 +1,84 @@
+"""`merge_asof`. The rows of both tables are put in one order, in which each left row has its partner before it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from zkp_nb.frontends.pandas import arithmetic as a
+from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.merging import frame_of, stacked, suffixed
+from zkp_nb.frontends.pandas.table import Level, listed, sort_keys
+from zkp_nb.frontends.relations.rows import Rows
+
+
+def merge_asof(
+    left: Any,
+    right: Any,
+    on: Any = None,
+    left_on: Any = None,
+    right_on: Any = None,
+    left_index: bool = False,
+    right_index: bool = False,
+    by: Any = None,
+    left_by: Any = None,
+    right_by: Any = None,
+    suffixes: Any = ("_x", "_y"),
+    tolerance: Any = None,
+    allow_exact_matches: bool = True,
+    direction: str = "backward",
+) -> DataFrame:
+    """Each left row with the right row whose key comes last before its own, first after it, or nearest."""
+    left, right = frame_of(left), frame_of(right)
+    ours, theirs = (
+        [it.levels[0] if index else it.named(key or on), *map(it.named, listed(group or by))]
+        for it, index, key, group in (
+            (left, left_index, left_on, left_by),
+            (right, right_index, right_on, right_by),
+        )
+    )
+    own, null = [*(each.col for each in left.levels), *left.cols], constant(None)
+    number = Col(right.rows.sequence(), "int", False)
+    parts = [
+        (left.rows, [null, *(each.col for each in ours), *own]),
+        (right.rows, [number, *(each.col for each in theirs), *[null] * len(own)]),
+    ]
+    names = ["partner", *(each.name for each in ours), *(name for name, _ in left.for_plan())]
+    rows, (partner, key, *rest) = stacked(parts, names)
+    groups, own = (
+        rest[: len(ours) - 1],
+        [old.moved(new.expr) for old, new in zip(own, rest[len(ours) - 1 :], strict=True)],
+    )
+
+    def looked_up(col: Col, found: Col) -> Col:
+        return col.moved(right.rows.lookup(col.expr, [number.expr], [found.expr]), nullable=True)
+
+    def neighbour(before: bool) -> tuple[Col, Col]:
+        order = (
+            *sort_keys([key], before),
+            *sort_keys([partner], before, nulls_first=not allow_exact_matches),
+        )
+        found = Col(
+            rows.window("last", partner.expr, [it.expr for it in groups], order=order, frame=(None, 0)), "int"
+        )
+        other = looked_up(theirs[0].col, found)
+        return found, a.subtract(key, other) if before else a.subtract(other, key)
+
+    found, gap = neighbour(direction != "forward")
+    if direction == "nearest":
+        later, later_gap = neighbour(False)
+        is_nearer = c.logic("or", [c.is_null(found), a.compare("<", later_gap, gap)])
+        found, gap = c.case([(is_nearer, later)], found), c.case([(is_nearer, later_gap)], gap)
+    if tolerance is not None:
+        found = c.case([(a.compare("<=", gap, constant(tolerance)), found)], null)
+    shared = {x.name for x, y in zip(ours, theirs, strict=True) if x.name == y.name}
+    added = [
+        (label, looked_up(col, found))
+        for label, col in zip(right.columns, right.cols, strict=True)
+        if label not in shared
+    ]
+    named = suffixed([list(zip(left.columns, own[len(left.levels) :], strict=True)), added], suffixes)
+    levels = [Level(each.name, col) for each, col in zip(left.levels, own, strict=False)]
+    kept = Rows(rows.members, rows.order[1:]).filter(c.is_null(partner).expr)
+    return DataFrame(kept, levels if left_index else None, [it for it, _ in named], [col for _, col in named])
