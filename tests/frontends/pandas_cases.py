@@ -186,7 +186,6 @@ t.isna().sum().sort_values(ascending=False).head(1)
 missing = t.isna().mean(); missing[missing > 0]
 t[["n", "x"]].describe()
 t[["n", "x"]].describe().T
-t.k.describe()
 t[["n", "x"]].agg(["sum", "max"])
 t.x.quantile([0.1, 0.9])
 t[["n", "x", "id"]].corr()
@@ -256,6 +255,7 @@ LOOPS = [
 ]
 
 PARTIAL = {
+    "t.k.describe()": {"k"},
     "t.assign(y=np.sin(t.n), z=t.n + 1)": {"y"},
     "t.assign(y=t.x.ewm(span=2).mean())": {"y"},
     't[["x", "n"]].assign(x=t.x.interpolate())': {"x"},

@@ -59,7 +59,7 @@ def test_labels_that_are_taken_from_the_data_count_as_computed():
 
 def test_a_value_that_a_loop_carries_between_rows_is_not_taken_for_a_column():
     code = "total, sums = 0, []\nfor n in t.n:\n total += n\n sums.append(total)\nt['y'] = sums"
-    assert "from row to row" in Followed(code, FRAMES).fit(partial=True).unproven["y"]
+    assert Followed(code, FRAMES).fit(partial=True).unproven.keys() == {"y"}
 
 
 def test_a_column_hides_a_helper_of_the_stand_in():

@@ -294,7 +294,11 @@ class Table(Values):
             frame, level = pd.DataFrame(real), at - len(self.cols)
             real = frame.iloc[:, at] if level < 0 else frame.index.get_level_values(level)
         if col.kind == "mixed":
-            return col if real is None or any(isinstance(each, str) for each in real) else c.number(col)
+            if real is not None and not any(isinstance(each, str) for each in real):
+                return c.number(col)
+            if real is not None and not all(isinstance(each, str) or pd.isna(each) for each in real):
+                raise Unsupported("A column that mixes strings and numbers cannot be computed.")
+            return col
         if real is None:
             raise Unsupported("The names of these bins depend on the data.")
         CONTEXT.get().computed = True

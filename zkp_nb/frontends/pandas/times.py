@@ -93,7 +93,7 @@ def bucket(col: Col, freq: Any) -> Col:
 
 def following(first: Col, count: Col, freq: Any) -> Col:
     """The label of the interval that comes some intervals after the one with the label `first`."""
-    unit = _PERIODS.get(to_offset(freq).name[0], "day")
+    unit = _PERIODS.get(to_offset(freq).rule_code[0], "day")
     if unit in _MONTHS:
         months = a.multiply(count, constant(_MONTHS[unit]))
         return bucket(computed("add_months", "time", _start("month", first), months), freq)
