@@ -63,7 +63,7 @@ class Memory:
     @classmethod
     def of(cls, circuit: Circuit) -> Memory:
         """The one of a circuit."""
-        return circuit.once(cls, partial(cls, circuit))
+        return circuit.once("memory", partial(cls, circuit))
 
     def addresses(self, texts: Iterable[bytes]) -> Places:
         """The address of each string, for the prover. A new one gets the next."""

@@ -41,7 +41,9 @@ def sort_key(rows: Rows, value: Value) -> list[Value] | None:
             return False
 
     def make() -> list[Value] | None:
-        return [Value("number", *ranks(rows, value))] if rows.circuit.choose(2, lambda: int(can())) else None
+        return (
+            [Value("number", ranks(rows, value)[0])] if rows.circuit.choose(2, lambda: int(can())) else None
+        )
 
     if value.kind != "text":
         return None

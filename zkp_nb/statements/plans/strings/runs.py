@@ -89,7 +89,7 @@ class Runs:
     @classmethod
     def of(cls, circuit: Circuit) -> Runs:
         """The one of a circuit."""
-        return circuit.once(cls, partial(cls, circuit))
+        return circuit.once("runs", partial(cls, circuit))
 
     def require(
         self, rows: Rows, automaton: Automaton, ends: tuple[Term, Term], bounds: Sequence[tuple[int, int]],

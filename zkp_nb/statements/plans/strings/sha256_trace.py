@@ -117,7 +117,7 @@ def rotated(words: Words, by: int) -> Words:
 
 def majority(x: Words, y: Words, z: Words) -> Words:
     """The bits that at least two of them have."""
-    return x & y | z & (x | y)
+    return np.asarray(x & y | z & (x | y))
 
 
 class Trace:
@@ -174,4 +174,4 @@ def _control(depth: Places, length: Places, is_last: npt.NDArray[np.bool_]) -> P
     for at, each in enumerate(controls()):
         places[each.state, each.mark] = at
     is_mark = (before == mark) & (step >= 4) & (step < 68)
-    return places[ROWS * phase + step, is_mark.astype(np.int64)].ravel()
+    return np.ravel(places[ROWS * phase + step, is_mark.astype(np.int64)])

@@ -234,8 +234,8 @@ class Transducer:
 
     @cached_property
     def _choice_arrays(self) -> tuple[Places, Places]:
-        shape = len(self._moves), len(self._samples), len(self._sets)
-        keys = np.ravel_multi_index(tuple(np.array([*self._choices], np.int64).reshape(-1, 3).T), shape)
+        groups, sets = len(self._samples), len(self._sets)
+        keys = np.array([(a * groups + b) * sets + c for a, b, c in self._choices], np.int64)
         order = np.argsort(keys)
         return keys[order], np.array([*self._choices.values()], np.int64).reshape(-1, 3)[order]
 
