@@ -30,6 +30,11 @@ QUERIES = {
         "WHERE item <> 'b' GROUP BY item ORDER BY top DESC LIMIT 1",
         {"item": ["a"], "top": [6], "mean": [7]},
     ),
+    "windows": (
+        "SELECT rank() OVER w AS r, lead(staff) OVER w AS next, min(staff) OVER (w ROWS 1 PRECEDING) AS low, "
+        "month(make_date(2024, id, 1)) IN (1, 2, 4, 5, 6) AS listed FROM shops WINDOW w AS (ORDER BY id)",
+        {"r": [1, 2], "next": [8, None], "low": [7, 7], "listed": [True, False]},
+    ),
     "pairs": (
         "SELECT count(*) OVER (PARTITION BY a.shop) AS n FROM sales a JOIN sales b ON a.shop = b.shop "
         "UNION ALL SELECT count(DISTINCT staff) FROM shops WHERE NOT EXISTS (SELECT 1 FROM sales WHERE amount = id)",

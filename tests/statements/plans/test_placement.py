@@ -23,6 +23,7 @@ from tests.statements.plans.building import (
     number,
     ordered,
     select,
+    string,
     where,
 )
 from tests.statements.plans.forger import Forger, table
@@ -153,6 +154,16 @@ def test_empty_inputs_and_outputs(plan, true, false):
 )
 def test_it_is_proven(plan, inputs, result, monkeypatch):
     verify_all(*proven(plan, Forger(plan, inputs, result), monkeypatch), verifier="native")
+
+
+def test_an_empty_table_keeps_the_kinds_of_its_columns():
+    rows = table(x=[0.1 / 3], s=["a"])
+    columns = (TableColumn.of(it.name, it.type, [part[:0] for part in it.data], None) for it in rows.columns)
+    nothing = Table(0, tuple(columns))
+    plan = grouped(where(T, "=", S, string("a")), [], measure("count", call("*", X, X)))
+    evaluated(plan, {"t": committed(nothing)}, committed(table(m=[0]), "result"))
+    with pytest.raises(StatementFalse):
+        evaluated(plan, {"t": committed(nothing)}, committed(table(m=[1]), "result"))
 
 
 def test_errors_that_cancel_in_a_sum_have_no_proof(monkeypatch):

@@ -76,6 +76,7 @@ class Circuit:
         self._spaces: dict[int, Space] = {}
         self._made: dict[Hashable, Any] = {}
         self._deferred: list[Callable[[], None]] = []
+        self._is_finished = False
 
     def once(self, key: Hashable, make: Callable[[], T]) -> T:
         """A gadget that is built only the first time that its key is asked for."""
@@ -85,12 +86,19 @@ class Circuit:
 
     def defer(self, action: Callable[[], None]) -> None:
         """Runs an action at the end, when all that one constraint can prove together is known."""
+        self.check_open()
         self._deferred.append(action)
+
+    def check_open(self, *, is_closed: bool = False) -> None:
+        """Refuses a witness column that comes after the deferred constraint that would prove it."""
+        if is_closed or self._is_finished:
+            raise StatementError("A gadget of the plan was extended after its constraint was made.")
 
     def finish(self, committed: Collection[int]) -> None:
         """Adds the deferred constraints. `committed` has the row counts of the inputs and the output."""
         while self._deferred:
             self._deferred.pop(0)()
+        self._is_finished = True
         # A constraint is stated on the rows of some table, and a statement needs a constraint that reads one.
         parts = [
             it for each in self.constraints for it in (each.tallied if isinstance(each, Balance) else [each])

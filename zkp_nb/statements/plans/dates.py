@@ -138,7 +138,8 @@ def moved(rows: Rows, days: Term, months: Term) -> Term:
     month, day = 12 * start.year + start["month"] - 1 + months, start["day"]
 
     def compute(read: Reader) -> Integers:
-        return np.minimum(_first_days(read(month)) + read(day), _first_days(read(month) + 1)) - 1
+        same_day, end = _first_days(read(month)) + read(day), _first_days(read(month) + 1)
+        return np.asarray(np.minimum(same_day, end) - 1)
 
     date = Date(rows, [month, day], compute)
     length = date["month_length"]

@@ -123,8 +123,10 @@ class Lookup:
     ) -> None:
         self._spaces, self._places = (source.space, rows.space), cache(places)
         self._found: dict[Term, Term] = {}
+        self._is_closed = False
 
         def prove() -> None:
+            self._is_closed = True
             theirs = source.side([*source_key, *self._found], [uses(self._places, source.space)])
             rows.circuit.balance([rows.side([*key, *self._found.values()])], [theirs])
 
@@ -132,6 +134,7 @@ class Lookup:
 
     def get(self, terms: Sequence[Term]) -> list[Term]:
         """The terms of the row that was found."""
+        self._spaces[0].circuit.check_open(is_closed=self._is_closed)
         new = [each for each in dict.fromkeys(terms) if each.constant is None and each not in self._found]
         self._found.update(zip(new, copied(new, *self._spaces, self._places), strict=True))
         return [self._found.get(each, each).within(each.low, each.high) for each in terms]
@@ -279,7 +282,6 @@ class Groups:
             own = Key(tuple(self.on_heads(key.order)), tuple(self.on_heads(key.rest)))
             self.head_key, self.chain = own.parts, chain(self.heads, own, *probes)
         self.size = self.total(ONE).within(int(key is not None), rows.count)
-        rows.circuit.defer(self.close)
 
     @classmethod
     def of(cls, rows: Rows, key: Key | None, count: int | None = None) -> Groups:
@@ -317,6 +319,7 @@ class Groups:
         """The sum of a term over each group."""
         term, count = term.flat(), self.rows.count
         if term not in self._totals:
+            self.rows.circuit.defer(self.close)
             self._totals[term] = self.heads.space.wire(
                 0, 0, lambda: integers.totals(self.rows.space.values(term), self.places(), self.heads.count)
             )

@@ -37,6 +37,7 @@ class Numbering:
         self._sums: dict[Term, Term] = {}
         self._lookups: dict[tuple[Term, Term], Lookup] = {}
         self._is_public = key is None and rows.live == ONE and order.is_position(rows)
+        self._is_linked = False
         rows.circuit.defer(self._link)
         if self._is_public:
             self.place, self.continues, self.is_peer = rows.space.index + 1, 1 - rows.space.first(1), ZERO
@@ -100,6 +101,7 @@ class Numbering:
 
     def _preceding(self, term: Term) -> Term:
         if term not in self._previous:
+            self.rows.circuit.check_open(is_closed=self._is_linked)
             self._previous[term] = self.rows.space.wire(
                 0, 0, lambda: self.scattered(np.append(0, self.along(term))[:-1])
             )
@@ -107,6 +109,7 @@ class Numbering:
 
     def _link(self) -> None:
         """Every place but the last is some row's previous one, and so is 0: the places are 1, 2, 3 and so on."""
+        self._is_linked = True
         if not self._previous:
             return
         rows, unit, terms = self.rows, Rows(self.rows.circuit.space(1)), [self.place, *self._previous]
