@@ -35,8 +35,6 @@ def test_facts_are_about_the_floats(trips: zkp.Project) -> None:
     slow.loc[39, "part"] = 0.50000000001
     with pytest.raises(StatementFalse, match=r"is below 0 or above 0\.5"):
         trips.prove(slow, [zkp.between("part", 0, 0.5)], name="slow", parents=TRIPS)
-    with pytest.raises(StatementError, match="Commit it rounded"):
-        trips.prove(slow, [zkp.sum("part")], name="slow", parents=TRIPS)
 
 
 def test_noise_does_not_vanish(trips: zkp.Project) -> None:

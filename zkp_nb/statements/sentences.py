@@ -115,8 +115,11 @@ def _terms(document: object) -> Iterator[Mapping[str, Any]]:
 
 def stated(claim: Claim, subject: BoundTable) -> Statement:
     """The statement of a claim. If the claim is false only for the numbers as committed, the error says so."""
+    # Imported on first use: verifiers do not need it.
+    from zkp_nb.statements.facts.fixed_point import with_floats
+
     try:
-        return claim.state(subject)
+        return with_floats(subject, claim.state)
     except StatementFalse as error:
         for each in (subject, *subject.parents):
             columns = {

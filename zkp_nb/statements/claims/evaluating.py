@@ -53,7 +53,7 @@ def prediction_errors(actual: str, predicted: str, *, absolute: bool = False) ->
 
     Args:
         actual: the column of true values.
-        predicted: the column of predictions. It must hold exact numbers: commit floats with `scales` to round them.
+        predicted: the column of predictions.
         absolute: also claim the mean absolute error, which takes several times as long to prove.
 
     Examples:

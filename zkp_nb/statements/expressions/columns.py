@@ -9,7 +9,7 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.sources import Source, SourceColumn
+from zkp_nb.statements.programs.sources import FloatColumn, Source, SourceColumn
 from zkp_nb.statements.statement import Statement, decimal_number, decimal_text
 
 SUM_BITS: Final = 253
@@ -48,10 +48,8 @@ def distinct(source: Source, names: Sequence[str]) -> list[SourceColumn]:
 def check_numeric(column: SourceColumn) -> None:
     """Refuses to add up what is not a number, with a sentence about what to do."""
     if column.type.kind == "float64":
-        raise StatementError(
-            f"Column {column.name!r} holds floats that are not exact decimals, and has no exact sum.",
-            why="It is committed in an order-preserving code.",
-            todo=column.how_exact(),
+        raise FloatColumn(
+            column, f"Column {column.name!r} holds floats that are not exact decimals, and has no exact sum."
         )
     if not column.type.numeric:
         raise StatementError(

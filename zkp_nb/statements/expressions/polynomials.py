@@ -31,7 +31,7 @@ from zkp_nb.statements.expressions.formula import (
 )
 from zkp_nb.statements.expressions.literals import literal, value_of
 from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound
-from zkp_nb.statements.programs.sources import Source, SourceColumn
+from zkp_nb.statements.programs.sources import FloatColumn, Source, SourceColumn
 from zkp_nb.table import ColumnType
 from zkp_nb.table.types import UNITS
 
@@ -120,10 +120,12 @@ def _type_of(moment: object) -> ColumnType:
 
 def numeric(column: SourceColumn) -> SourceColumn:
     """The column, if one can calculate with it; else a StatementError."""
+    if column.type.kind == "float64":
+        raise FloatColumn(column, f"Column {column.name!r} is float64, which formulas cannot use.")
     if column.type.kind not in ("int", "decimal", "bool", "timestamp", "duration") or column.type.wide:
         raise StatementError(
             f"Column {column.name!r} is {column.type.describe()}, which formulas cannot use.",
-            todo="Use columns of whole or decimal numbers, or of times; declare scales for floats.",
+            todo="Use columns of whole or decimal numbers, or of times.",
         )
     return column
 

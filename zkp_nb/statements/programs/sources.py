@@ -110,6 +110,14 @@ class SourceColumn:
         return how_exact(self.name, None if table is None else table.columns[self.number].data[0], digits)
 
 
+class FloatColumn(StatementError):
+    """A statement calculates with cells, and those of this column are codes of floats."""
+
+    def __init__(self, column: SourceColumn, what: str) -> None:
+        super().__init__(what, why="It is committed in an order-preserving code.", todo=column.how_exact())
+        self.dataset, self.name = column.source.dataset, column.name
+
+
 class Source:
     """A table of a program.
 

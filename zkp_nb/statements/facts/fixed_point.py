@@ -1,0 +1,111 @@
+"""Facts that add up floats. They are stated of a proven copy of the table, in which those columns are decimals."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator
+from dataclasses import replace
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.errors import ParentMissing, StatementError, TableError
+from zkp_nb.plan.expressions import Column as Read
+from zkp_nb.plan.operators import Named, Project, Scan, Sort, SortKey
+from zkp_nb.statements.bound_table import BoundTable, uncommitted
+from zkp_nb.statements.conjunctions import conjunction
+from zkp_nb.statements.programs.sources import FloatColumn
+from zkp_nb.statements.statement import Statement
+from zkp_nb.table import Column, ColumnType, Table
+from zkp_nb.table.cells import float_values
+from zkp_nb.table.natural import cast
+from zkp_nb.table.types import MAX_SCALE
+
+DIGITS: Final = 12
+"""Digits that the largest number of a column keeps, of which a fact may lose three to cancellation."""
+
+_LEAST_DIGITS: Final = 9
+
+SUFFIX: Final = " as decimals"
+"""Of the name of a copy."""
+
+
+def with_floats(subject: BoundTable, state: Callable[[BoundTable], Statement]) -> Statement:
+    """The statement about the subject; for a fact that needs its floats as decimals, with the step that copies them.
+
+    Raises:
+        StatementError: as `state` does, or a column has no such copy.
+    """
+    table, tried, refusal = subject.table, subject, None
+    while True:
+        try:
+            statement = state(tried)
+            break
+        except FloatColumn as error:
+            if error.dataset != tried.dataset_id or subject.commit is None:
+                raise (refusal or error) from None
+            refusal = refusal or error
+            columns = (as_decimals(each) if each.name == error.name else each for each in table.columns)
+            table = Table(table.n_rows, tuple(columns))
+            alone = uncommitted(table, subject.name, subject)
+            tried = replace(alone, resolve=subject.resolve, commit=_trial(subject), frame=subject.frame)
+        except ParentMissing as error:  # The copy has none: the claim is about a step.
+            raise (refusal or error) from None
+    if refusal is None:
+        return statement
+    if any(each.outputs for each in statement.parts):
+        raise refusal
+    named = {*_strings(statement.document())}
+    return _of_copy(subject, table, [name for name in table.names if name in named], state)
+
+
+def as_decimals(column: Column) -> Column:
+    """A column of floats, rounded to `DIGITS` digits of its largest number."""
+    values = np.abs(float_values(column.data[0]))
+    largest = float(values[np.isfinite(values)].max(initial=0)) or 1.0
+    scale = DIGITS - 1 - int(np.floor(np.log10(largest)))
+    if scale - MAX_SCALE > DIGITS - _LEAST_DIGITS:
+        raise StatementError(
+            f"The numbers of column {column.name!r} are too small to be added up in a fact.",
+            todo="Multiply the column by a power of ten first.",
+        )
+    try:
+        return cast(column, ColumnType.rounded_to(min(max(scale, 0), MAX_SCALE)))
+    except TableError:
+        if np.isinf(values).any():
+            raise StatementError(
+                f"Column {column.name!r} has infinite values, which have no sum.",
+                todo="Replace them by null, or filter them out first.",
+            ) from None
+        raise StatementError(
+            f"The numbers of column {column.name!r} are too large to be added up in a fact.",
+            todo="Divide the column by a power of ten first.",
+        ) from None
+
+
+def _strings(document: object) -> Iterator[str]:
+    """Every string in a document, among which are the names of the columns that it is about."""
+    if isinstance(document, str):
+        yield document
+    elif isinstance(document, dict | list):
+        for each in [*document, *document.values()] if isinstance(document, dict) else document:
+            yield from _strings(each)
+
+
+def _trial(subject: BoundTable) -> Callable[[Table, str], BoundTable]:
+    return lambda table, name: uncommitted(table, name, subject)
+
+
+def _of_copy(
+    subject: BoundTable, table: Table, names: Collection[str], state: Callable[[BoundTable], Statement]
+) -> Statement:
+    # Imported on first use: most facts need no plan.
+    from zkp_nb.statements.plans.statement import state_plan
+
+    assert subject.commit
+    copy = subject.commit(table.select(names), f"{subject.name[:150]}{SUFFIX}")
+    copy = replace(copy, resolve=subject.resolve, commit=subject.commit, frame=subject.frame)
+    # In the same order, the rows are compared in place.
+    position = "row" + "_" * max((len(name) for name in table.names if name.startswith("row")), default=0)
+    rows = Sort(input=Scan(table="t", position=position), keys=(SortKey(expr=Read(name=position)),))
+    plan = Project(input=rows, columns=tuple(Named(name=name, expr=Read(name=name)) for name in names))
+    return conjunction([state_plan(plan, {"t": subject}, copy), state(copy)])
