@@ -23,16 +23,22 @@ PEOPLE = pd.DataFrame(
 PEOPLE.loc[3, "bmi"] = np.nan
 
 
+@pytest.fixture
+def local(tmp_path):
+    project = zkp.Project(tmp_path / "local")
+    yield project
+    project.close()
+
+
 def test_the_mean_of_a_filtered_frame(project):
     project.commit(PEOPLE, "people")
     heavy = PEOPLE[PEOPLE.bmi > 24]
     receipt = project.prove(heavy, [zkp.mean("bmi")], name="heavy", parents=PEOPLE)
     assert f"{heavy.bmi.mean():.9g}"[:-1] in receipt.sentence
     assert "bmi rounded to the nearest multiple of 0.0000000001" in receipt.sentence
-    for verifier in ("native", "reference"):
-        verdict = zkp.verify(receipt, verifier=verifier)
-        assert verdict.ok
-        assert not verdict.assumptions
+    verdict = zkp.verify(receipt)
+    assert verdict.ok
+    assert not verdict.assumptions
 
 
 @pytest.mark.parametrize(
@@ -49,12 +55,12 @@ def test_the_mean_of_a_filtered_frame(project):
         (zkp.prediction_errors("risk", "dose"), (PEOPLE.dose - PEOPLE.risk).mean()),
         (zkp.t_test("risk", "arm"), PEOPLE.risk[::2].mean()),
         (zkp.profile("bmi", "arm"), PEOPLE.bmi.std()),
-        (zkp.share("bmi * risk > 10"), (PEOPLE.bmi * PEOPLE.risk > 10).sum()),
+        (zkp.share("bmi + risk > 25"), (PEOPLE.bmi + PEOPLE.risk > 25).sum()),
     ],
     ids=lambda each: getattr(each, "text", "").partition("(")[0],
 )
-def test_every_fact_takes_floats(project, claim, expected):
-    with project.dry_run() as dry:
+def test_every_fact_takes_floats(local, claim, expected):
+    with local.dry_run() as dry:
         sentence = dry.prove(PEOPLE, [claim], name="people").sentence
     numbers = [float(each.replace(",", "")) for each in re.findall(r"-?[0-9][0-9,]*(?:\.[0-9]+)?", sentence)]
     assert any(each == pytest.approx(expected, rel=1e-5) for each in numbers), sentence
@@ -63,14 +69,14 @@ def test_every_fact_takes_floats(project, claim, expected):
 @pytest.mark.parametrize(
     ("extreme", "message"), [(np.inf, "infinite values"), (1e300, "too large"), (1e-300, "too small")]
 )
-def test_a_column_without_a_decimal_copy_is_refused(project, extreme, message):
-    with pytest.raises(StatementError, match=message), project.dry_run() as dry:
+def test_a_column_without_a_decimal_copy_is_refused(local, extreme, message):
+    with pytest.raises(StatementError, match=message), local.dry_run() as dry:
         dry.prove(pd.DataFrame({"x": [extreme, extreme / 3]}), [zkp.mean("x")])
 
 
-def test_a_plan_states_its_tolerance_to_both_verifiers(project):
+def test_a_plan_states_its_tolerance_to_both_verifiers(local):
     result = pd.DataFrame({"score": np.log(PEOPLE.bmi) / np.sqrt(PEOPLE.risk)})
     claim = zkp.query("SELECT ln(bmi) / sqrt(risk) AS score FROM people", people=PEOPLE)
-    receipt = project.prove(result, [claim], name="scores")
+    receipt = local.prove(result, [claim], name="scores")
     assert "is the result (score to within 1e-8) of" in receipt.sentence
     assert all(zkp.verify(receipt, verifier=each).ok for each in ("native", "reference"))

@@ -352,7 +352,26 @@ def _like(frame: pd.DataFrame) -> Case:
     return Case(count, [claim], parent=strings)
 
 
-ON_REQUEST: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {"query:like": _like}
+def _float_mean(frame: pd.DataFrame) -> Case:
+    floats = _floats(frame)
+    return Case(floats, [zkp.mean("x")], parent=floats)
+
+
+def _logarithm(frame: pd.DataFrame) -> Case:
+    floats = _floats(frame)
+    claim = zkp.query("SELECT ln(x) AS y FROM t", t=floats)
+    return Case(pd.DataFrame({"y": np.log(floats.x)}), [claim], parent=floats)
+
+
+def _floats(frame: pd.DataFrame) -> pd.DataFrame:
+    return pd.DataFrame({"x": np.random.default_rng(SEED).lognormal(size=len(frame))})
+
+
+ON_REQUEST: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {
+    "mean:float": _float_mean,
+    "query:log": _logarithm,
+    "query:like": _like,
+}
 """Measured only if they are named: they take minutes at 100,000 rows, and cannot have a million."""
 
 

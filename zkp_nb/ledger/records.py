@@ -335,13 +335,13 @@ class ProofEntry(_Claim, Proven):
         return value
 
     def leaf(self, canonical: bytes | None = None) -> bytes:
-        """The leaf: the entry itself, or its hash where only the type proofs make it too large."""
+        """The leaf: the entry itself, or its hash where only its type proofs or those of a plan make it too large."""
         leaf = canonical or self.canonical()
-        if len(leaf) <= MAX_LEAF_BYTES or not self.type_proofs:
+        is_plan = self.statement.get("kind") == "plan"
+        if len(leaf) <= MAX_LEAF_BYTES or not (self.type_proofs or is_plan):
             return super().leaf(leaf)
-        self.model_copy(
-            update={"type_proofs": ()}
-        ).leaf()  # the limit still holds for the statement's own proofs
+        beside = ["type_proofs", *(["proofs", "layouts"] if is_plan else [])]
+        _Claim.leaf(self.model_copy(update=dict.fromkeys(beside, ())))  # the limit holds for the rest
         return HashedProofLeaf(entry_sha256=sha256_hex(leaf)).canonical()
 
 

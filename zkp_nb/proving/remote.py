@@ -209,7 +209,7 @@ class RemoteProver:
         return len(wanted)
 
     def _believe(self, task: Task, proofs: Sequence[Any]) -> None:
-        from zkp_nb.verification.verdict import verify_entry
+        from zkp_nb.verification.entries import verify_own_proofs
 
         document = task.statement.document()
         texts = tuple(base64.b64encode(_decoded(each)).decode() for each in proofs)
@@ -217,7 +217,7 @@ class RemoteProver:
             raise nonsense()
         layouts = task.statement.layouts(task.records)
         entry = ProofEntry(statement=document, proofs=texts, layouts=layouts, prover="remote")
-        verify_entry(entry, task.records, self.verification_key(), task.context)
+        verify_own_proofs(entry, task.records, self.verification_key(), task.context)
 
     @retry(retry=retry_if_exception_type(_UploadLost), stop=stop_after_attempt(3), reraise=True)
     def _run(

@@ -393,7 +393,7 @@ def fastest(alike: LayoutCacheKey) -> tuple[Layout, ...]:
     """The layouts that a prover uses; for large tables they are refined with the detailed cost model."""
     empty = Builder(alike.source.records)
     tasks = alike.source.statement.tasks(empty)
-    packs = packed(empty, tasks, alike.source.limb_widths)
+    packs = packed(empty, tasks, alike.source.limb_widths, alike.source.statement.kind == "plan")
     return tuple(pack.layout() for pack in joined(packs, tasks))
 
 

@@ -59,6 +59,13 @@ def verify_entry(
     return _verify_entry(entry, records, verification_key, context, verifier, _logged_type_proofs)[0]
 
 
+def verify_own_proofs(
+    entry: ProofEntry, records: Mapping[str, DatasetRecord], verification_key: bytes, context: str
+) -> None:
+    """Checks only the statement's own proofs, for a prover that has yet to add the type proofs."""
+    _verify_proofs(entry, parse(entry.statement), records, verification_key, context, "auto")
+
+
 def _verify_entry(
     entry: ProofEntry,
     records: Mapping[str, DatasetRecord],

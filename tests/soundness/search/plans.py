@@ -17,6 +17,7 @@ def _frame(columns: dict[str, list[object]]) -> pd.DataFrame:
 _TABLES = {
     "t": _frame({"k": [1, 2, 1, _], "x": [5, _, -3, 9], "s": ["a", "b", "a", "c"]}),
     "u": _frame({"j": [1, 3], "y": [7, 8]}),
+    "f": _frame({"score": [1 / 3, -7 / 3, 5 / 3]}),
     "v": _frame({"j": [1, 1, 3], "y": [4, 6, 8]}),
 }
 
@@ -44,6 +45,9 @@ PLANS = {
     "quantile": _query("SELECT median(y) AS z, var_samp(y) AS w FROM v", z=[6], w=[4]),
     "foreign-key": _query("SELECT v.y FROM v JOIN u USING (j) WHERE u.y = 7", y=[4, 6]),
     "list": _query("SELECT y FROM v WHERE y IN (1, 2, 3, 4, 8)", y=[4, 8]),
+    "float-comparison": _query("SELECT score * 3 > 2 AS z FROM f", z=[False, False, True]),
+    "float-floor": _query("SELECT floor(score) AS z FROM f", z=[0, -3, 1]),
+    "root": _query("SELECT floor(sqrt(y)) AS z FROM u", z=[2, 2]),
     "limit": _query("SELECT y FROM v ORDER BY y DESC LIMIT 2", y=[8, 6]),
     "strings": _query("SELECT replace(s, 'a', 'xy') AS r FROM t WHERE s < 'c'", r=["xy", "b", "xy"]),
 }

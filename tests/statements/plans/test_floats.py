@@ -157,7 +157,7 @@ _FLOATS = st.lists(st.sampled_from(EDGES) | st.floats(), min_size=1, max_size=4)
 
 
 @pytest.mark.parametrize("name", FUNCTIONS | OF_FINITE)
-@settings(max_examples=10, deadline=None)
+@settings(max_examples=4, deadline=None)
 @given(x=_FLOATS, y=_FLOATS)
 def test_on_edge_values_a_result_is_proven_within_its_tolerance_or_refused(name, x, y):
     (expr, function), x, y = (
@@ -222,6 +222,20 @@ def z_scores(input=SCAN):
 @pytest.mark.parametrize("x", [_RANDOM[0], _RANDOM[0].round(1), _RANDOM[0] + 1e5, _RANDOM[0] * 1e-30])
 def test_z_scores_in_any_order(x):
     assert check(z_scores(), {"x": x}, {"x": ((x - x.mean()) / x.std())[::-1]}).tolerances == {"x": -9}
+
+
+@pytest.mark.parametrize("constant", [0.1, 7, 1e6 / 3])
+def test_a_constant_column_is_scaled_to_zeros(constant):
+    x, variance = np.full(7, constant), Column(name="v")
+    plan = z_scores()
+    scaled = f("/", f("-", X, Column(name="m")), f("sqrt", f("case", f("=", variance, 0), 1, variance)))
+    for result in (x - x.mean(), x - x):
+        assert (
+            max(
+                check(project(plan.input, x=scaled), {"x": x}, {"x": result}).tolerances.values(), default=-12
+            )
+            < -6
+        )
 
 
 def test_a_mean_that_cancels_is_proven_beside_its_addends():

@@ -30,7 +30,7 @@ NARROW: Final = 32
 SMALL: Final = 256
 """Up to this many rows cost so little that the prover discloses nothing to make them cheaper."""
 
-MAX_CONSTRAINTS: Final = 1000
+MAX_CONSTRAINTS: Final = 2000
 """More do not fit one entry. The limit also bounds the work that a forged statement causes."""
 
 _FIELD: Final = ColumnType.decimal(0, 128)

@@ -71,10 +71,12 @@ def divide(rows: Rows, a: Value, b: Value) -> Value:
     null = ZERO if defined == rows.live else (1 - defined).within(0, 1)
     plain = sign == rows.live
     error = (error_of(a) + magnitude(a) * error_of(b) / least) / least
+    most = magnitude(b) + error_of(b) or 1
+    addends = [it._replace(unit=it.unit / most, error=it.error / most) for it in about(a).addends]
     found = made(
         a.number if plain else sign * a.number, a.unit / b.unit, error, any_bit([a.null, null]),
         (sign * a.infinite).within(-1, 1) if a.infinite != ZERO else ZERO,
-        unsigned=about(a).unsigned and away.signs.negative == ZERO,
+        unsigned=about(a).unsigned and away.signs.negative == ZERO, addends=addends,
     )  # fmt: skip
     return replace(found, divisor=away.size)
 

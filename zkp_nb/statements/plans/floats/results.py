@@ -63,6 +63,10 @@ def require_near(
         if target.circuit.proving:
             leeway_of(target.circuit).note(emulated(target, committed, "numpy"))
         own = [reals.as_addend(target, shown, target)]
+        if flag(target, lambda: not target.values(shown.number).any()):
+            # A column of zeros has no magnitude of its own.
+            target.zero(shown.number)
+            addends = [*addends, reals.as_addend(target, reals.constant(1), target)]
         exponent = tolerance(own, addends, DIGITS, lambda: provable(target, excess), error, head)
         if exponent is None:
             raise _false(column)

@@ -87,7 +87,7 @@ def tolerance(
         fitting = [(k, at) for k, at, most in options if max(least, EXPONENTS[0]) <= k <= min(most, caps[at])]
         if not fitting and error * 4 > TEN ** max(min(most, caps[at]) for _, at, most in options):
             raise Imprecise
-        return min(fitting, default=(0, -1))
+        return min(fitting, key=lambda each: (each[1] != top, each), default=(0, -1))
 
     if rows.circuit.proving and best()[1] < 0:
         return None

@@ -1,0 +1,227 @@
+"""A prover that lies about floats: in a witness column, in a public choice, or in the result."""
+
+from __future__ import annotations
+
+from decimal import Decimal, localcontext
+from fractions import Fraction
+from itertools import product
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from tests.statements.frames import committed
+from tests.statements.plans.forger import Forger
+from tests.statements.plans.test_floats import INF, SCAN, X, Y, f, project
+from zkp_nb.errors import StatementError
+from zkp_nb.plan import operators as op
+from zkp_nb.statements.bound_table import records_of, uncommitted
+from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans.circuit import Circuit
+from zkp_nb.statements.plans.floats import exponentials, reals
+from zkp_nb.statements.plans.floats.leeway import leeway_of
+from zkp_nb.statements.plans.lowering import Lowering
+from zkp_nb.statements.plans.relation import Relation
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.statement import evaluated, state_plan
+from zkp_nb.statements.plans.values import of_column
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.table.cells import FIELD_MODULUS, signed
+
+HALF = (FIELD_MODULUS + 1) // 2
+
+
+class Liar(Forger):
+    """Changes one cell of the witness column with that number, and computes the later columns from it."""
+
+    def __init__(self, tables, choices, width=64, lie=None, honest=None):
+        Circuit.__init__(self, width, choices, {each.dataset_id: each.table for each in tables})
+        self.proving, self._lie, self._honest, self.wires = False, lie, honest, []
+
+    def choose(self, options, pick):
+        return Circuit.choose(self, options, pick)
+
+    def allocate(self, rows, type_, cells):
+        wire = Circuit.allocate(self, rows, type_, cells)
+        try:
+            numbers = cells().tolist()
+        except (
+            IndexError,
+            OverflowError,
+            ValueError,
+            StatementError,
+        ):  # After a lie there may be no such row, or no such float.
+            numbers = self._honest.cells(wire).tolist()
+        if self._lie and self._lie[0] == len(self.wires):
+            numbers[self._lie[1]] = self._lie[2](numbers[self._lie[1]])
+        self.wires.append(wire)
+        self._cells[wire] = integers.narrowed(
+            np.array([signed(int(it) % FIELD_MODULUS) for it in numbers], object)
+        )
+        return wire
+
+    def is_caught(self):
+        # The public tables are the largest constraints, and the least likely to fail.
+        return not all(map(self._holds, sorted(self.constraints, key=lambda each: hasattr(each, "left"))))
+
+
+def value_of(circuit, table, expr):
+    space = circuit.space(table.table.n_rows)
+    rows = Rows(space)
+    value = Relation(rows, {each.name: of_column(each, space) for each in table.source.columns}).value(expr)
+    value = reals.fixed(rows, value)
+    circuit.finish({space.rows})
+    return rows, value
+
+
+def is_within_bound(rows, value, truths):
+    cells = zip(
+        *(rows.values(each).tolist() for each in (value.number, value.null, value.infinite)), strict=True
+    )
+    for (number, null, infinite), truth in zip(cells, truths, strict=True):
+        if truth is None or truth in (INF, -INF):
+            if (null, infinite) != ((1, 0) if truth is None else (0, np.sign(truth))):
+                return False
+        elif null or infinite or abs(number * value.unit - Fraction(truth)) > reals.error_of(value):
+            return False
+    return True
+
+
+THIRD = 1 / 3
+GADGETS = {
+    "decode": (f("neg", X), [THIRD, -7 / 3, 0.0], lambda x, y: -x),
+    "flush": (f("neg", X), [1e300 / 3, 1e-300, -1e299], lambda x, y: -x),
+    "subnormal": (f("neg", X), [5e-324, -1e-310, 3e-308], lambda x, y: -x),
+    "infinite": (f("abs", X), [INF, -INF, 1.7e308], lambda x, y: abs(x)),
+    "divide": (f("/", Y, X), [THIRD, -7 / 3, 0.0], lambda x, y: y / x if x else None),
+    "divide-approximation": (f("/", Y, f("/", X, Y)), [THIRD, -7 / 3, 5.5], lambda x, y: y * y / x),
+    "sqrt": (f("sqrt", X), [THIRD, -7 / 3, 0.0], lambda x, y: x.sqrt() if x >= 0 else None),
+    "ln": (f("ln", X), [THIRD, 1.0, 1e300], lambda x, y: x.ln()),
+    "ln-unusual": (f("ln", X), [5e-324, -THIRD, 0.0], lambda x, y: x.ln() if x >= 0 else None),
+    "ln-product": (f("ln", f("*", X, 3)), [THIRD, -7 / 3, 9.5], lambda x, y: (3 * x).ln() if x > 0 else None),
+    "exp": (f("exp", X), [THIRD, -700.5, 3.25], lambda x, y: x.exp()),
+    "sigmoid": (f("sigmoid", X), [THIRD, -70.5, 0.0], lambda x, y: 1 / (1 + (-x).exp())),
+    "round_even": (f("round_even", X, 0), [THIRD, 2.5, -3.5], lambda x, y: round(x)),
+    "round": (f("round", X, 0), [THIRD, 2.5, -0.5], lambda x, y: x.to_integral_value("ROUND_HALF_UP")),
+    "floor": (f("floor", f("sqrt", X)), [THIRD, 2.5, 17.0], lambda x, y: int(x.sqrt())),
+    "compare": (f(">", f("*", X, 2), Y), [THIRD, 0.75, 9.0], lambda x, y: int(2 * x > y)),
+    "compare-approximation": (f("<", f("/", X, Y), 1), [THIRD, 0.75, 9.0], lambda x, y: int(x < y)),
+    "greatest": (f("greatest", f("*", X, 2), Y), [THIRD, 0.75, INF], lambda x, y: max(2 * x, y)),
+}
+LIES = [lambda x: x + 1, lambda x: x - 1, lambda x: x + HALF, lambda x: 2 * x, lambda x: x + 2**20]
+
+
+@pytest.mark.parametrize("name", GADGETS)
+def test_no_lie_in_a_witness_column_moves_a_value_beyond_its_error_bound(name):
+    expr, x, truth = GADGETS[name]
+    table = committed(pd.DataFrame({"x": x, "y": [1.5] * 3}))
+    with localcontext(prec=800 if name in ("decode", "flush", "subnormal", "infinite") else 60):
+        truths = [truth(Decimal(each), Decimal("1.5")) for each in x]
+    honest = Circuit(64, tables={table.dataset_id: table.table})
+    assert is_within_bound(*value_of(honest, table, expr), truths)
+    plain = Liar([table], honest.choices, honest=honest)
+    value_of(plain, table, expr)
+    assert not plain.is_caught()
+    columns = [at for at, wire in enumerate(plain.wires) if wire.rows == 3]
+    harmful = 0
+    for count, (column, row) in enumerate(product(columns, range(3))):
+        for lie in (LIES[count % 2], LIES[2 + count % 3]):
+            liar = Liar([table], honest.choices, lie=(column, row, lie), honest=honest)
+            if not is_within_bound(*value_of(liar, table, expr), truths):
+                harmful += 1
+                assert liar.is_caught(), (column, row)
+    assert harmful
+
+
+def test_the_table_and_the_cubic_are_as_precise_as_stated():
+    cubic, worst = exponentials._CUBIC, 0
+    with localcontext(prec=40):
+        for (piece, middle), v in product(exponentials._table(), (-(2**41), 2**40, 2**41 - 1)):
+            found = middle * sum(each * v**n for n, each in enumerate(cubic))
+            true = 2 ** (Decimal(piece * 2**42 + 2**41 + v) / 2**52)
+            worst = max(worst, abs(Fraction(found, 2**230) / Fraction(true) - 1))
+    assert exponentials.POWER_ERROR / 4 < worst < exponentials.POWER_ERROR
+
+
+def forged(plan, frame, true, claimed, change=lambda choices: choices):
+    """The circuit of a claimed result, with the public choices of the true one."""
+    table, output = committed(pd.DataFrame(frame), "t"), committed(pd.DataFrame(claimed), "result")
+    honest, _ = evaluated(plan, {"t": table}, committed(pd.DataFrame(true), "result"))
+    liar = Liar([table, output], change(honest.choices), honest.width, honest=honest)
+    leeway_of(liar).floating = leeway_of(honest).floating
+    source = Builder(records_of(table, output)).table(table.dataset_id)
+    Lowering(liar, plan, {"t": source}, output.source).run()
+    return liar
+
+
+VALUES = np.array([1 / 3, 7 / 3, 22 / 7])
+MEAN = op.Aggregate(input=SCAN, measures=(op.Measure(name="r", function="avg", arg=X),))
+
+
+@pytest.mark.parametrize("sign", [1, -1])
+@pytest.mark.parametrize(
+    ("plan", "true"),
+    [(project(r=f("*", X, X)), VALUES**2), (project(r=f("ln", X)), np.log(VALUES)), (MEAN, [VALUES.mean()])],
+)
+def test_a_result_just_outside_its_tolerance_has_no_proof(plan, true, sign):
+    true = np.array(true)
+    inside = forged(plan, {"x": VALUES}, {"r": true}, {"r": true + sign * 0.49e-9})
+    assert (leeway_of(inside).tolerances, inside.violated()) == ({"r": -9}, [])
+    assert forged(plan, {"x": VALUES}, {"r": true}, {"r": true + sign * 1.001e-9}).violated()
+
+
+@pytest.mark.parametrize(("looser", "holds"), [(4, True), (5, False), (300, False)])
+def test_a_tolerance_is_at_most_a_hundred_thousandth_of_the_column(looser, holds):
+    true = {"r": VALUES**2}
+    liar = forged(
+        project(r=f("*", X, X)), {"x": VALUES}, true, true, lambda it: [*it[:-2], it[-2] + looser, it[-1]]
+    )
+    assert leeway_of(liar).tolerances == {"r": looser - 9}
+    assert liar.is_caught() != holds
+
+
+def test_an_infinity_is_not_the_largest_value_of_a_column():
+    x = np.append(VALUES, INF)
+    true = {"r": x * 3}
+    liar = forged(project(r=f("*", X, 3)), {"x": x}, true, true, lambda it: [*it[:-2], it[-2] + 20, it[-1]])
+    picked = next(wire for wire in reversed(liar.wires) if wire.rows == 4)
+    liar._cells[picked] = np.array([0, 0, 0, 1])
+    assert liar.is_caught()
+
+
+def test_a_loose_magnitude_of_an_input_does_not_loosen_the_claim():
+    """With its window far too high, every value counts as 0, and the error bound says so."""
+    true = {"r": VALUES * 1.1}
+    with pytest.raises(StatementError, match="useful tolerance"):
+        forged(
+            project(r=f("*", X, 1.1)), {"x": VALUES}, true, true, lambda it: [it[0] + 10, it[1], 1, *it[3:]]
+        )
+
+
+def test_a_margin_does_not_reach_rows_that_are_clear_of_the_boundary():
+    x = np.array([3.0, 10.0, 2.0])
+    plan, true = project(r=f(">", f("*", X, 1.1), 3.3)), {"r": x * 1.1 > 3.3}
+    assert not forged(plan, {"x": x}, true, true).violated()
+    for row in (1, 2):
+        liar = forged(plan, {"x": x}, true, {"r": true["r"] ^ (np.arange(3) == row)})
+        positive, negative = [wire for wire in liar.wires if wire.rows == 3][:2]
+        for zero in (0, 1):
+            liar._cells[positive] = (true["r"] ^ (np.arange(3) == row)).astype(np.int64)
+            liar._cells[negative] = (1 - liar._cells[positive]) * (1 - zero * (np.arange(3) == row))
+            assert liar.is_caught()
+
+
+def test_a_statement_cannot_understate_its_tolerance():
+    table, made = committed(pd.DataFrame({"x": VALUES}), "t"), []
+
+    def commit(witness, name):
+        made.append(uncommitted(witness, name, table))
+        return made[-1]
+
+    output = committed(pd.DataFrame({"r": VALUES**2}), "result")
+    output = type(output)(output.dataset_id, output.record, output.table, commit=commit)
+    statement = state_plan(project(r=f("*", X, X)), {"t": table}, output)
+    assert "is the result (r to within 1e-9)" in statement.sentence({})
+    for terms in (None, statement.floats.model_copy(update={"tolerances": (("r", -12),)})):
+        with pytest.raises(StatementError, match="do not fit its plan"):
+            statement.model_copy(update={"floats": terms}).circuit(Builder(records_of(table, output, *made)))
