@@ -372,7 +372,7 @@ ON_REQUEST: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {
     "query:log": _logarithm,
     "query:like": _like,
 }
-"""Measured only if they are named: they take minutes at 100,000 rows, and cannot have a million."""
+"""Measured only if they are named. `query:like` takes minutes at 100,000 rows, and cannot have a million."""
 
 
 def _gaps(frame: pd.DataFrame) -> pd.DataFrame:

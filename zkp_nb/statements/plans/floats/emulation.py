@@ -9,10 +9,10 @@ import numpy as np
 
 from zkp_nb.statements.plans.floats.decoding import floats_of
 from zkp_nb.statements.plans.floats.leeway import Arithmetic
-from zkp_nb.statements.plans.floats.reals import nearest_floats
+from zkp_nb.statements.plans.floats.reals import nearest_floats, origin_of
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.values import Origin, Value
+from zkp_nb.statements.plans.values import Value
 
 
 def _digits(constant: Integers) -> int:
@@ -43,12 +43,6 @@ DECISIONS: Final[dict[str, Callable[..., Any]]] = {
     "round": _round_away, "round_even": lambda x, digits: np.round(x, _digits(digits)),
     "trunc_div": lambda a, b: np.rint((a - np.fmod(a, b)) / b),
 }  # fmt: skip
-
-
-def origin_of(value: Value) -> Origin | None:
-    """The call that made this very value."""
-    origin = value.origin
-    return origin if origin and origin.number is value.number and origin.unit == value.unit else None
 
 
 def emulated(rows: Rows, value: Value, arithmetic: Arithmetic) -> Integers:

@@ -13,10 +13,10 @@ import numpy as np
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.floats import arithmetic, decisions, exponentials, reals
 from zkp_nb.statements.plans.floats.decoding import code_of
-from zkp_nb.statements.plans.floats.emulation import ARITHMETIC, DECISIONS, called, origin_of
+from zkp_nb.statements.plans.floats.emulation import ARITHMETIC, DECISIONS, called
 from zkp_nb.statements.plans.floats.gadgets import sign_and_size
 from zkp_nb.statements.plans.floats.leeway import Arithmetic, leeway_of
-from zkp_nb.statements.plans.floats.reals import constant_of, error_of, fixed, real
+from zkp_nb.statements.plans.floats.reals import constant_of, error_of, fixed, origin_of, real
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, TooLarge, all_bits, any_bit, lift, select

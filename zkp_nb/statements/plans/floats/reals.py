@@ -15,11 +15,20 @@ import numpy as np
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.floats.decoding import decoded
-from zkp_nb.statements.plans.floats.gadgets import STEP, big, pick, quotient, sign_and_size, tightened
+from zkp_nb.statements.plans.floats.gadgets import (
+    STEP,
+    big,
+    flag,
+    integer,
+    pick,
+    quotient,
+    sign_and_size,
+    tightened,
+)
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, lift, too_large
-from zkp_nb.statements.plans.values import Addend, Approximation, Value, as_number
+from zkp_nb.statements.plans.values import Addend, Approximation, Origin, Value, as_number
 
 ROOM: Final = 200
 """Bits of the largest number. More would leave no room for a sum over all rows."""
@@ -97,15 +106,30 @@ def is_infinite(value: Value) -> Term:
     return (value.infinite * value.infinite).within(0, 1)
 
 
+def origin_of(value: Value) -> Origin | None:
+    """The call that made this very value."""
+    origin = value.origin
+    return origin if origin and origin.number is value.number and origin.unit == value.unit else None
+
+
 def real(rows: Rows, value: Value, use: str = "Arithmetic") -> Value:
     """A float, a number or a flag as a real. It may have a divisor."""
     if value.kind == "float64":
         return decoded(rows, value).value
     if value.kind == "real":
         return value.cleaned()
-    value = as_number(value, use).cleaned()
+    origin, value = origin_of(value), as_number(value, use).cleaned()
+    terms = origin.args if origin and origin.function in ("+", "-") else ()
+    addends = [
+        Addend(rows, it.cleaned().number, it.unit, EXACT, rows)
+        for it in terms
+        if it.kind == "number" and it.divisor == ONE
+    ]
     return replace(
-        value, kind="real", literal=None, approximation=Approximation(unsigned=value.number.low >= 0)
+        value,
+        kind="real",
+        literal=None,
+        approximation=Approximation(EXACT, value.number.low >= 0, (*addends,)),
     )
 
 
@@ -124,13 +148,15 @@ def fixed(rows: Rows, value: Value, bits: int = ROOM) -> Value:
             return value
     bits = bits if bits < 128 and value.divisor == ONE else min(bits, precision(rows))
     key = ("fixed", rows.count, rows.live, value.number, value.divisor, bits)
-    number, shift = rows.circuit.once(key, lambda: _rescaled(rows, value.number, value.divisor, bits))
+    number, shift, is_exact = rows.circuit.once(
+        key, lambda: _rescaled(rows, value.number, value.divisor, bits)
+    )
     unit = value.unit * TWO**shift
-    return with_error(replace(value, number=number, unit=unit, divisor=ONE), unit)
+    return with_error(replace(value, number=number, unit=unit, divisor=ONE), EXACT if is_exact else unit)
 
 
-def _rescaled(rows: Rows, a: Term, b: Term, bits: int) -> tuple[Term, int]:
-    """A q of that many bits and an s for which q 2^s is `a / b` rounded down."""
+def _rescaled(rows: Rows, a: Term, b: Term, bits: int) -> tuple[Term, int, bool]:
+    """A q of that many bits and an s for which q 2^s is `a / b` rounded down, and whether nothing is lost."""
     b = tightened(rows, b) if b.high >> 64 else b
     lowest = -b.high.bit_length() // STEP * STEP
 
@@ -141,7 +167,12 @@ def _rescaled(rows: Rows, a: Term, b: Term, bits: int) -> tuple[Term, int]:
     shift = pick(rows, lowest, a.size.bit_length() + 1, needed, STEP) - bits
     if shift < 0 and a.size << -shift >= LIMIT >> 1:
         a = tightened(rows, a)
-    return quotient(rows, a * (1 << max(-shift, 0)), b * (1 << max(shift, 0)), bits), shift
+    a, b = a * (1 << max(-shift, 0)), b * (1 << max(shift, 0))
+    if not flag(rows, lambda: not (big(rows, a) % np.maximum(rows.values(b), 1)).any()):
+        return quotient(rows, a, b, bits), shift, False
+    found = integer(rows, bits, lambda: big(rows, a) // np.maximum(rows.values(b), 1))
+    rows.zero(a - found * b)
+    return found, shift, True
 
 
 def in_unit(value: Value, unit: Fraction) -> Value:
