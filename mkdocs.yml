@@ -106,6 +106,7 @@ nav:
       - specification/windows.md
       - specification/joins.md
       - specification/plans.md
+      - specification/floats.md
       - specification/strings.md
       - specification/type-safety.md
       - specification/openings.md
