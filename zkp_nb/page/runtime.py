@@ -147,7 +147,13 @@ def _compiled(files: Files, pyodide: Files, node: str) -> Files:
         folder = Path(temporary)
         for name, data in (pyodide | {"sources.zip": _zipped(sources)}).items():
             (folder / name).write_bytes(data)
-        command = [node, HERE / "compile.mjs", folder, folder / "sources.zip", folder / "bytecode.zip"]
+        command: list[str | Path] = [
+            node,
+            HERE / "compile.mjs",
+            folder,
+            folder / "sources.zip",
+            folder / "bytecode.zip",
+        ]
         subprocess.run(command, check=True, capture_output=True, timeout=900)
         return _unzipped((folder / "bytecode.zip").read_bytes())
 
