@@ -24,6 +24,7 @@ from zkp_nb.statements.plans.output import require_output
 from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.relation import Relation, union
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.order import Budget
 from zkp_nb.statements.plans.values import Value, of_column
 from zkp_nb.statements.plans.windows import windowed
 from zkp_nb.statements.programs.sources import Source, SourceColumn
@@ -63,6 +64,7 @@ class Lowering:
         shown = {expr.name: column for expr, column in outputs if isinstance(expr, Column)}
         self._require(plan, columns_of(*exprs, *(each.expr for each in keys)), shown)
         relation = self._lower(plan)
+        Budget.of(self._circuit).reach_output()
         order = Order.by(relation, keys)
         values = [None if isinstance(each, Opaque) else relation.value(each) for each in exprs]
         copies = self._copies(values)

@@ -255,3 +255,12 @@ def test_a_list_that_does_not_ascend(monkeypatch):
     monkeypatch.setattr(order, "sorted", lambda texts: sorted(texts, reverse=True), raising=False)
     monkeypatch.setattr(order, "_steps", lambda texts: steps([texts[0], b"c"]))
     assert violated(select(ordered(T, S), K), table(k=[2, 1]), choices=(1, 0, 0, 0)) == [Balance]
+
+
+def test_a_costly_order_is_left_unproven_unless_the_result_needs_it(monkeypatch):
+    monkeypatch.setattr(order, "MAX_SORTED_BLOCKS", 2)
+    rows, two = committed(table(s=["a", "b", None, "c"])), committed(table(s=["a", "b"]))
+    circuit, ordered_by = evaluated(select(ordered(T, S), S), {"t": rows}, rows)
+    assert (ordered_by, circuit.choices) == (0, [0])
+    assert evaluated(select(ordered(T, S), S), {"t": two}, two)[1] == 1
+    assert evaluated(select(ordered(T, S, limit=2), S), {"t": rows}, two)[1] == 1

@@ -103,12 +103,11 @@ class Memory:
             )
         return [self._by_head[each] for each in wanted], places
 
-    def has_room(self, texts: Sequence[bytes]) -> bool:
-        """Whether these strings can be opened too, for the prover."""
+    def has_room(self, texts: Sequence[bytes], blocks: int) -> bool:
+        """Whether these strings can be opened too, with so many more blocks; for the prover."""
         lengths = [len(each) for each in texts if each not in self._addresses]
-        return (
-            max(lengths, default=0) <= MAX_BYTES and self._blocks + sum(map(blocks_of, lengths)) <= MAX_BLOCKS
-        )
+        room = min(blocks, MAX_BLOCKS - self._blocks)
+        return max(lengths, default=0) <= MAX_BYTES and sum(map(blocks_of, lengths)) <= room
 
     def opened(self, rows: Rows, value: Value) -> Strings:
         """The strings of a value, on the rows where it is not null."""

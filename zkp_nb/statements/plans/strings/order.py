@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from functools import cache, partial
 from itertools import pairwise
 from os.path import commonprefix
@@ -11,6 +12,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Places
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.lookups import Query, column, look_up_all, padded, rounded_size
@@ -30,20 +32,40 @@ _LESS: Final = Automaton(
 """Copies bytes, and at last writes a greater symbol than it reads: the string that it reads is the smaller one."""
 
 
-def sort_key(rows: Rows, value: Value) -> list[Value] | None:
-    """The rank of each string, or None if the prover chooses not to prove their order, as it does if it cannot."""
+MAX_SORTED_BLOCKS: Final = 4096
+"""Blocks that the prover hashes only to prove the order of the output, which takes it about half a minute."""
 
-    def can() -> bool:
-        memory = Memory.of(rows.circuit)
+
+@dataclass
+class Budget:
+    """How many more blocks the prover is ready to hash for a sort key."""
+
+    blocks: int = MAX_BLOCKS
+
+    @classmethod
+    def of(cls, circuit: Circuit) -> Budget:
+        """The one of a circuit."""
+        return circuit.once("budget", cls)
+
+    def reach_output(self) -> None:
+        """Notes that the result no longer depends on any order, so that one may stay unproven."""
+        self.blocks = MAX_SORTED_BLOCKS
+
+
+def sort_key(rows: Rows, value: Value) -> list[Value] | None:
+    """The rank of each string, or None if the prover chooses not to prove their order, as it does beyond its budget."""
+
+    def can(present: Rows) -> bool:
+        memory, blocks = Memory.of(rows.circuit), Budget.of(rows.circuit).blocks
         try:
-            return memory.has_room(memory.texts_of(rows.where(value.present), value)[0])
+            return memory.has_room(memory.texts_of(present, value)[0], blocks)
         except Unsupported:
             return False
 
     def make() -> list[Value] | None:
-        return (
-            [Value("number", ranks(rows, value)[0])] if rows.circuit.choose(2, lambda: int(can())) else None
-        )
+        present = rows.where(value.present)  # It may store a column, so the verifier must do this too.
+        is_proven = rows.circuit.choose(2, lambda: int(can(present)))
+        return [Value("number", ranks(rows, value)[0])] if is_proven else None
 
     if value.kind != "text":
         return None

@@ -84,6 +84,7 @@ class Runs:
         self._circuit = circuit
         self._automata = {_IDLE: 0}
         self._requests: list[_Request] = []
+        self._is_closed = False
         circuit.defer(self._close)
 
     @classmethod
@@ -102,6 +103,7 @@ class Runs:
             bounds: of each register after any accepting run.
             places: the run of each live row, for the prover.
         """
+        self._circuit.check_open(is_closed=self._is_closed)
         number = self._automata.setdefault(automaton, len(self._automata))
         if sum(len(each.transitions) for each in self._automata) > MAX_LISTED:
             raise too_complex()
@@ -114,6 +116,8 @@ class Runs:
         return found
 
     def _close(self) -> None:
+        self._is_closed = True
+
         def needed() -> int:
             return sum(len(each.work().steps.symbols) for each in self._requests)
 
