@@ -73,7 +73,7 @@ def _reduction(name: str, value: Any, axis: Any = None, *, skipna: bool = False,
 
 
 def _quantile(scale: int, value: Any, q: Any, axis: Any = None) -> Any:
-    fractions = round(q / scale, 12) if np.isscalar(q) else [round(each / scale, 12) for each in q]  # type: ignore[operator]
+    fractions = np.round(np.divide(q, scale), 12).tolist()
     return as_array(value.quantile(fractions))
 
 

@@ -30,7 +30,7 @@ class _Positional(Table):
         self.iloc[key] = value
 
     def reshape(self, *shape: Any) -> Any:
-        shape = shape[0] if isinstance(shape[0], tuple | list) else shape
+        shape = tuple(shape[0]) if isinstance(shape[0], tuple | list) else shape
         if len(shape) == 2 and isinstance(shape[1], int) and shape[1] == len(self.cols):
             return matrix_of(self)
         if len(shape) == 1:
@@ -97,7 +97,7 @@ def to_numpy(self: Table, dtype: Any = None) -> Any:
 @method(Table, names="dot __matmul__")
 def dot(self: Table, other: Any) -> Any:
     if isinstance(self, Series):
-        return (self * other).sum()  # type: ignore[operator]
+        return (self * other).sum()
     if isinstance(other, DataFrame) or getattr(other, "ndim", 1) != 1:
         raise Unsupported("The product of two matrices is not supported.")
     total = reduce(arithmetic.add, map(arithmetic.multiply, map(c.number, self.cols), self.spread(other)))

@@ -140,8 +140,8 @@ def clip(self: Values, lower: Any = None, upper: Any = None, axis: Any = None, *
 
 @method(Series)
 def between(self: Series, left: Any, right: Any, inclusive: str = "both") -> Any:
-    above = self >= left if inclusive in ("both", "left") else self > left  # type: ignore[operator]
-    return above & (self <= right if inclusive in ("both", "right") else self < right)  # type: ignore[operator]
+    above = self >= left if inclusive in ("both", "left") else self > left
+    return above & (self <= right if inclusive in ("both", "right") else self < right)
 
 
 @method(Values)

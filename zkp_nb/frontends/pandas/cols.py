@@ -89,7 +89,7 @@ def dtype_of(col: Col) -> Any:
     if col.dtype is not None:
         return col.dtype
     if col.categories is not None or col.kind == "bins":
-        return pd.CategoricalDtype(col.categories and list(col.categories))
+        return pd.CategoricalDtype(list(col.categories) if col.categories else None)
     named = {"int": "int64", "float": "float64", "bool": "bool", "time": "M8[ns]", "duration": "m8[ns]"}
     return pd.Series([""]).dtype if col.kind == "string" else np.dtype(named.get(col.kind, object))
 

@@ -133,7 +133,7 @@ def cut(
     if isinstance(bins, pd.IntervalIndex):
         labels, right, bins = bins, bins.closed == "right", [*bins.left, bins[-1].right]
     if labels is None and not any(isinstance(each, Symbolic) for each in bins):
-        labels = pd.cut([bins[1]], bins, right, precision=precision, include_lowest=include_lowest).categories  # type: ignore[call-overload]
+        labels = pd.cut([bins[1]], bins, right, precision=precision, include_lowest=include_lowest).categories
     edges: list[Col | None] = [constant(each) for each in bins]
     for at, infinity in ((0, -np.inf), (-1, np.inf)):
         if isinstance(bins[at], float) and bins[at] == infinity:

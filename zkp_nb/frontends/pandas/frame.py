@@ -79,7 +79,7 @@ class DataFrame(Table):
 
     def select_dtypes(self, include: Any = None, exclude: Any = None) -> Any:
         numbered = self.header().set_axis(range(len(self.cols)), axis=1)
-        return self.picked(self.ruler().iloc[:, list(numbered.select_dtypes(include, exclude).columns)])
+        return self.picked(self.ruler().iloc[:, numbered.select_dtypes(include, exclude).columns.to_numpy()])
 
     def numeric(self, wanted: bool = True) -> Any:
         """What `numeric_only` leaves."""

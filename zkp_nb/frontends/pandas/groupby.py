@@ -127,7 +127,7 @@ class GroupBy(Symbolic):
         if len(self.by) > 1 or (freq is None and key.categories is None) or CONTEXT.get().guess():
             return self
         if freq is None:
-            labels = listed_rows(whole, pd.Index(key.categories))
+            labels = listed_rows(whole, labels_index(key.categories or ()))
         else:  # a plan cannot make up rows, so there must be no more intervals than rows
             first, last = (reduced(each, whole.over(), key) for each in ("min", "max"))
             rows = Rows(whole.rows.members.lineage[-1], ascending(whole.rows.key))

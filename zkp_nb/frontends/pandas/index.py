@@ -43,7 +43,7 @@ class Index(Array):
         return None
 
     def become(self, other: Any) -> None:
-        self.names = other.names
+        self.__setattr__("names", other.names)
 
     @property
     def names(self) -> list[Any]:

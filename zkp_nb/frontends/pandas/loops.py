@@ -134,7 +134,7 @@ def iterated_by(self: Series, builtin: str, *args: Any) -> Any:
     """What `zip` or `enumerate` gives."""
     if builtin == "enumerate" and self.is_over_rows():
         number = Cursor(self, self.places())
-        return Turns(self, (number + args[1] if args[1:] else number, Scalar(self.col)))  # type: ignore[operator]
+        return Turns(self, (number + args[1] if args[1:] else number, Scalar(self.col)))
     if builtin == "zip" and all(isinstance(each, Series) and each.is_over_rows() for each in args):
         return Turns(
             self, tuple(_item(it) if it is self else Scalar(self.column_from(it.values)) for it in args)
@@ -155,8 +155,9 @@ def counted(self: Scalar, builtin: str, *bounds: Any) -> Any:
     ):
         raise Unsupported("This range is not supported.")
     table, expr, beyond = self.counts, self.col.expr, 0
-    if isinstance(expr, Call) and expr.function in ("+", "-") and isinstance(expr.args[1], Literal):
-        expr, beyond = expr.args[0], int(expr.function + expr.args[1].value)
+    match expr:
+        case Call(function="+" | "-" as sign, args=(inner, Literal(value=digits))):
+            expr, beyond = inner, int(sign + digits)
     if expr != table.as_argument_of("len").col.expr or start < beyond:
         raise Unsupported("This range is not supported.")
     places = table.places()

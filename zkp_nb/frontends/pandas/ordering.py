@@ -12,7 +12,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.indexing import sliced
 from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.series import Series
-from zkp_nb.frontends.pandas.table import Table, is_columns, listed, sort_keys
+from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.symbolic import CONTEXT
 from zkp_nb.plan.expressions import Unsupported
@@ -43,7 +43,7 @@ def sort_values(
 ) -> Any:
     if is_columns(axis):
         raise Unsupported("The order of the columns depends on the data.")
-    keys = [self.named(each) for each in listed(by)] or list(zip(self.columns, self.cols, strict=True))
+    keys = [self.named(each) for each in listed(by)] or list(map(Level, self.columns, self.cols))
     return _sorted(self, keys, ascending, kind, na_position, key).renumbered(ignore_index)
 
 

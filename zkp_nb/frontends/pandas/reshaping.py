@@ -302,6 +302,7 @@ def _dummies(col: Col, prefix: str, dummy_na: bool, drop_first: bool) -> list[tu
     def label(value: Any) -> Any:
         return f"{prefix}{value}" if prefix else value
 
+    values: list[Any]
     if known is None:
         values = [
             each.removeprefix(prefix)

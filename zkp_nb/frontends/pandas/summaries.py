@@ -63,9 +63,9 @@ def length(self: Table) -> Scalar:
 
 _PROPERTIES: dict[str, Callable[[Any], Any]] = {
     "shape": lambda self: (length(self), len(self.cols))[: self.ndim],
-    "size": lambda self: length(self) * len(self.cols) if self.ndim == 2 else length(self),  # type: ignore[operator]
+    "size": lambda self: length(self) * len(self.cols) if self.ndim == 2 else length(self),
     "empty": lambda self: (
-        length(self) == 0 if self.rows.count is None or self.group_scope else not self.rows.count
+        length(self).eq(0) if self.rows.count is None or self.group_scope else not self.rows.count
     ),
 }
 for _name, _function in _PROPERTIES.items():

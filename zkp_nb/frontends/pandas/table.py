@@ -209,7 +209,7 @@ class Table(Values):
         if self.has_index_of(other) and other.rows.is_within(self.rows):
             return self if how == "full" else self.with_rows(replace(self.rows, members=other.rows.members))
         if self.has_index_of(other) and self.rows.is_within(other.rows):
-            return other.brought(self).as_type(type(self)) if how == "full" else self  # type: ignore[no-any-return]
+            return other.brought(self).as_type(type(self)) if how == "full" else self
         if self._by_place(other) or (
             self._counts() and other._counts() and self.rows.count == other.rows.count
         ):

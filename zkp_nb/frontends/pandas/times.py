@@ -30,7 +30,7 @@ def _part(function: str, col: Col) -> Col:
         known = col.values() if hasattr(pd.DatetimeIndex, function) else None
         if known is None:
             return _RANGES.get(function)
-        return list(getattr(pd.DatetimeIndex(known), function).dropna().unique().astype(int))
+        return list(getattr(pd.DatetimeIndex(list(known)), function).dropna().unique().astype(int))
 
     return replace(computed(function, "int", col), values=values)
 
