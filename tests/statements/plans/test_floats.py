@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from contextlib import suppress
 
 import numpy as np
@@ -50,7 +51,11 @@ def check(plan, frame, result):
     assert [each for each in circuit.constraints if not holds(circuit, each)] == []
     builder, derived = Builder(records_of(table, output)), Circuit(circuit.width, circuit.choices)
     leeway_of(derived).floating = leeway_of(circuit).floating
-    Lowering(derived, plan, {"t": builder.table(table.dataset_id)}, output.source).run()
+    with pytest.MonkeyPatch.context() as patch:
+        for name, module in [*sys.modules.items()]:  # Verifiers run without numpy.
+            if name.startswith("zkp_nb.statements.plans.") and hasattr(module, "np"):
+                patch.setattr(module, "np", None)
+        Lowering(derived, plan, {"t": builder.table(table.dataset_id)}, output.source).run()
     assert derived.constraints == circuit.constraints
     assert leeway_of(derived).terms() == leeway_of(circuit).terms()
     return leeway_of(circuit)
@@ -92,6 +97,8 @@ FUNCTIONS = {
     "least": (f("least", f("*", X, 2), Y), lambda x, y: np.fmin(x * 2, y)),
     "fill": (f("coalesce", X, f("*", Y, 2)), lambda x, y: np.where(np.isnan(x), y * 2, x)),
     "case": (f("case", f(">", f("*", X, 3), Y), f("-", X, Y), 0), lambda x, y: np.where(x * 3 > y, x - y, 0)),
+    "single": (f("*", X, f("to_float32", 0.1)), lambda x, y: x * 0.1),
+    "finite": (f("case", f("is_finite", X), X, 0), lambda x, y: np.where(np.isfinite(x), x, 0)),
     "float32": (f("to_float32", X), lambda x, y: x.astype(np.float32)),
 }
 OF_FINITE = {

@@ -10,15 +10,14 @@ from fractions import Fraction
 from math import gcd, lcm
 from typing import Final, NamedTuple, TypeVar
 
-import numpy as np
-
 from zkp_nb.plan.expressions import Literal, Unsupported
 from zkp_nb.statements.plans.circuit import Space
 from zkp_nb.statements.plans.keys import Key
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, Wire, lift
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.table.cells import float_codes, hash_scalar
+from zkp_nb.table.cells import hash_scalar
+from zkp_nb.util.float_codes import code_of
 
 DAY: Final = Fraction(86_400)
 EPOCH: Final = datetime(1970, 1, 1)
@@ -167,7 +166,7 @@ def of_literal(literal: Literal) -> Value:
                 "number", lift(number.numerator), unit=Fraction(1, number.denominator), literal=literal
             )
         case "number" if text in ("inf", "-inf"):
-            return Value("float64", lift(int(float_codes(np.array([float(text)]))[0])))
+            return Value("float64", lift(code_of(float(text))))
         case "string" if not _SURROGATE.search(text):
             head, tail = hash_scalar("text", text.encode())
             return Value("text", lift(head), tail=lift(tail), literal=literal)
@@ -241,7 +240,7 @@ def _converted(value: Value, kinds: set[str]) -> Value:
     if literal and literal.type == "string" and "time" in kinds:
         return of_literal(Literal(type="timestamp", value=literal.value))
     if literal and literal.type == "number" and "float64" in kinds:
-        return Value("float64", lift(int(float_codes(np.array([float(literal.value)]))[0])))
+        return Value("float64", lift(code_of(float(literal.value))))
     return value
 
 

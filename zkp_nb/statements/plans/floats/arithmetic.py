@@ -107,7 +107,7 @@ def sqrt(rows: Rows, value: Value) -> Value:
         null, number = (null + negative).within(0, 1), number * (1 - negative)
     shift = (2 * bits - value.number.size.bit_length()) // 2
     square = (number * (1 << 2 * shift)).flat()
-    root = rows.space.wire(0, 0, lambda: np.frompyfunc(isqrt, 1, 1)(np.maximum(big(rows, square), 0)))
+    root = rows.space.wire(0, 0, lambda: np.array([isqrt(max(it, 0)) for it in big(rows, square)], object))
     root = ranged(rows, root, bits)
     at_least_zero(rows, square - root * root, 2 * root.high)
     at_least_zero(rows, root * (root + 2) - square, 2 * root.high)

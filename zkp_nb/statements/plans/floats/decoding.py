@@ -17,6 +17,7 @@ from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
 from zkp_nb.statements.plans.values import Approximation, Value
 from zkp_nb.table.cells import float_codes, float_values
+from zkp_nb.util.float_codes import code_of, float_of
 
 FRACTION_BITS: Final = 52
 IMPLICIT: Final = 1 << FRACTION_BITS
@@ -26,11 +27,6 @@ TOP_EXPONENT: Final = 2047
 """The biased exponent of the infinities."""
 WINDOW: Final = 120
 """Floats that are more binades below the largest one count as 0."""
-
-
-def code_of(number: float) -> int:
-    """The cell of a float."""
-    return int(float_codes(np.array([number]))[0])
 
 
 CODE_OF_ZERO: Final = code_of(0.0)
@@ -73,7 +69,7 @@ def decoded(rows: Rows, value: Value) -> Decoded:
 
 
 def _constant(code: int, null: Term) -> Decoded:
-    number = float(float_values(np.array([code], np.uint64))[0])
+    number = float_of(code)
     sign = (number > 0) - (number < 0)
     finite, infinite = (0, sign) if isinf(number) else (sign, 0)
     unit = abs(Fraction(number)) if finite else Fraction(1)

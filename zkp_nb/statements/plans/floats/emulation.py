@@ -29,17 +29,18 @@ def _case(*args: Integers) -> Integers:
     return np.select([each == 1 for each in args[:-1:2]], args[1::2], args[-1])
 
 
-ARITHMETIC: Final[dict[str, Callable[..., Any]]] = {
-    "+": np.add, "-": np.subtract, "*": np.multiply, "/": np.divide, "%": np.fmod, "neg": np.negative, "abs": np.abs,
-    "floor_mod": np.mod, "sqrt": np.sqrt, "ln": np.log, "log1p": np.log1p, "log2": np.log2, "log10": np.log10,
-    "exp": np.exp, "expm1": np.expm1, "pow": np.power, "sigmoid": lambda x: 1 / (1 + np.exp(-x)),
+# Functions of numpy are given by name, since verifiers run without it.
+ARITHMETIC: Final[dict[str, str | Callable[..., Any]]] = {
+    "+": "add", "-": "subtract", "*": "multiply", "/": "divide", "%": "fmod", "neg": "negative", "abs": "abs",
+    "floor_mod": "mod", "sqrt": "sqrt", "ln": "log", "log1p": "log1p", "log2": "log2", "log10": "log10",
+    "exp": "exp", "expm1": "expm1", "pow": "power", "sigmoid": lambda x: 1 / (1 + np.exp(-x)),
     "to_float32": lambda x: x.astype(np.float32).astype(x.dtype), "case": _case,
     "coalesce": lambda *args: np.select([~np.isnan(each) for each in args], args, np.nan),
 }  # fmt: skip
 
-DECISIONS: Final[dict[str, Callable[..., Any]]] = {
-    "=": np.equal, "!=": np.not_equal, "<": np.less, "<=": np.less_equal, ">": np.greater, ">=": np.greater_equal,
-    "sign": np.sign, "floor": np.floor, "ceil": np.ceil, "trunc": np.trunc, "floor_div": np.floor_divide,
+DECISIONS: Final[dict[str, str | Callable[..., Any]]] = {
+    "=": "equal", "!=": "not_equal", "<": "less", "<=": "less_equal", ">": "greater", ">=": "greater_equal",
+    "sign": "sign", "floor": "floor", "ceil": "ceil", "trunc": "trunc", "floor_div": "floor_divide",
     "round": _round_away, "round_even": lambda x, digits: np.round(x, _digits(digits)),
     "trunc_div": lambda a, b: np.rint((a - np.fmod(a, b)) / b),
 }  # fmt: skip
@@ -64,5 +65,6 @@ def called(rows: Rows, function: str, args: tuple[Value, ...], arithmetic: Arith
         if function == "round_even" and arithmetic == "python":
             digits = _digits(given[1])
             return np.array([round(each, digits) for each in given[0].tolist()])
-        found = np.asarray((ARITHMETIC | DECISIONS)[function](*given))
+        known = (ARITHMETIC | DECISIONS)[function]
+        found = np.asarray((getattr(np, known) if isinstance(known, str) else known)(*given))
     return found if found.dtype.kind == "f" else found.astype(np.float64)

@@ -7,6 +7,7 @@ from dataclasses import replace
 from decimal import Context, Decimal
 from fractions import Fraction
 from functools import cache
+from math import inf
 from typing import Final
 
 import numpy as np
@@ -21,7 +22,6 @@ from zkp_nb.statements.plans.floats.decoding import (
     FRACTION_BITS,
     IMPLICIT,
     TOP_EXPONENT,
-    code_of,
     codes,
     exponents_of,
     floats_of,
@@ -58,6 +58,7 @@ from zkp_nb.statements.plans.keys import constants, look_up
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
 from zkp_nb.statements.plans.values import Value
+from zkp_nb.util.float_codes import code_of
 
 _DECIMALS: Final = Context(prec=60)
 LN_2: Final = Fraction(round(Fraction(_DECIMALS.ln(2)) * 2**96), 2**96)
@@ -114,7 +115,7 @@ def _log_of_significand(rows: Rows, significand: Term, bits: int) -> Term:
     @cache
     def cells() -> Integers:
         ratios = np.maximum(rows.values(significand).astype(np.float64) / 2.0**bits, 1.0)
-        return np.minimum(np.rint(np.log2(ratios) * IMPLICIT).astype(np.int64), IMPLICIT - 1)
+        return np.asarray(np.minimum(np.rint(np.log2(ratios) * IMPLICIT).astype(np.int64), IMPLICIT - 1))
 
     found, power = _power(rows, cells)
     # The interval of the significand is loose, so it is compared at a scale that cannot overflow.
@@ -130,7 +131,7 @@ def _log_of_integer(rows: Rows, number: Term) -> Term:
     bits = -(-number.high.bit_length() // 8) * 8
 
     def shifts() -> Integers:
-        return bits - np.frompyfunc(int.bit_length, 1, 1)(np.maximum(big(rows, number), 1))
+        return np.array([bits - max(each, 1).bit_length() for each in rows.values(number).tolist()])
 
     shift = rows.space.wire(0, bits - 1, shifts)
     significand = number * power_of_two(rows, shift, bits)
@@ -144,7 +145,7 @@ def _log_of_float(rows: Rows, value: Value) -> Value:
     unusual = flag(rows, lambda: ((usual() < 2.0**-1022) | (usual() >= 2.0**1023)).any())
     regular = ONE
     if unusual:
-        zero, top = rows.is_zero(code - CODE_OF_ZERO), rows.is_zero(code - code_of(np.inf))
+        zero, top = rows.is_zero(code - CODE_OF_ZERO), rows.is_zero(code - code_of(inf))
         negative = 1 - rows.is_nonnegative(code - CODE_OF_ZERO)
         null, infinite = (null + negative).within(0, 1), (top - zero).within(-1, 1)
         regular = (1 - negative - zero - top).within(0, 1)

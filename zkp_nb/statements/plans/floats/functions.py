@@ -6,13 +6,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from functools import partial, reduce
+from math import inf
+from struct import pack, unpack
 from typing import Final, Literal, TypeAlias
 
 import numpy as np
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.floats import arithmetic, decisions, exponentials, reals
-from zkp_nb.statements.plans.floats.decoding import code_of
 from zkp_nb.statements.plans.floats.emulation import ARITHMETIC, DECISIONS, called
 from zkp_nb.statements.plans.floats.gadgets import sign_and_size
 from zkp_nb.statements.plans.floats.leeway import Arithmetic, leeway_of
@@ -21,6 +22,7 @@ from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, TooLarge, all_bits, any_bit, lift, select
 from zkp_nb.statements.plans.values import Origin, Value, unified
+from zkp_nb.util.float_codes import code_of
 
 Function: TypeAlias = Callable[..., Value]
 Mode: TypeAlias = Literal["floor", "trunc", "away", "even"]
@@ -118,7 +120,7 @@ def _remainder(function: str, mode: Mode, rows: Rows, a: Value, b: Value) -> Val
 
 def _is_finite(rows: Rows, value: Value) -> Value:
     if value.kind == "float64":
-        either = rows.is_zero((value.number - code_of(np.inf)) * (value.number - code_of(-np.inf)))
+        either = rows.is_zero((value.number - code_of(inf)) * (value.number - code_of(-inf)))
         return Value("bool", 1 - either, value.null)
     return Value("bool", 1 - reals.is_infinite(real(rows, value, "The test for infinities")), value.null)
 
@@ -154,7 +156,10 @@ def _to_float32(rows: Rows, value: Value) -> Value:
     """A constant is rounded. For other values the cast is one more rounding error, which tolerances cover."""
     leeway_of(rows.circuit).saw_float32 = True
     if (number := _number_of(value)) is not None and abs(number) < 2**127:
-        return Value("float64", lift(code_of(float(str(np.float32(float(number)))))))
+        # As a committed float32 is: the shortest decimal that gives it.
+        single = pack("f", float(number))
+        decimals = (float(f"{unpack('f', single)[0]:.{digits}e}") for digits in range(9))
+        return Value("float64", lift(code_of(next(it for it in decimals if pack("f", it) == single))))
     return real(rows, value, "A cast to float32")
 
 
@@ -271,4 +276,6 @@ def _number_of(value: Value) -> Fraction | None:
 def _as_code(value: Value) -> Value:
     """A constant number as the nearest float."""
     number = _number_of(value)
-    return value if number is None else Value("float64", lift(code_of(float(number))))
+    return (
+        value if number is None or abs(number) >= 2**1023 else Value("float64", lift(code_of(float(number))))
+    )
