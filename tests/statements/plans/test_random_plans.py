@@ -159,7 +159,8 @@ class Draw:
 
     def orderable(self, plan, types, partition=()):
         """An order in which tied rows are equal, so that DuckDB has no choice that would change the result."""
-        kept = {name: kind for name, kind in types.items() if kind != "string" or name in partition}
+        names = [name for name, kind in types.items() if kind != "string"]
+        kept = {name: types[name] for name in (*partition, *self.random.sample(names, min(len(names), 5)))}
         columns = tuple(op.Named(name=name, expr=Column(name=name)) for name in kept)
         ways = [[self.random.random() < 0.4 for _ in range(2)] for _ in kept]
         keys = [

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import ChainMap
 from collections.abc import Callable, Collection, Hashable, Sequence
-from functools import partial
+from functools import cached_property, partial
 from itertools import accumulate
 from typing import Any, Final, TypeVar, cast
 
@@ -66,7 +66,7 @@ class Rows:
         """These rows as one side of a balance."""
         return Side(self.count, self.live, tuple(key), tuple(amounts))
 
-    @property
+    @cached_property
     def mask(self) -> Mask:
         """Which rows are live, for the prover."""
         return np.asarray(self.space.values(self.live) != 0)
