@@ -37,7 +37,7 @@ def test_a_query_in_the_notebook_is_one_exact_step(shop):
         verdict = zkp.verify(receipt, verifier=verifier)
         assert verdict.ok
         assert not verdict.assumptions
-    assert {each.n_rows for each in receipt.file.records().values()} == {8, 3, 1, 64}
+    assert {each.n_rows for each in receipt.file.records().values()} == {8, 3, 1, 64, 16}
 
 
 def test_tracking_proves_it(shop):
