@@ -135,7 +135,7 @@ class Receipt:
     def save(self, path: str | os.PathLike[str]) -> Path:
         """Writes the receipt and returns its path. `.zkp` is added if the name has no suffix.
 
-        A name that ends in `.html` gives a 13 MiB page with the receipt and a verifier. It shows and verifies the
+        A name that ends in `.html` gives a 15 MiB page with the receipt and a verifier. It shows and verifies the
         receipt in a browser, offline and with nothing installed.
 
         Raises:
