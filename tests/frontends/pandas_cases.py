@@ -64,6 +64,19 @@ t.dropna()
 t.dropna(subset=["x", "k"], how="all")
 t.dropna(thresh=8)
 t.dropna(axis=1)
+t[t.columns[t.isnull().mean() < 0.15]]
+t[[each for each in t if pd.api.types.is_numeric_dtype(t[each])]]
+t.assign(y=t.n / (t.g - 1))
+t.assign(y=(t.n / (t.g - 1)).replace([np.inf, -np.inf], 0))
+t.assign(y=t.x.interpolate(), z=t.x.skew(), e=t.n.kurt())
+t.assign(y=t.d + pd.offsets.MonthEnd(0), z=t.d + pd.offsets.MonthEnd(1), e=t.d - pd.offsets.MonthBegin(1))
+t.assign(y=t.k.apply(lambda v: 0 if type(v) == float else 1), z=t.x.apply(lambda v: 1 if v is not None else 0))
+t.assign(y=t[["id", "g"]].astype(str).agg("-".join, axis=1), z=t.apply(lambda r: "{}/{b}".format(r.n, b=r.g), axis=1))
+t.dropna().apply(lambda r: re.search(r"(\w) ", r.s).group(1) if re.match(" ?[A-Z][a-z]+ ", r.s) else "-", axis=1)
+t.groupby("g").agg({"k": pd.Series.nunique})
+pd.DataFrame([t.n, t.g]).T
+pd.DataFrame(np.c_[t.n, t.g])
+out = pd.DataFrame(columns=["n", "g"]); out["g"] = t.g; out["n"] = t.n; out
 t.drop_duplicates(["k", "g"])
 t.drop_duplicates("n", keep="last")
 t[t.duplicated("k", keep=False)]
@@ -241,6 +254,7 @@ w.assign(k=w.index.str.upper())
 """
 
 LOOPS = [
+    "out = pd.DataFrame(columns=['k', 'n'])\nfor k in 'ab': out.loc[len(out)] = [k, t[t.k == k].n.sum()]\nout",
     "t['y'] = [a * b if a > b else 0 for a, b in zip(t.n, t.g)]",
     "pd.DataFrame([{'a': r.n, 'b': r.k} for r in t.itertuples() if r.f])",
     "t['y'] = t.k.map(dict(zip(u.k, u.m)))",
@@ -258,8 +272,8 @@ PARTIAL = {
     "t.k.describe()": {"k"},
     "t.assign(y=np.sin(t.n), z=t.n + 1)": {"y"},
     "t.assign(y=t.x.ewm(span=2).mean())": {"y"},
-    't[["x", "n"]].assign(x=t.x.interpolate())': {"x"},
+    't[["x", "n"]].assign(x=t.x.cumprod())': {"x"},
     't.assign(y=np.random.default_rng(0).random(10)).groupby("g").agg(a=("y", "sum"), b=("n", "sum"))': {"a"},
-    't.groupby("g").n.agg(["skew", "sum"])': {"skew"},
+    't.groupby("g").n.agg(["prod", "sum"])': {"prod"},
 }
 """The columns that stay unproven."""

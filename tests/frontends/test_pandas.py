@@ -57,6 +57,12 @@ def test_labels_that_are_taken_from_the_data_count_as_computed():
     assert Followed("pd.get_dummies(t.k)", FRAMES).readings[0].computed
 
 
+def test_the_categories_of_a_committed_column_count_as_computed_and_listed_ones_do_not():
+    listed = "t.assign(k=pd.Categorical(t.k, ['c', 'a', 'b'])).sort_values('k')"
+    assert not Followed(listed, FRAMES).readings[0].computed
+    assert Followed("t.sort_values('k')", {"t": Followed(listed, FRAMES).real}).readings[0].computed
+
+
 def test_a_value_that_a_loop_carries_between_rows_is_not_taken_for_a_column():
     code = "total, sums = 0, []\nfor n in t.n:\n total += n\n sums.append(total)\nt['y'] = sums"
     assert Followed(code, FRAMES).fit(partial=True).unproven.keys() == {"y"}

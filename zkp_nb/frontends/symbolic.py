@@ -106,12 +106,17 @@ class Symbolic:
         """The result of `zip`, `enumerate` or `range`, of whose arguments it is the first stand-in."""
         raise Unsupported(f"`{builtin}` is not supported here.")
 
+    def passed_to(self, function: Any, *args: Any, **options: Any) -> Any:
+        """The result of a function of the standard library, of whose arguments it is the first stand-in."""
+        raise Unsupported("The function is not supported for this value.")
+
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         """The result of an operation that Python does not let a class answer with a stand-in.
 
         Args:
             builtin: the name of a built-in function (`len`, `int`, `float`, `str`, `sum`, `min`, `max`, `sorted`,
-                `list`, `set`, `isinstance`, `format`), with its other arguments; or `in`, with the container;
+                `list`, `set`, `isinstance`, `format`), with its other arguments; or `in` or `is`, with the other
+                operand;
                 or `getitem` or `get`, with the dictionary or list of which it is the key, and a default.
         """
         raise Unsupported(f"`{builtin}` is not supported here.")
@@ -142,7 +147,8 @@ class Context:
         add_source: gives a real frame a place among the inputs. It will be committed under the given name.
         real_of: the real object in the variable that holds a stand-in, or None.
         variable: a variable as the current call sees it, for `@name` in a query and for the tables of SQL.
-        guess: a fact that only the data decide. It is true in the first reading, and false in a later one.
+        guess: whether to assume a named fact that only the data decide. It is true in the first reading, and false in
+            a later one.
 
     Attributes:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
@@ -155,7 +161,7 @@ class Context:
         add_source: Callable[[Any, str], Source] | None = None,
         real_of: Callable[[Symbolic], Any] = lambda _: None,
         variable: Callable[[str], Any] = lambda name: Unknown(f"`{name}` is not known."),
-        guess: Callable[[], bool] = lambda: True,
+        guess: Callable[[str], bool] = lambda _: True,
     ) -> None:
         self.variable, self.guess = variable, guess
         self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source

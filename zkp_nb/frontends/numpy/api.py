@@ -14,7 +14,7 @@ from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cellwise import chosen
 from zkp_nb.frontends.pandas.cols import Col, constant
-from zkp_nb.frontends.pandas.construction import data_frame
+from zkp_nb.frontends.pandas.construction import Transposed, data_frame
 from zkp_nb.frontends.pandas.merging import concat, table_of
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
@@ -41,7 +41,7 @@ def or_real(real: Any, function: Callable[..., Any]) -> Callable[..., Any]:
 def _array(value: Any, dtype: Any = None) -> Any:
     if isinstance(value, list | tuple):
         if any(isinstance(each, Table) for each in value):
-            raise Unsupported("An array whose rows are columns is not supported.")
+            return Transposed(_column_stack(value))
         value = Row(range(len(value)), map(constant, value))
     found = as_array(value)
     return found if dtype is None else found.astype(dtype)
@@ -106,6 +106,13 @@ def _column_stack(parts: Any) -> Any:
         for col in (base.brought(it).cols if isinstance(it, Table) else [base.column_from(it)])
     ]
     return as_array(base.but(cols=cols), Matrix)
+
+
+class _Columns:
+    """`np.c_`."""
+
+    def __getitem__(self, parts: Any) -> Any:
+        return _column_stack(parts)
 
 
 def _concatenate(parts: Any, axis: int = 0) -> Any:
@@ -194,7 +201,8 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "unique": _unique,
     "column_stack": _column_stack,
     "concatenate": _concatenate,
-    "vstack": _concatenate,
+    "vstack": lambda parts: _array(parts) if parts[0].ndim == 1 else _concatenate(parts),
+    "transpose": lambda value: value.T,
     "hstack": lambda parts: _concatenate(parts, parts[0].ndim - 1),
     "arange": _arange,
     "zeros": partial(_filled, 0),
@@ -218,6 +226,7 @@ _NAMES: Final[dict[str, Any]] = {
     **{name: or_real(getattr(np, name), function) for name, function in _FUNCTIONS.items()},
     **{name: getattr(np, name) for name in _CONSTANTS.split()},
     **dict.fromkeys(("NaN", "NAN"), np.nan),
+    "c_": _Columns(),
     "vectorize": lambda function, **_: (
         lambda *args: as_array(data_frame(dict(enumerate(args))).apply(lambda row: function(*row), axis=1))
     ),

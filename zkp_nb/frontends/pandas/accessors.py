@@ -124,7 +124,7 @@ class Times(_Accessor):
 def categories_of(col: Col) -> list[Any]:
     """The categories of a column, or its values in ascending order."""
     if col.categories is not None:
-        return list(col.categories)
+        return list(c.categories(col))
     values = col.values()
     if values is None:
         raise Unsupported("The values of the column are too many, or are not known.")
@@ -158,7 +158,7 @@ class Categories(_Accessor):
 
     def add_categories(self, new_categories: Any) -> Any:
         col, added = self._series.col, [new_categories] if isinstance(new_categories, str) else new_categories
-        return self._series.holding(replace(col, categories=col.categories and (*col.categories, *added)))
+        return self._series.holding(replace(col, categories=col.categories and (*c.categories(col), *added)))
 
     def remove_categories(self, removals: Any) -> Any:
         return self._series.replace(removals, None)

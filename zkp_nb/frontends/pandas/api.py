@@ -25,8 +25,7 @@ from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions, times
 from zkp_nb.frontends.pandas import frame as frames
-from zkp_nb.frontends.pandas.construction import data_frame as DataFrame  # noqa: N812
-from zkp_nb.frontends.pandas.construction import series as Series  # noqa: N812
+from zkp_nb.frontends.pandas.construction import Constructor, data_frame, from_dict, series
 from zkp_nb.frontends.pandas.construction import stand_in as stand_in
 from zkp_nb.frontends.pandas.groupby import Grouper
 from zkp_nb.frontends.pandas.index import Index as _Index
@@ -37,12 +36,72 @@ from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.symbolic import Symbolic
 
 __all__ = [
-    "NA", "Categorical", "CategoricalDtype", "CategoricalIndex", "DataFrame", "DateOffset", "DatetimeIndex", "Grouper",
-    "Index", "IndexSlice", "Interval", "NaT", "NamedAgg", "Period", "PeriodIndex", "Series", "Timedelta", "Timestamp",
-    "concat", "crosstab", "cut", "date_range", "factorize", "get_dummies", "isna", "isnull", "melt", "merge",
-    "merge_asof", "notna",
-    "notnull", "pivot", "pivot_table", "qcut", "to_datetime", "to_numeric", "to_timedelta", "unique", "value_counts",
+    "NA",
+    "Categorical",
+    "CategoricalDtype",
+    "CategoricalIndex",
+    "DataFrame",
+    "DateOffset",
+    "DatetimeIndex",
+    "Grouper",
+    "Index",
+    "IndexSlice",
+    "Interval",
+    "NaT",
+    "NamedAgg",
+    "Period",
+    "PeriodIndex",
+    "Series",
+    "Timedelta",
+    "Timestamp",
+    "api",
+    "concat",
+    "crosstab",
+    "cut",
+    "date_range",
+    "factorize",
+    "get_dummies",
+    "isna",
+    "isnull",
+    "melt",
+    "merge",
+    "merge_asof",
+    "notna",
+    "notnull",
+    "offsets",
+    "pivot",
+    "pivot_table",
+    "qcut",
+    "to_datetime",
+    "to_numeric",
+    "to_timedelta",
+    "tseries",
+    "unique",
+    "value_counts",
 ]  # fmt: skip
+
+
+class _Names:
+    """A submodule."""
+
+    def __init__(self, **members: Any) -> None:
+        vars(self).update(members)
+
+
+def _of_dtype(name: str) -> Callable[[Any], Any]:
+    return lambda value: getattr(pd.api.types, name)(value.dtype if isinstance(value, Symbolic) else value)
+
+
+_tests = {
+    name: _of_dtype(name) for name in dir(pd.api.types) if name.startswith("is_") and name.endswith("_dtype")
+}
+api = _Names(types=_Names(CategoricalDtype=CategoricalDtype, **_tests))
+offsets = _Names(
+    **{name: getattr(pd.offsets, name) for name in ("DateOffset", "Day", "Hour", "MonthBegin", "MonthEnd")}
+)
+tseries = _Names(offsets=offsets)
+DataFrame = Constructor(data_frame, pd.DataFrame, from_dict=from_dict, from_records=data_frame)
+Series = Constructor(series, pd.Series)
 
 
 def _of_cells(real: Any, function: Callable[..., c.Col]) -> Callable[..., Any]:

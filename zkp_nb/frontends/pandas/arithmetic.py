@@ -12,6 +12,7 @@ import pandas as pd
 
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import NUMERIC, TEXT, Col, computed, constant, number
+from zkp_nb.frontends.symbolic import CONTEXT
 from zkp_nb.plan.expressions import NULL, Literal, Unsupported
 
 _SPANS: Final = ("duration", "seconds")
@@ -29,7 +30,17 @@ def _arithmetic(function: str, a: Col, b: Col) -> Col:
     return computed(function, kind, a, b, nullable=by_zero)
 
 
+def _to_month_edge(time: Col, last: bool, count: int) -> Col:
+    """As `MonthEnd` and `MonthBegin`: a time that is not at an edge first goes to the next in its direction."""
+    past = computed("add_days", "time", time, int(last) - (count <= 0))
+    back = multiply(subtract(constant(1), computed("day", "int", past)), constant(86_400))
+    first = computed("add_months", "time", computed("add_seconds", "time", past, back), count + (count <= 0))
+    return computed("add_days", "time", first, -1) if last else first
+
+
 def _shifted(time: Col, by: Col, sign: int) -> Col:
+    if by.kind == "months" and by.unit:
+        return _to_month_edge(time, by.unit == "MonthEnd", sign * int(getattr(by.expr, "value", "")))
     amount = number(by) if sign > 0 else negative(number(by))
     found = computed("add_months" if by.kind == "months" else "add_seconds", "time", time, amount)
     return replace(found, unit=time.unit)
@@ -59,8 +70,21 @@ def multiply(a: Col, b: Col) -> Col:
 
 
 def divide(a: Col, b: Col) -> Col:
-    """`/`. Where pandas gives an infinity this gives null, and so does not fit."""
+    """A quotient, which is null for a divisor of zero."""
     return _arithmetic("/", a, b)
+
+
+def true_divide(a: Col, b: Col) -> Col:
+    """The user's `/`. The infinities of a division by zero make the plan longer, and so are a second reading."""
+    if (
+        isinstance(b.expr, Literal)
+        or 0 not in (b.values() or [0])
+        or CONTEXT.get().guess("no division by zero")
+    ):
+        return divide(a, b)
+    a, b, zero = c.once(a), c.once(b), constant(0)
+    tests = [c.logic("and", [compare("=", b, zero), compare(each, a, zero)]) for each in (">", "<")]
+    return c.case(list(zip(tests, map(constant, (math.inf, -math.inf)), strict=True)), divide(a, b))
 
 
 def power(a: Col, b: Col) -> Col:
@@ -102,7 +126,7 @@ def compare(function: str, a: Col, b: Col) -> Col:
         if function in ("=", "!=") and not c.comparable(a, c.value_of(b)):
             return constant(function == "!=")
         if a.categories is not None and function not in ("=", "!="):
-            at = a.categories.index(c.value_of(b)) + (function in ("<=", ">"))
+            at = c.categories(a).index(c.value_of(b)) + (function in ("<=", ">"))
             return is_in(a, a.categories[:at] if "<" in function else a.categories[at:])
         b = c.key_for(a, c.value_of(b))
     if a.kind != b.kind and ({a.kind, b.kind} <= {*NUMERIC} or {a.kind, b.kind} <= {*_SPANS}):
@@ -172,7 +196,7 @@ BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {
     "add": add,
     "sub": subtract,
     "mul": multiply,
-    "truediv": divide,
+    "truediv": true_divide,
     "floordiv": partial(_arithmetic, "floor_div"),
     "mod": partial(_arithmetic, "floor_mod"),
     "pow": power,

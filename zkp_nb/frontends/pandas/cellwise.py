@@ -311,5 +311,5 @@ def _unproven(name: str) -> Callable[..., Any]:
     return lambda self, *_, **__: self.each(lambda col: c.opaque(f"`{name}` is not supported.", col.kind))
 
 
-for _name in ("interpolate", "cumprod", "combine"):
+for _name in ("cumprod", "combine"):
     method(Table, names=_name)(_unproven(_name))

@@ -33,7 +33,7 @@ class Col:
         values: all values that it can have, if they are few; with `exact` each of them occurs.
         first: one of its values, for formats that pandas infers.
         dtype: the real one, if it is known.
-        unit: of a period, or the zone of a time.
+        unit: of a period or an offset, or the zone of a time.
     """
 
     expr: Expr
@@ -50,6 +50,16 @@ class Col:
     def moved(self, expr: Expr, *, nullable: bool = False) -> Col:
         """Some of the same values in other rows."""
         return replace(self, expr=expr, nullable=self.nullable or nullable, exact=False)
+
+
+class DataCategories(tuple[Any, ...]):
+    """The categories of a committed column. Unlike those that the code lists, they are values of the data."""
+
+
+def categories(col: Col) -> tuple[Any, ...]:
+    """The categories of a column, for use as constants."""
+    CONTEXT.get().computed |= isinstance(col.categories, DataCategories)
+    return col.categories or ()
 
 
 def opaque(reason: str, kind: str = "object") -> Col:
@@ -94,6 +104,12 @@ def dtype_of(col: Col) -> Any:
     return pd.Series([""]).dtype if col.kind == "string" else np.dtype(named.get(col.kind, object))
 
 
+def shown_dtype(col: Col) -> Any:
+    """The dtype for the user's code, which could take constants from its categories."""
+    categories(col)
+    return dtype_of(col)
+
+
 def plain(value: Any) -> Any:
     """A constant as it is committed: intervals and periods are strings."""
     return str(value) if isinstance(value, pd.Interval | pd.Period) else value
@@ -111,6 +127,8 @@ def constant(value: Any) -> Col:
     if isinstance(value, timedelta | np.timedelta64 | pd.offsets.Tick | pd.offsets.Day):
         length = value.nanos / 1e9 if hasattr(value, "nanos") else pd.Timedelta(value).total_seconds()
         return Col(literal(length), "seconds", False)
+    if type(value) in (pd.offsets.MonthEnd, pd.offsets.MonthBegin):
+        return Col(literal(value.n), "months", False, unit=type(value).__name__)
     if type(value) is pd.DateOffset:
         parts: dict[str, Any] = value.kwds
         if parts.keys() <= {"years", "months"} and parts:
@@ -349,7 +367,7 @@ def codes(col: Col) -> Col:
     if col.categories is None:
         return col
     ordered = len({*map(type, col.categories)}) == 1 and list(col.categories) == sorted(col.categories)
-    return col if ordered else mapped(col, {each: at for at, each in enumerate(col.categories)})
+    return col if ordered else mapped(col, {each: at for at, each in enumerate(categories(col))})
 
 
 def present(col: Col) -> Col:

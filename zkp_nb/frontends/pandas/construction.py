@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import cache, partial
 from typing import Any
 
@@ -12,12 +12,13 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.index import levels_from
+from zkp_nb.frontends.pandas.merging import concat
 from zkp_nb.frontends.pandas.scalars import Row, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
+from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown
 from zkp_nb.plan.expressions import NULL, Column, Unsupported
 
 
@@ -49,7 +50,7 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
         kind,
         name in source.nullable,
         masked=getattr(dtype, "na_value", None) is pd.NA,
-        categories=None if categories is None else tuple(map(c.plain, categories)),
+        categories=None if categories is None else c.DataCategories(map(c.plain, categories)),
         values=values,
         exact=True,
         first=first,
@@ -58,24 +59,85 @@ def _column(source: Source, name: str, dtype: Any) -> Col:
     )
 
 
-class Blank(Symbolic):
-    """`pd.DataFrame()`. It becomes a frame when it gets its first column of data."""
+class Constructor:
+    """Stands for a class. Its attributes are the methods, as in `agg(pd.Series.nunique)`."""
 
-    def __init__(self) -> None:
-        self.pending: dict[Any, Any] = {}
+    def __init__(self, make: Callable[..., Any], real: type, **others: Any) -> None:
+        vars(self).update(others, _make=make, _real=real, __name__=real.__name__)
+
+    def __call__(self, *args: Any, **options: Any) -> Any:
+        return self._make(*args, **options)
+
+    def __subclasscheck__(self, cls: type) -> bool:
+        return issubclass(cls, self._real)
+
+    def __instancecheck__(self, value: object) -> bool:
+        return isinstance(value, self._real)
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+
+        def unbound(value: Any, *args: Any, **options: Any) -> Any:
+            return value.attribute(name)(*args, **options)
+
+        unbound.__name__ = name
+        return unbound
+
+
+class Blank(Symbolic):
+    """A frame without data yet. It becomes a `DataFrame` with its first column or row of data."""
+
+    def __init__(self, labels: Any) -> None:
+        self.pending: dict[Any, Any] = dict.fromkeys(labels)
+
+    def _become(self, made: DataFrame) -> None:
+        self.__dict__ = made.__dict__
+        self.__class__ = DataFrame  # type: ignore[assignment]
 
     def __setitem__(self, label: Any, value: Any) -> None:
         self.pending[label] = value
-        if isinstance(value, Table | Row) or (
-            isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)
-        ):
-            made = data_frame(self.pending)
-            self.__dict__.clear()
-            self.__dict__.update(made.__dict__)
-            self.__class__ = DataFrame  # type: ignore[assignment]
+        is_listed = isinstance(value, list) and any(isinstance(it, Symbolic) for it in value)
+        if is_listed or isinstance(value, Table | Row):
+            self._become(data_frame(self.pending))
+
+    def __len__(self) -> int:
+        return 0
 
     def assign(self, **columns: Any) -> Any:
         return data_frame({**self.pending, **columns})
+
+    @property
+    def loc(self) -> _FirstRow:
+        return _FirstRow(self)
+
+
+class _FirstRow(Symbolic):
+    def __init__(self, blank: Blank) -> None:
+        self._blank = blank
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        if isinstance(key, tuple):
+            key, value = key[0], {**self._blank.pending, key[1]: value}
+        labels = None if isinstance(value, Mapping) else list(self._blank.pending)
+        self._blank._become(data_frame([value], [key], labels))
+
+
+class Transposed(Symbolic):
+    """A frame or an array whose rows are columns of data. Mostly it is turned back at once."""
+
+    def __init__(self, table: Table) -> None:
+        self.T = table
+
+    def transpose(self) -> Table:
+        return self.T
+
+    def __getattr__(self, name: str) -> Any:
+        return super().__getattr__(name) if name.startswith("_") else getattr(self.T.T, name)
+
+    def as_result(self) -> Result:
+        found: Result = self.T.T.as_result()
+        return found
 
 
 def _indexed(table: Any, index: Any, by_position: bool) -> Any:
@@ -134,8 +196,11 @@ def data_frame(
         if not isinstance(index, Table) or columns is None:
             raise Unsupported(data.reason)
         data = dict.fromkeys(columns, data)
-    if data is None and columns is None:
-        return Blank() if index is None else index.as_type(DataFrame, columns=labels_index([]), cols=[])
+    if data is None or (isinstance(data, list | dict) and not data):
+        labels = () if columns is None else columns
+        return _of_columns(dict.fromkeys(labels), index) if isinstance(index, Table) else Blank(labels)
+    if isinstance(data, list | tuple) and all(isinstance(each, Series) for each in data):
+        return Transposed(concat(data, axis=1, keys=index))
     if isinstance(data, Row):
         labels = [0 if data.name is None else data.name] if columns is None else columns
         found = of_cells(index if data.by_position else data.columns, labels, [[each] for each in data.cols])
@@ -166,14 +231,11 @@ def data_frame(
     return found if dtype is None else found.astype(dtype)
 
 
-def _from_dict(data: Any, orient: str = "columns", columns: Any = None) -> Any:
-    if orient == "index":
-        return data_frame(list(data.values()), list(data), columns)
-    return data_frame(data)
-
-
-data_frame.from_dict = _from_dict  # type: ignore[attr-defined]
-data_frame.from_records = data_frame  # type: ignore[attr-defined]
+def from_dict(data: Any, orient: str = "columns", columns: Any = None) -> Any:
+    """`pd.DataFrame.from_dict`."""
+    if orient != "index" or isinstance(data, Series):
+        return data_frame(data, columns=columns)
+    return data_frame(list(data.values()), list(data), columns)
 
 
 def series(data: Any = None, index: Any = None, dtype: Any = None, name: Any = None, copy: Any = None) -> Any:

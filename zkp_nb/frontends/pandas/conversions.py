@@ -32,9 +32,9 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
             return col
         bins = [each for each in col.categories or () if re.fullmatch(r"[\[(]-?\d+, -?\d+[\])]", str(each))]
         if (
-            bins and col.nullable and not CONTEXT.get().guess()
+            bins and col.nullable and not CONTEXT.get().guess("no value outside the bins")
         ):  # with a null, pandas prints the edges as floats
-            col = c.mapped(col, {each: re.sub(r"\d+", r"\g<0>.0", each) for each in bins})
+            col = c.mapped(col, {it: re.sub(r"\d+", r"\g<0>.0", it) for it in c.categories(col)})
         col = c.text(col) if masked or c.COPY_ON_WRITE else c.filled(c.text(col), constant("nan"))
     elif kind == "bool":
         col = c.case([(c.is_null(col), constant(None))], c.truth(col)) if masked else c.truth(col)

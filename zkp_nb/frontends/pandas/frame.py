@@ -12,7 +12,7 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, stored
 from zkp_nb.frontends.pandas.values import Values, invoked, labels_index
-from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
 from zkp_nb.plan.expressions import Unsupported
 
 
@@ -75,7 +75,7 @@ class DataFrame(Table):
 
     @property
     def dtypes(self) -> Any:
-        return self.header().dtypes
+        return pd.Series([c.shown_dtype(each) for each in self.cols], self.columns, object)
 
     def select_dtypes(self, include: Any = None, exclude: Any = None) -> Any:
         numbered = self.header().set_axis(range(len(self.cols)), axis=1)
@@ -85,6 +85,12 @@ class DataFrame(Table):
         """What `numeric_only` leaves."""
         numbers = [each.kind in c.NUMERIC and each.categories is None for each in self.cols]
         return self.picked(self.ruler().loc[:, numbers]) if wanted else self
+
+    def chosen_by_data(self) -> Any:
+        """A selection of columns that only the data decide: those of the result, if it has no others, or else all."""
+        shown = CONTEXT.get().result_labels
+        is_result = len(shown) > 0 and all(each in self.columns for each in shown)
+        return self.column([each for each in self.columns if each in shown]) if is_result else self.but()
 
     def keys(self) -> Any:
         return self.columns

@@ -24,7 +24,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.indexing import condition
 from zkp_nb.frontends.pandas.merging import concat, listed_rows, stacked
 from zkp_nb.frontends.pandas.reductions import REDUCTIONS, UNPROVEN, reduced
-from zkp_nb.frontends.pandas.scalars import Row
+from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.sequences import SEQUENTIAL
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.summaries import aggregated, description, name_of
@@ -124,10 +124,14 @@ class GroupBy(Symbolic):
     def padded(self, freq: Any = None) -> GroupBy:
         """With a group for every category of its one key, or every interval, in case that some have no rows."""
         (name, key), whole = self.by[0], self.whole
-        if len(self.by) > 1 or (freq is None and key.categories is None) or CONTEXT.get().guess():
+        if (
+            len(self.by) > 1
+            or (freq is None and key.categories is None)
+            or CONTEXT.get().guess("no empty group")
+        ):
             return self
         if freq is None:
-            labels = listed_rows(whole, labels_index(key.categories or ()))
+            labels = listed_rows(whole, labels_index(c.categories(key)))
         else:  # a plan cannot make up rows, so there must be no more intervals than rows
             first, last = (reduced(each, whole.over(), key) for each in ("min", "max"))
             rows = Rows(whole.rows.members.lineage[-1], ascending(whole.rows.key))
@@ -305,6 +309,8 @@ class GroupBy(Symbolic):
         ):
             table = self.inside(self.whole)
         found = attempted(invoked, func, table, *args, **options)
+        if isinstance(found, Table) and found.by_position:
+            found = Scalar(c.opaque("The function gives a list for each group."))
         if isinstance(found, Table):
             return self._stacked(found)
         if isinstance(found, Row):

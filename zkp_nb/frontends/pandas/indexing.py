@@ -225,11 +225,11 @@ class Indexer(Symbolic):
             if not is_label or isinstance(key[0], tuple) or key[1] in table.columns:
                 key, columns = key
         columns = resolved(columns, table)
-        if isinstance(columns, Symbolic):
-            raise Unsupported("The choice of columns depends on the data.")
         return resolved(key, table), columns
 
     def _columns(self, key: Any) -> Any:
+        if isinstance(key, Symbolic):
+            return self._table.chosen_by_data()
         ruler = self._table.ruler()
         return self._table.picked((ruler.iloc if self._by_place else ruler.loc)[:, key])
 
@@ -239,6 +239,8 @@ class Indexer(Symbolic):
 
     def __setitem__(self, key: Any, value: Any) -> None:
         table, (rows, columns) = self._table, self._split(key)
+        if isinstance(columns, Symbolic):
+            raise Unsupported("The choice of columns depends on the data.")
         if not self._by_place and _is_new(table, rows):
             return table.become(_enlarged(table, rows, columns, value))
         test = c.guarded(condition, table, rows, self._by_place)
@@ -322,9 +324,9 @@ def selected(self: Table, key: Any) -> Any:
         return self.where(key)
     if isinstance(self, Series) or isinstance(key, slice) or _is_mask(key):
         return _indexer(self, key)[key]
-    if isinstance(key, Symbolic):
-        raise Unsupported("The choice of columns depends on the data.")
-    return self.column(key)
+    if isinstance(key, Scalar):
+        raise Unsupported("The choice of a column depends on the data.")
+    return self.chosen_by_data() if isinstance(key, Symbolic) else self.column(key)
 
 
 @method(Table)
@@ -364,10 +366,10 @@ def drop(
 ) -> Any:
     if labels is not None:
         index, columns = (None, labels) if is_columns(axis) else (labels, None)
-    if isinstance(columns, Symbolic) and not isinstance(columns, DataFrame):
-        raise Unsupported("The choice of columns depends on the data.")
     found = self
-    if columns is not None:
+    if isinstance(columns, Symbolic) and not isinstance(columns, DataFrame):
+        found = self.chosen_by_data()
+    elif columns is not None:
         columns = columns.columns if isinstance(columns, DataFrame) else columns
         found = self.picked(self.ruler().drop(columns=columns, level=level, errors=errors))
     if index is None:

@@ -17,7 +17,7 @@ from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.plan.expressions import TRUE, Expr, Unsupported, all_of, call
 
 
@@ -236,11 +236,8 @@ def concat(
     """`pd.concat`."""
     if isinstance(objs, Mapping):
         keys, objs = list(objs), objs.values()
-    given = [
-        each
-        for each in objs
-        if each is not None and not (isinstance(each, Symbolic) and each.__dict__.get("pending") == {})
-    ]
+    # A frame that has no data yet adds nothing.
+    given = [each for each in objs if each is not None and "pending" not in getattr(each, "__dict__", ())]
     if is_columns(axis) and all(
         isinstance(each, Row) and each.columns.equals(given[0].columns) for each in given
     ):

@@ -14,7 +14,6 @@ from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
-from zkp_nb.frontends.symbolic import CONTEXT
 from zkp_nb.plan.expressions import Unsupported
 
 
@@ -147,14 +146,9 @@ def dropna(
 
 
 def _without_null_columns(self: Table, every: bool) -> Any:
-    """Which columns are left depends on the data, so those of the result are taken where they are among them."""
-    shown = CONTEXT.get().result_labels
     if every and self.rows.count is not None:
         return self.picked(self.ruler().loc[:, [not each.nullable for each in self.cols]])
-    left = [label in shown or not col.nullable for label, col in zip(self.columns, self.cols, strict=True)]
-    return (
-        self.picked(self.ruler().loc[:, left]) if all(each in self.columns for each in shown) else self.but()
-    )
+    return self.chosen_by_data()
 
 
 @method(Table)

@@ -110,6 +110,21 @@ def _std(over: Over, col: Col, ddof: int = 1) -> Col:
     return a.real("sqrt", _var(over, col, ddof))
 
 
+def _shape(order: int, over: Over, col: Col) -> Col:
+    """The skewness or the excess kurtosis, with the corrections for a sample that pandas makes."""
+    count = _count(over, col)
+    less = [a.subtract(count, constant(each)) for each in (1, 2, 3)]
+    distance = c.once(a.subtract(number(col), reduced("mean", over, col)))
+    moment = a.divide(
+        _sum(over, a.power(distance, constant(order))), a.power(_std(over, col), constant(order))
+    )
+    found = a.divide(a.multiply(count, moment), a.multiply(*less[:2]))
+    if order == 3:
+        return found
+    excess = a.divide(a.multiply(constant(3), a.power(less[0], constant(2))), less[1])
+    return a.divide(a.subtract(a.multiply(found, a.add(count, constant(1))), excess), less[2])
+
+
 REDUCTIONS: Final[dict[str, Callable[..., Col]]] = {
     "size": _size,
     "count": _count,
@@ -124,13 +139,15 @@ REDUCTIONS: Final[dict[str, Callable[..., Col]]] = {
     "max": partial(_extreme, "max"),
     "first": lambda over, col: over.of("first", col, order=over.order),
     "last": lambda over, col: over.of("last", col, order=over.order),
+    "skew": partial(_shape, 3),
+    **dict.fromkeys(("kurt", "kurtosis"), partial(_shape, 4)),
     "nunique": _nunique,
     "any": _any,
     "all": _all,
     "idxmax": partial(_best, True),
     "idxmin": partial(_best, False),
 }
-UNPROVEN: Final = ("prod", "product", "skew", "kurt", "kurtosis")
+UNPROVEN: Final = ("prod", "product")
 """Reductions that give an opaque value."""
 
 

@@ -134,6 +134,14 @@ class Scalar(Values):
             case "getitem" | "get", (Mapping() | Sequence() | pd.Series() as table, *default):
                 pairs = dict(enumerate(table) if isinstance(table, Sequence) else table.items())
                 return Scalar(c.mapped(col, pairs, *map(c.constant, default)))
+            case "type", ():
+                return TypeOf(self)
+            case "is", (None,):
+                return Scalar(c.is_null(col)) if col.kind == "object" and col.nullable else False
+            case "is", (other,) if (
+                other is pd.NA or other is pd.NaT or (isinstance(other, float) and pd.isna(other))
+            ):
+                return Scalar(c.is_null(col))
             case "isinstance", (types,):
                 kind = (
                     type(col.first())
@@ -147,6 +155,23 @@ class Scalar(Values):
                     else Scalar(c.case([(c.is_null(col), missing)], present))
                 )
         return super().as_argument_of(builtin)
+
+
+class TypeOf(Symbolic):
+    """`type(value)`, to be compared with a type."""
+
+    def __init__(self, value: Scalar) -> None:
+        self._value = value
+
+    def __eq__(self, other: object) -> Any:
+        return self._value.as_argument_of("isinstance", other)
+
+    def __ne__(self, other: object) -> Any:
+        found = self.__eq__(other)
+        return ~found if isinstance(found, Scalar) else not found
+
+    def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        return self.__eq__(args[0]) if builtin == "is" else super().as_argument_of(builtin)
 
 
 class Cursor(Scalar):
@@ -193,6 +218,10 @@ class Parts(Symbolic):
     @property
     def str(self) -> Parts:
         return self
+
+
+class SomeLabels(Symbolic):
+    """Labels of columns that were chosen by the data."""
 
 
 class Row(Values):
@@ -312,6 +341,8 @@ class Row(Values):
         return super().spread(other)
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        if builtin == "getitem" and isinstance(args[0], pd.Index):
+            return SomeLabels()
         if builtin == "sum":
             return Scalar(reduce(a.add, map(c.number, self.cols)))
         if builtin in ("len", "list"):

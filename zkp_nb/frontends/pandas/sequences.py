@@ -58,6 +58,21 @@ def _fill(forward: bool, table: Table, col: Col, limit: int | None = None) -> Co
     return over.of("last" if forward else "first", col) if col.nullable else col
 
 
+def _interpolate(table: Table, col: Col, method: str = "linear", limit_direction: str = "forward") -> Col:
+    if method != "linear":
+        raise Unsupported("Only linear interpolation is supported.")
+    if not col.nullable or col.kind not in c.NUMERIC:
+        return col
+    here = table.places()
+    (x0, x1), (y0, y1) = (
+        [_fill(it, table, each) for it in (True, False)] for each in (_where_present(col, here), col)
+    )
+    between = a.add(y0, a.divide(a.multiply(a.subtract(y1, y0), a.subtract(here, x0)), a.subtract(x1, x0)))
+    return reduce(
+        c.filled, [col, between, *{"forward": [y0], "backward": [y1], "both": [y0, y1]}[limit_direction]]
+    )
+
+
 def _rank(
     table: Table,
     col: Col,
@@ -90,6 +105,7 @@ SEQUENTIAL: Final[dict[str, Callable[..., Col]]] = {
     "pct_change": _pct_change,
     "ffill": partial(_fill, True),
     "bfill": partial(_fill, False),
+    "interpolate": _interpolate,
     "rank": _rank,
 }
 

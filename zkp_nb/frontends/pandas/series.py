@@ -37,7 +37,7 @@ class Series(Table):
 
     @property
     def dtype(self) -> Any:
-        return c.dtype_of(self.col)
+        return c.shown_dtype(self.col)
 
     dtypes = dtype
 
@@ -65,6 +65,9 @@ class Series(Table):
         return [self.column_from(other)]
 
     def as_scalar(self) -> Col:
+        """Inside a group-by, a series of one value counts as that value, as `mode()` often does."""
+        if self.by_position or not self.group_scope:
+            return super().as_scalar()
         found: Col = self.iloc[0].col
         return found
 

@@ -149,6 +149,8 @@ def invoked(function: Any, value: Values, *args: Any, **options: Any) -> Any:
         return getattr(value, name)(*args, **options)
     if isinstance(getattr(function, "__self__", None), dict) and name == "get":
         return value.as_argument_of("get", function.__self__, *args)
+    if isinstance(getattr(function, "__self__", None), str):
+        return value.passed_to(function, value, *args)
     if isinstance(function, type):
         return value.astype(function)
     return function(value, *args, **options)

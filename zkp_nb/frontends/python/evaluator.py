@@ -320,7 +320,11 @@ def _require_known(values: Iterable[Any]) -> None:
 def _compared(op: ast.cmpop, left: Any, right: Any) -> Any:
     if isinstance(op, (ast.Is, ast.IsNot)):
         _require_known((left, right))
-        return (left is right) == isinstance(op, ast.Is)
+        found: Any = left is right
+        if isinstance(left, Symbolic) and not found:
+            with suppress(Unsupported):
+                found = left.as_argument_of("is", right)
+        return found if isinstance(op, ast.Is) else ~found if isinstance(found, Symbolic) else not found
     if not isinstance(op, (ast.In, ast.NotIn)):
         return operated(OPERATORS[type(op)], left, right)
     _require_known((left, right))
@@ -358,6 +362,10 @@ def _called(function: Any, args: list[Any], options: dict[str, Any]) -> Any:
     if first is not None and any(function is each for each in (zip, enumerate, range)):
         with suppress(Unsupported):
             return first.iterated_by(function.__name__, *args)
+    items = args[0] if args and isinstance(owner, str) and isinstance(args[0], list) else ()
+    for each in (each for each in (*args, *options.values(), *items) if isinstance(each, Symbolic)):
+        with suppress(Unsupported):
+            return each.passed_to(function, *args, **options)
     if args and isinstance(args[0], Symbolic):
         if isinstance(owner, dict) and function.__name__ == "get":
             return args[0].as_argument_of("get", owner, *args[1:])

@@ -15,6 +15,7 @@ FRONT_ENDS: Final = {
     "pandas": "pandas.api",
     "numpy": "numpy.api",
     "math": "numpy.math_api",
+    "scipy": "numpy.scipy_api",
     "polars": "polars.api",
     "polars.selectors": "polars.selectors",
     "sklearn": "sklearn.api",
@@ -46,6 +47,7 @@ BUILTINS: Final[dict[str, Any]] = {
     for name in """abs all any bool chr dict divmod enumerate filter float format frozenset int isinstance len list map
     max min object ord pow range reversed round set slice sorted str sum tuple zip""".split()  # noqa: SIM905
 }
+BUILTINS["type"] = lambda value: value.as_argument_of("type") if isinstance(value, Symbolic) else type(value)
 ASKED_OF_STAND_INS: Final[dict[Any, str]] = {
     BUILTINS[name]: name
     for name in "dict float format int isinstance len list max min set sorted str sum".split()  # noqa: SIM905

@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cache
 from typing import Any, Final
 
 from zkp_nb.frontends.python.evaluator import Evaluator, Site
@@ -109,7 +110,8 @@ class _Run:
     def translated(
         self, expression: str, labels: Sequence[Any], add_source: Callable[[Any, str], Source]
     ) -> Translation:
-        context = Context(labels, add_source, self._real_of, self._variable, self.interpreter.guess)
+        guess = cache(lambda _: self.interpreter.guess())
+        context = Context(labels, add_source, self._real_of, self._variable, guess)
         token = CONTEXT.set(context)
         try:
             (last,) = statements_of(expression)

@@ -11,7 +11,7 @@ from zkp_nb.frontends.relations.deferred import Base, RowSet, stem_of
 from zkp_nb.frontends.relations.rows import Rows, as_condition, ascending, unused
 from zkp_nb.frontends.symbolic import CONTEXT, literal
 from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import NULL, Column, Expr, Unsupported, all_of, call
+from zkp_nb.plan.expressions import NULL, Column, Expr, Opaque, Unsupported, all_of, call, walk
 from zkp_nb.plan.operators import Named, Plan, SortKey
 
 Columns: TypeAlias = Sequence[tuple[str, Expr]]
@@ -96,7 +96,8 @@ def one_row(scalars: Sequence[Expr]) -> Rows:
     for definition in deferred.row_wise_definitions(scalars):
         if isinstance(definition, deferred.Measured):
             return Rows(definition.groups)
-    raise Unsupported("The values come from no table.")
+    reasons = (it.reason for each in scalars for it in walk(each) if isinstance(it, Opaque))
+    raise Unsupported(next(reasons, "The values come from no table."))
 
 
 def of_scalars(names: Sequence[str], records: Sequence[Sequence[Expr]]) -> tuple[Rows, list[Expr]]:
