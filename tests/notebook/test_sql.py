@@ -113,6 +113,15 @@ def test_tables_of_a_query_need_not_be_committed(shop: Notebook) -> None:
     assert "id > 20" in receipt.sentence
 
 
+def test_the_receipt_of_a_query_in_the_code_confirms_it(shop: Notebook) -> None:
+    query = "SELECT customer, SUM(price) AS total FROM early GROUP BY customer ORDER BY total DESC LIMIT 3"
+    shop.run(f"early.zkp.commit(quiet=True)\nout = duckdb.sql({query!r}).df()")
+    receipt = shop.run("out.zkp.prove(quiet=True)")
+    assert receipt.sentence.count("ORDER BY") == 1
+    assert receipt.verify(query=query).exact
+    assert not receipt.verify(query=query.replace("3", "4")).ok
+
+
 def test_a_cte_may_be_named_like_its_table(shop: Notebook) -> None:
     query = "WITH sales AS (SELECT * FROM sales WHERE price > 100) SELECT * FROM sales WHERE quantity * 2 > 4"
     assert_said(proven(shop, f"out = zkp.sql({query!r})"), ["price > 100"])

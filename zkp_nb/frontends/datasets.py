@@ -25,6 +25,10 @@ def _listed(names: str | Sequence[str] | None) -> list[str]:
     return [names] if isinstance(names, str) else list(names or ())
 
 
+def _is_consistent(asked: branches.Conditions) -> bool:
+    return len({(id(it), true) for it, true in asked}) == len({id(it) for it, _ in asked})
+
+
 class Dataset(Table):
     """Named columns."""
 
@@ -52,14 +56,19 @@ class Dataset(Table):
         row = {name: Scalar(replace(col, masked=False, dtype=None)) for name, col in self.cols.items()}
         names = _listed(options.get("input_columns"))
         index = [Scalar(Col(self.rows.position(), "int", nullable=False))] * bool(options.get("with_indices"))
-        return lambda: function(
-            *[row[it] for it in names] or [dict(row)], *index, **options.get("fn_kwargs") or {}
-        )
+
+        def called() -> Any:
+            args: list[Any] = [row[name] for name in names] if names else [dict(row)]
+            return function(*args, *index, **options.get("fn_kwargs") or {})
+
+        return called
 
     def filter(self, function: Any, **options: Any) -> Self:
         called = self._of_a_row(function, options)
-        kept = [asked for asked, result in branches.paths(lambda: bool(called())) if result]
-        tests = [[(c.truth(c.constant(it)), true) for it, true in asked] for asked in kept]
+        found = branches.paths(lambda: bool(called()))
+        kept = [asked for asked, result in found if result and _is_consistent(asked)]
+        # `a or b` asks for the truth of `a` twice.
+        tests = [{id(it): (c.truth(c.constant(it)), true) for it, true in asked}.values() for asked in kept]
         paths = (c.logic("and", (it if true else c.negated(it) for it, true in each)) for each in tests)
         return self.with_rows(self.rows.filter(c.logic("or", paths).expr))
 

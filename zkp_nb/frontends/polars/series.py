@@ -96,7 +96,7 @@ class Series(Table):
     def sort(self, *, descending: bool = False, nulls_last: bool = False) -> Series:
         return self.sorted_by([self], descending, nulls_last)
 
-    def unique(self, *, maintain_order: bool = False) -> Series:
+    def unique(self, *, maintain_order: bool = False) -> Any:
         return self.to_frame().unique(maintain_order=maintain_order).to_series()
 
     def value_counts(

@@ -56,7 +56,8 @@ class Table(Symbolic):
         return col.moved(found, nullable=rows.count is None or rows.count != self.rows.count)
 
     def as_result(self) -> Result:
-        return self.as_pandas().as_result()
+        found: Result = self.as_pandas().as_result()
+        return found
 
     def as_pandas(self) -> Any:
         """The stand-in of pandas with the same columns."""

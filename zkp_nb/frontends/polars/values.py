@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 import polars as pl
@@ -166,5 +167,5 @@ class Series:
             )
 
         single = function(over(rows.group(partition).measure))
-        repeated = function(over(lambda *args, **options: rows.window(*args, partition, **options)))
+        repeated = function(over(partial(rows.window, partition=partition)))
         return Value(self.value.name, repeated if partition else single, single, aggregated=True)

@@ -28,7 +28,7 @@ class _Encoder(Columnwise):
             return list(given[at])
         CONTEXT.get().computed = True
         col = None if self.training is None else self.training.cols[at]
-        known = col and col.values()
+        known = None if col is None else col.values()
         if known is None or (col and not col.exact and self.real() is not None):
             return list(self.learned_categories(at))
         return sorted(known, key=lambda each: (pd.isna(each), 0 if pd.isna(each) else each))

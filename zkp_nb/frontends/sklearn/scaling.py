@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial, reduce
 from itertools import combinations, combinations_with_replacement
@@ -195,7 +195,7 @@ class PolynomialFeatures(Estimator):
     def transformed(self, frame: DataFrame) -> DataFrame:
         degree = self.params["degree"]
         low, high = (1, degree) if isinstance(degree, int) else (max(degree[0], 1), degree[1])
-        choose = partial(
+        choose: Callable[[int], Iterable[tuple[int, ...]]] = partial(
             combinations if self.params["interaction_only"] else combinations_with_replacement,
             range(len(frame.cols)),
         )

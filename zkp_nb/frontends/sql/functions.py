@@ -121,7 +121,7 @@ def _substring(text: Expr, start: Expr, length: Expr | None = None) -> Expr:
 def _left(text: Expr, count: Expr) -> Expr:
     if (length := integer_of(count, "a length")) >= 0:
         return of("substring", text, 1, length)
-    return of("substring", text, 1, of("greatest", of("+", call("length", text), length), 0))
+    return call("regexp_replace", text, string(f"(?s).{{1,{-length}}}$"), _EMPTY)
 
 
 def _right(text: Expr, count: Expr) -> Expr:

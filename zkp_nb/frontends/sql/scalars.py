@@ -206,6 +206,7 @@ def _times(count: Expr, factor: int) -> Expr:
 
 def _shifted(time: Expr, interval: Syntax, sign: int, bind: Bind) -> Expr:
     only(interval, "this", "unit")
+    parts: list[tuple[Expr, str]]
     if type(interval.this) is exp.Literal:
         text = f"{interval.this.this} {interval.text('unit')}".strip()
         if not re.fullmatch(r"(-?[0-9]{1,9} +[A-Za-z]+ *)+", text):

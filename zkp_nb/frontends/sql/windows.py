@@ -8,7 +8,7 @@ from dataclasses import replace
 from sqlglot import exp
 
 from zkp_nb.frontends.sql import measures
-from zkp_nb.frontends.sql.measures import WHOLE, Over
+from zkp_nb.frontends.sql.measures import WHOLE, Frame, Over
 from zkp_nb.frontends.sql.scalars import Bind
 from zkp_nb.frontends.sql.syntax import (
     Syntax,
@@ -104,7 +104,8 @@ def _window(node: Syntax, over: Over, bind: Bind, named: Mapping[str, Syntax]) -
     clauses = _clauses(node, named)
     order = _order(clauses["order"], bind) if "order" in clauses else ()
     over = replace(over, partition=tuple(map(bind, clauses.get("partition_by", ()))), order=order)
-    frame, kind = (None, 0), "RANGE"
+    frame: Frame = (None, 0)
+    kind = "RANGE"
     if spec := clauses.get("spec"):
         only(spec, "kind", "start", "start_side", "end", "end_side")
         frame, kind = (
