@@ -64,6 +64,7 @@ nav:
   - Guides:
       - Notebooks: notebook.md
       - Tracking: tracking.md
+      - pandas and numpy: pandas.md
       - Scripts: scripts.md
       - SQL: sql.md
       - Models: models.md
