@@ -75,6 +75,14 @@ def test_a_displayed_result_that_cannot_be_proven_is_not_logged(tracked):
     assert "not logged" in repr(current().status())
 
 
+def test_a_displayed_result_that_depends_on_an_unproven_order_is_not_logged(tracked):
+    assert [*tracked("raw = pd.read_csv('a.csv')", "some = raw[raw.n > 3]", "some.head(2)")] == [
+        "raw",
+        "some",
+    ]
+    assert "row order" in repr(current().status())
+
+
 def test_a_bug_in_the_prover_thread_is_called_one(tracked, monkeypatch):
     monkeypatch.setattr(Project, "commit", lambda *_, **__: []["secret".count("x")])
     assert tracked("raw = pd.read_csv('a.csv')")["raw"].trouble.startswith(

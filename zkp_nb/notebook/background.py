@@ -10,15 +10,17 @@ from typing import Any, Final
 
 from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
-from zkp_nb.ledger.records import AssertedEntry, ProofEntry
+from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import FromCode, Layout
 from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import Progress
 from zkp_nb.project import Project
 from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.project.step import Step
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import claims
+from zkp_nb.statements.exactness import unordered
 from zkp_nb.table.exports import is_of
 from zkp_nb.verification.verdict import made_by
 
@@ -142,7 +144,7 @@ class Worker:
         if known is not None:
             told = (each for each in project.history(known) if _tells(each, known.id, version.code))
             receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
-        if receipt is None and job.optional and (why := self._inexact(job, project, name)):
+        if receipt is None and job.optional and (why := self._inexact(job, project)):
             self._fail(job, why)
             return
         if receipt is None and committed(version.parents):
@@ -154,17 +156,15 @@ class Worker:
         for part in parts:
             _tell_of_split(part, receipt)
 
-    def _inexact(self, job: Job, project: Project, name: str) -> str:
+    def _inexact(self, job: Job, project: Project) -> str:
         """Why a job would not be proven exactly; "" if it would."""
-        with project.dry_run() as dry:
-            receipt = self._derive(job, dry, name, ())
-        if isinstance(receipt.file.entry, AssertedEntry):
-            return receipt.file.entry.reason or "No statement proves it."
-        return "" if receipt.exact else " ".join([*receipt.weaknesses, *receipt.disclosed.withheld])
+        files = [each.receipt.file for each in [*self._versions.values()] if each.receipt]
+        records = {name: record for each in files for name, record in each.records().items()}
+        open_ = unordered((entry for each in files for entry in each.entries), records)
+        step = Step(project, job.frame, None, committed(job.version.parents), (), (), job.written, None)
+        return step.why_inexact(_derivation(job), open_)
 
     def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:
-        ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
-        files = [(site, layout, each.dataset.id) for site, layout, each in job.files if each.dataset]
         return project.prove(
             job.frame,
             name=name,
@@ -173,7 +173,7 @@ class Worker:
             hints=[claims.split(*(each.dataset for each in parts))] if parts else [],
             code=job.version.code,
             written=job.written,
-            derivation=job.code and replace(job.code, parents=ids, captured=files),
+            derivation=_derivation(job),
             progress=self._progress,
         )
 
@@ -195,6 +195,13 @@ class Worker:
     def _progress(self, stage: str, done: int, total: int) -> None:
         if self._stop.is_set():
             raise ProvingInterrupted("Tracking was switched off.")
+
+
+def _derivation(job: Job) -> FromCode | None:
+    """Its code, with the datasets of what that read, which are committed by now."""
+    ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
+    files = [(site, layout, each.dataset.id) for site, layout, each in job.files if each.dataset]
+    return job.code and replace(job.code, parents=ids, captured=files)
 
 
 def _bug(error: Exception) -> str:

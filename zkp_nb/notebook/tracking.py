@@ -160,7 +160,9 @@ class Tracker:
             del self._held[id(frame)]
         if digest is None:
             return trouble
-        return self._versions.get(digest, "not tracked. Nobody saw how it was made.")
+        return self._versions.get(
+            digest, "not tracked. Nobody saw how it was made, or it is a Series that could not be proven."
+        )
 
     def seen(self, dataset_id: str) -> Tracked:
         """What is known of a dataset's content."""

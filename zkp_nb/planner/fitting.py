@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from zkp_nb.plan.expressions import Literal, walk
 from zkp_nb.plan.operators import Plan, expressions_of, names_of, operators_of
+from zkp_nb.plan.positions import position_dependence
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.plans.statement import PlanStatement, evaluated, state_plan
 from zkp_nb.table import Table
@@ -30,6 +31,11 @@ class Planned:
         """The names of all its columns and tables."""
         schemas = {name: each.table.names for name, each in self.tables.items()}
         return {*schemas, *(name for each in operators_of(self.plan) for name in names_of(each, schemas))}
+
+    def reads_order_of(self) -> set[str]:
+        """Ids of the tables on whose row order its rows or values depend."""
+        schemas = {name: each.table.names for name, each in self.tables.items()}
+        return {self.tables[name].dataset_id for name in position_dependence(self.plan, schemas).content}
 
     def fitted(self, table: Table) -> Table:
         """The table, if it is the plan's result.

@@ -117,6 +117,19 @@ class Step:
         entry = self._gate.asserted(subject, origins, code, found, self._written, self._hints)
         return project._receipt(project._append(entry))
 
+    def why_inexact(self, derivation: Derivation | None, unordered: Collection[str]) -> str:
+        """Why no plan proves the frame exactly; "" if one does. Nothing is committed.
+
+        Args:
+            unordered: ids of tables whose row order is not proven.
+        """
+        planning = self._planning(derivation)
+        fit = planning and planning.fit(self._content.table, "", partial=False)
+        if not fit:
+            return (planning and planning.why) or "Its code could not be followed."
+        depends = not fit.planned.reads_order_of().isdisjoint(unordered)
+        return "It depends on a row order that is not proven." if depends else ""
+
     def _committed(self, table: Table) -> tuple[BoundTable, Sequence[str]]:
         """The committed table with its possible parents, and the ids of those that it is said to come from."""
         project, parentage = self._project, self._project.parentage

@@ -87,6 +87,11 @@ class Chain:
         self._open: dict[str, str] = {}
         """For each table in unproven order, the first table that was in this order."""
 
+    @property
+    def open(self) -> set[str]:
+        """The tables in unproven order."""
+        return {*self._open}
+
     def weakness(self, step: Document) -> str:
         """Why a step would be weak after those that were added; "" if it is exact."""
         unproven = parse(step).unproven if step["kind"] == "plan" else ()
@@ -174,3 +179,12 @@ class Chain:
 
     def _called(self, tables: Sequence[str]) -> str:
         return listed(name_of(self._names, each) for each in tables)
+
+
+def unordered(entries: Iterable[object], records: Records) -> set[str]:
+    """Ids of the tables whose row order the proven steps leave to the prover. Arguments as for `weaknesses`."""
+    proven = [part for each in entries if isinstance(each, ProofEntry) for part in parts_of(each.statement)]
+    chain = Chain(proven, records, {})
+    for step in proven:
+        chain.add(step)
+    return chain.open
