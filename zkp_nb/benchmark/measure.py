@@ -87,7 +87,7 @@ class TimingProver(LocalProver):
         self.reset()
 
     def reset(self) -> None:
-        self.seconds = self.cpu_seconds = 0.0
+        self.seconds = self.cpu_seconds = self.other_seconds = 0.0
         self.columns = 0
 
     def prove(self, task: Task, progress: Progress | None = None) -> tuple[bytes, ...]:
@@ -97,6 +97,8 @@ class TimingProver(LocalProver):
             self.seconds += time.perf_counter() - started
             self.cpu_seconds += time.process_time() - busy
             self.columns += len(task.statement.columns) + len(task.statement.null_flags)
+        else:
+            self.other_seconds += time.perf_counter() - started
         return proofs
 
 
@@ -205,7 +207,7 @@ def measure_in(project: Project, prover: TimingProver, name: str, rows: int) -> 
         kind=_kind(receipt),
         prove_s=time.perf_counter() - started - prover.seconds,
         cpu_s=time.process_time() - busy - prover.cpu_seconds,
-        proof_s=(receipt.timings.prove or 0.0) - prover.seconds,
+        proof_s=prover.other_seconds,
         types_s=prover.seconds,
         types_cpu_s=prover.cpu_seconds,
         typed_columns=prover.columns,

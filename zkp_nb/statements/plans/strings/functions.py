@@ -26,6 +26,12 @@ from zkp_nb.statements.plans.values import DAY, Value, described
 MAX_CONSTANT: Final = 1000
 """Characters of a pattern, a separator or a replacement."""
 
+_MAX_PLAN_WORK: Final = 8_000_000
+"""Bounds the compiler's steps for all patterns of a plan. One with few transitions can still take seconds."""
+
+_LEAST_WORK: Final = 100_000
+"""What a pattern counts for beside those steps: parsing it and building its program."""
+
 _BIT: Final = (0, 1)
 _COUNT: Final = (0, 2**21)
 """The table of hashes holds no longer string."""
@@ -64,13 +70,22 @@ def _constant(name: str, type_: type, value: Value) -> object:
 
 
 def _transducer(
-    name: str, make: Callable[..., Transducer], types: Sequence[type], args: Sequence[Value]
+    rows: Rows, name: str, make: Callable[..., Transducer], types: Sequence[type], args: Sequence[Value]
 ) -> Transducer:
     try:
         signature(make).bind(*args)
     except TypeError:
         raise Unsupported(f"The function {name!r} does not take {len(args) + 1} arguments.") from None
-    return _compiled(make, *(_constant(name, *each) for each in zip(types, args, strict=False)))
+    constants = tuple(_constant(name, *each) for each in zip(types, args, strict=False))
+    compiled = rows.circuit.once("transducers", dict[object, Transducer])
+    if (name, constants) not in compiled:
+        compiled[name, constants] = _compiled(make, *constants)
+        if sum(each.work + _LEAST_WORK for each in compiled.values()) > _MAX_PLAN_WORK:
+            raise Unsupported(
+                "The plan has too many string patterns, or too complex ones.",
+                todo="Prove it in several steps.",
+            )
+    return compiled[name, constants]
 
 
 def _steps(transducer: Transducer, texts: Callable[[], Sequence[bytes]], limit: str) -> Callable[[], Steps]:
@@ -112,7 +127,7 @@ def _registers(
 
 
 def _test(name: str, rows: Rows, value: Value, *args: Value) -> Value:
-    transducer = _transducer(name, programs.TESTS[name], (str, str), args)
+    transducer = _transducer(rows, name, programs.TESTS[name], (str, str), args)
     (bit,) = _registers(rows, _checked(name, value), transducer, [_BIT])
     return Value("bool", bit, value.null, clean=True)
 
@@ -123,7 +138,7 @@ def _length(rows: Rows, value: Value) -> Value:
 
 
 def _rewritten(name: str, rows: Rows, value: Value, *args: Value) -> Value:
-    transducer, memory = _transducer(name, *programs.REWRITES[name], args), Memory.of(rows.circuit)
+    transducer, memory = _transducer(rows, name, *programs.REWRITES[name], args), Memory.of(rows.circuit)
     automaton = transducer.automaton
 
     def make() -> Value:
@@ -208,7 +223,7 @@ def _to_string(rows: Rows, value: Value) -> Value:
 
 
 def _strptime(rows: Rows, value: Value, form: Value) -> Value:
-    transducer = _transducer("strptime", parsing.time, [str], [form])
+    transducer = _transducer(rows, "strptime", parsing.time, [str], [form])
     bounds = [_BIT, (0, 9999), (0, 364), (-3, 30), _BIT, (0, 86_400 * 10**6 - 1)]
     read, year, day, spare, late, micros = _registers(rows, _checked("strptime", value), transducer, bounds)
     leap_days, leap = ZERO, ZERO

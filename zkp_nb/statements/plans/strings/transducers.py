@@ -89,10 +89,13 @@ class Transducer:
         program: it must read all bytes.
         registers: how many integers there are.
         writes_end: it ends the string that it writes.
+
+    Attributes:
+        work: the steps that compiling it took.
     """
 
     def __init__(self, program: Piece, registers: int = 0, *, writes_end: bool = False) -> None:
-        machine, self.registers, self._work = Machine(), registers, 0
+        machine, self.registers, self.work = Machine(), registers, 0
         end = machine.add(machines.Read(1 << END, 0 if writes_end else None, 0))
         first = machine.add(machines.Choice([program(machine, end)]))
         self._nodes = machine.nodes
@@ -108,8 +111,8 @@ class Transducer:
         self.automaton = Automaton(groups, self._transitions())
 
     def _spend(self, work: int) -> None:
-        self._work += work
-        if self._work > _MAX_WORK:
+        self.work += work
+        if self.work > _MAX_WORK:
             raise too_complex()
 
     def _groups(self) -> tuple[int, ...]:
