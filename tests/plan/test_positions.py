@@ -84,3 +84,10 @@ def test_only_proven_keys_count():
 )
 def test_position_dependence(plan, content, order):
     assert position_dependence(plan, SCHEMAS) == ({*content}, {*order})
+
+
+def test_nested_joins_take_bounded_work():
+    plan = T
+    for at in range(40):  # Without a bound, the scan would be looked at 2^40 times.
+        plan = joined(plan, grouped(U, [], measure("count", name=f"n{at}")), call("=", X, number(at)))
+    assert not has_total_order(ordered(plan, K), {"t": ("k", "x"), "u": ("j", "y")})

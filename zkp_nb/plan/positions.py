@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
-from typing import NamedTuple
+from collections.abc import Collection, Iterable, Iterator
+from typing import Final, NamedTuple
 
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Call, Column, Expr, Literal, columns_of, conjuncts
 from zkp_nb.plan.operators import Plan, Schemas, inputs_of, names_of
+
+_MAX_STEPS: Final = 5000
 
 
 def top_sort(plan: Plan) -> op.Sort | None:
@@ -22,9 +24,9 @@ def has_total_order(plan: Plan, schemas: Schemas, keys: int | None = None) -> bo
     Args:
         keys: how many keys of the top sort count; all of them by default.
     """
-    sort = top_sort(plan)
+    sort, steps = top_sort(plan), iter(range(_MAX_STEPS))
     if sort is None:
-        return _is_key(plan, set(), schemas)
+        return _is_key(plan, set(), schemas, steps)
     exprs = [each.expr for each in sort.keys[:keys]]
     known = _determined(exprs)
     if isinstance(plan, op.Project):
@@ -32,7 +34,7 @@ def has_total_order(plan: Plan, schemas: Schemas, keys: int | None = None) -> bo
     else:
         outputs = [Column(name=name) for name in names_of(plan, schemas)]
     ties_are_equal = all(each in exprs or columns_of(each) <= known for each in outputs)
-    return ties_are_equal or _is_key(sort, known, schemas)
+    return ties_are_equal or _is_key(sort, known, schemas, steps)
 
 
 def sorts_by_values(plan: Plan, schemas: Schemas) -> bool:
@@ -57,8 +59,14 @@ def _determined(exprs: Iterable[Expr]) -> set[str]:
     return found
 
 
-def _is_key(plan: Plan, names: Collection[str], schemas: Schemas) -> bool:
-    """Whether no two rows agree in these columns. Nulls agree."""
+def _is_key(plan: Plan, names: Collection[str], schemas: Schemas, steps: Iterator[int]) -> bool:
+    """Whether no two rows agree in these columns. Nulls agree.
+
+    Args:
+        steps: bounds the work, which doubles with each nested join.
+    """
+    if next(steps, None) is None:
+        return False
     match plan:
         case op.Scan():
             return plan.position in names
@@ -66,29 +74,29 @@ def _is_key(plan: Plan, names: Collection[str], schemas: Schemas) -> bool:
             return True
         case op.Project():
             return _is_key(
-                plan.input, _determined(it.expr for it in plan.columns if it.name in names), schemas
+                plan.input, _determined(it.expr for it in plan.columns if it.name in names), schemas, steps
             )
         case op.Aggregate():
             picked = (it.arg for it in plan.measures if it.name in names and it.function in _PICKING)
             return all(each.name in names for each in plan.keys) or any(
-                arg and _is_key(plan.input, _determined([arg]), schemas) for arg in picked
+                arg and _is_key(plan.input, _determined([arg]), schemas, steps) for arg in picked
             )
         case op.Window():
             numbered = any(it.name in names and it.function == "row_number" for it in plan.measures)
             if numbered and columns_of(*plan.partition) <= {*names}:
                 return True
         case op.Join():
-            return _is_key_of_join(plan, {*names}, schemas)
+            return _is_key_of_join(plan, {*names}, schemas, steps)
         case op.Union():
-            return _is_key_of_union(plan, names, schemas)
-    return _is_key(plan.input, names, schemas)
+            return _is_key_of_union(plan, names, schemas, steps)
+    return _is_key(plan.input, names, schemas, steps)
 
 
 _PICKING = ("min", "max", "first", "last")
 
 
-def _is_key_of_join(plan: op.Join, names: set[str], schemas: Schemas) -> bool:
-    left, right = (_is_key(each, names, schemas) for each in inputs_of(plan))
+def _is_key_of_join(plan: op.Join, names: set[str], schemas: Schemas, steps: Iterator[int]) -> bool:
+    left, right = (_is_key(each, names, schemas, steps) for each in inputs_of(plan))
     if plan.how in ("semi", "anti"):
         return left
     if plan.how == "full":
@@ -104,14 +112,14 @@ def _is_key_of_join(plan: op.Join, names: set[str], schemas: Schemas) -> bool:
             for a, b in (term.args, term.args[::-1])
             if own.isdisjoint(columns_of(b))
         )
-        return _is_key(side, names | _determined(equated), schemas)
+        return _is_key(side, names | _determined(equated), schemas, steps)
 
     return (left and plan.how != "right" and has_one_partner(plan.right)) or (
         right and plan.how != "left" and has_one_partner(plan.left)
     )
 
 
-def _is_key_of_union(plan: op.Union, names: Collection[str], schemas: Schemas) -> bool:
+def _is_key_of_union(plan: op.Union, names: Collection[str], schemas: Schemas, steps: Iterator[int]) -> bool:
     """Each input needs a key, and constants in the same columns that tell it from the others."""
     places = [at for at, name in enumerate(names_of(plan, schemas)) if name in names]
     own = [[names_of(each, schemas)[at] for at in places] for each in plan.inputs]
@@ -121,7 +129,9 @@ def _is_key_of_union(plan: op.Union, names: Collection[str], schemas: Schemas) -
         for at, ours in enumerate(tags)
         for theirs in tags[:at]
     )
-    return apart and all(_is_key(each, its, schemas) for each, its in zip(plan.inputs, own, strict=True))
+    return apart and all(
+        _is_key(each, its, schemas, steps) for each, its in zip(plan.inputs, own, strict=True)
+    )
 
 
 def _tags(plan: Plan, name: str, schemas: Schemas) -> set[int] | None:

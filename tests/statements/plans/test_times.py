@@ -19,7 +19,11 @@ from tests.statements.plans.forger import table
 from tests.statements.plans.test_forgeries import cases, check
 from zkp_nb.errors import StatementFalse
 from zkp_nb.plan.expressions import Literal, Unsupported, call
+from zkp_nb.statements.plans import dates, integers
+from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.terms import lift
 from zkp_nb.table import from_frame
 
 
@@ -117,3 +121,14 @@ def test_offset_of_a_zone(false, lies, kind):
     inputs = one(times("1976-07-01").dt.tz_localize("UTC"))
     offset = call("-", call("epoch", call("timezone", string("Europe/Paris"), X)), call("epoch", X))
     check(in_place(offset), inputs, table(m=[7200]), table(m=false), lies, kind, [2500])
+
+
+@pytest.mark.parametrize(
+    ("start", "months"), [("1993-10-01", 3), ("2024-01-31", 1), ("1900-03-31", -1), ("1969-12-31", 362)]
+)
+def test_a_verifier_moves_a_constant_date_without_numpy(start, months, monkeypatch):
+    for module in (dates, integers):
+        monkeypatch.setattr(module, "np", None)
+    day = (pd.Timestamp(start) - pd.Timestamp(0)).days
+    found = dates.moved(Rows(Circuit(64, ()).space(1)), lift(day), lift(months))
+    assert found.constant == (pd.Timestamp(start) + pd.DateOffset(months=months) - pd.Timestamp(0)).days

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import calendar
+from bisect import bisect_right
 from collections.abc import Callable
 from functools import cache
 from itertools import accumulate
-from typing import Final, TypeAlias
+from typing import Any, Final, TypeAlias
 
 import numpy as np
 
@@ -33,7 +34,10 @@ _YEARS: Final = [*zip(range(400), _STARTS, _LEAP, strict=True)]
 
 FIELDS: Final = ("leap", "day_of_year", "month", "day", "month_length", "quarter", "day_of_quarter")
 
-Reader: TypeAlias = Callable[[Term], Integers]
+Numbers: TypeAlias = Any
+"""`Integers`, or one `int` for a constant date, which a verifier computes without NumPy."""
+
+Reader: TypeAlias = Callable[[Term], Numbers]
 
 
 @cache
@@ -62,21 +66,22 @@ class Date:
         days: since 1970.
     """
 
-    def __init__(self, rows: Rows, given: list[Term], compute: Callable[[Reader], Integers]) -> None:
-        is_constant = all(each.constant is not None for each in given)
-
+    def __init__(self, rows: Rows, given: list[Term], compute: Callable[[Reader], Numbers]) -> None:
         @cache
         def parts() -> tuple[Integers, Places, Places]:
-            days = compute((lambda term: integers.full(1, term.linear[1])) if is_constant else rows.values)
+            days: Integers = compute(rows.values)
             _check_range(days, _CYCLE * (_CYCLES - 8))
             cycle, rest = np.divmod(days.astype(np.int64) - _YEAR_0, _CYCLE)
             year = np.searchsorted(_STARTS, rest, "right") - 1
             return cycle, year, rest - np.take(_STARTS, year) + 365 * np.take(_LEAP, year)
 
         self._field: Callable[[int], Term]
-        if is_constant:
-            cycle, (year, start, _) = lift(int(parts()[0][0])), map(lift, _YEARS[parts()[1][0]])
-            self._field = lambda at: lift(_days()[parts()[2][0]][at])
+        if all(each.constant is not None for each in given):
+            _check_range(known := compute(lambda term: term.linear[1]), _CYCLE * (_CYCLES - 8))
+            cycles, rest = divmod(known - _YEAR_0, _CYCLE)
+            number, first, is_leap = _YEARS[bisect_right(_STARTS, rest) - 1]
+            cycle, year, start = lift(cycles), lift(number), lift(first)
+            self._field = lambda at: lift(_days()[rest - first + 365 * is_leap][at])
         else:
             cycle = rows.space.wire(-_CYCLES, _CYCLES - 1, lambda: np.where(rows.mask, parts()[0], 0))
             cycle = cycle.within(-_CYCLES, rows.nonnegative(cycle + _CYCLES))
@@ -94,8 +99,8 @@ class Date:
         return self._field(FIELDS.index(field))
 
 
-def _check_range(numbers: Integers, bound: int) -> None:
-    if integers.largest(numbers) > bound:
+def _check_range(numbers: Numbers, bound: int) -> None:
+    if (abs(numbers) if isinstance(numbers, int) else integers.largest(numbers)) > bound:
         raise Unsupported("A date lies more than ten million years from today.")
 
 
@@ -111,12 +116,11 @@ def of_days(rows: Rows, days: Term) -> Date:
     return rows.circuit.once(("date", rows.count, rows.live, days), make)
 
 
-def _first_days(months: Integers) -> Integers:
+def _first_days(months: Numbers) -> Numbers:
     """The first day of each month, which is counted from January of the year 0."""
     _check_range(months, 4800 * _CYCLES)
-    return (
-        (months.astype(np.int64) - 1970 * 12).astype("datetime64[M]").astype("datetime64[D]").view(np.int64)
-    )
+    year, month = (months - 2) // 12, (months - 2) % 12  # of years that begin in March
+    return 365 * year + year // 4 - year // 100 + year // 400 + (153 * month + 2) // 5 + _YEAR_0 + 60
 
 
 def made(rows: Rows, year: Term, month: Term, day: Term) -> Term:
@@ -137,9 +141,9 @@ def moved(rows: Rows, days: Term, months: Term) -> Term:
     start = of_days(rows, days)
     month, day = 12 * start.year + start["month"] - 1 + months, start["day"]
 
-    def compute(read: Reader) -> Integers:
+    def compute(read: Reader) -> Numbers:
         same_day, end = _first_days(read(month)) + read(day), _first_days(read(month) + 1)
-        return np.asarray(np.minimum(same_day, end) - 1)
+        return (same_day + end - abs(same_day - end)) // 2 - 1
 
     date = Date(rows, [month, day], compute)
     length = date["month_length"]

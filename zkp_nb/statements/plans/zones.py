@@ -22,8 +22,12 @@ _DAY: Final = 86_400
 _MAX_DAYS: Final = 84_000
 """A table of periods ends at most this long after 1970, in the year 2199."""
 
+_MAX_TABLES: Final = 32
+"""In one plan. The verifier looks at every day of each."""
+
 _FIXED: Final = re.compile(r"(?:Etc/)?UTC|(?:UTC)?([+-])([0-9]{2}):([0-9]{2})")
-_NAME: Final = re.compile(r"[A-Za-z][A-Za-z0-9_+-]{0,30}(/[A-Za-z0-9_+-]{1,30}){0,2}")
+_NAME: Final = re.compile(r"[A-Z][A-Za-z0-9_+-]{0,30}(/[A-Za-z0-9_+-]{1,30}){0,2}")
+"""Not `localtime` or `posixrules`, which mean something else on each machine."""
 
 
 @lru_cache(32)
@@ -68,6 +72,10 @@ def offset(rows: Rows, zone: str, time: Term, unit: Fraction, *, is_local: bool)
 
     def make() -> Term:
         days = rows.circuit.choose(_MAX_DAYS, horizon)
+        tables = rows.circuit.once("zones", set[tuple[str, int]])
+        tables.add((zone, days))
+        if len(tables) > _MAX_TABLES:
+            raise Unsupported("The plan has too many time zones.", todo="Prove it in several steps.")
         periods = _periods(zone, days)
         starts = [start + own * is_local for start, own in periods]
         table = zip(starts, [*starts[1:], (days - 1) * _DAY], (own for _, own in periods), strict=True)
