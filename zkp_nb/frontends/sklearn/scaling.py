@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import replace
-from functools import partial, reduce
+from functools import reduce
 from itertools import combinations, combinations_with_replacement
 from typing import Any, ClassVar, TypeAlias
 
@@ -195,12 +195,11 @@ class PolynomialFeatures(Estimator):
     def transformed(self, frame: DataFrame) -> DataFrame:
         degree = self.params["degree"]
         low, high = (1, degree) if isinstance(degree, int) else (max(degree[0], 1), degree[1])
-        choose: Callable[[int], Iterable[tuple[int, ...]]] = partial(
-            combinations if self.params["interaction_only"] else combinations_with_replacement,
-            range(len(frame.cols)),
-        )
+        choose: Any = combinations if self.params["interaction_only"] else combinations_with_replacement
         columns = [("1", constant(1))] * bool(self.params["include_bias"])
-        for places in (each for size in range(low, high + 1) for each in choose(size)):
+        for places in (
+            each for size in range(low, high + 1) for each in choose(range(len(frame.cols)), size)
+        ):
             powers = (
                 f"{frame.columns[at]}^{power}".removesuffix("^1") for at, power in Counter(places).items()
             )
