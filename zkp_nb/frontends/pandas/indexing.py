@@ -169,6 +169,9 @@ def _rows(self: Table, key: Any, by_place: bool) -> Any:
         ):
             return self.with_rows(key.rows)
         return _taken(self.renumbered(by_place), key)
+    rows, cols, first = self.__dict__.get("first_row", (None,) * 3)
+    if rows is self.rows and cols is self.cols and isinstance(key, int) and key == 0:
+        return _row(self, first, 0)
     if (grid := grid_of(self)) and isinstance(key, str) and key in grid[0] and grid[0].nlevels == 1:
         return Row(self.columns, grid[1][grid[0].get_loc(key)], key)
     keys = key if isinstance(key, tuple) else (key,)

@@ -100,6 +100,13 @@ def _extreme(function: str, over: Over, col: Col) -> Col:
 
 def covariance(over: Over, x: Col, y: Col, *, normalised: bool) -> Col:
     """The covariance or Pearson's correlation, over the rows that have both values."""
+    if x is y:
+        spread = _var(over, x)
+        return (
+            c.case([(a.compare(">", spread, constant(0)), constant(1))], constant(None))
+            if normalised
+            else spread
+        )
     x, y = (c.case([(c.not_null(other), number(own))], constant(None)) for own, other in ((x, y), (y, x)))
     spreads = _var(over, x), _var(over, y)
     found = a.divide(reduce(a.subtract, spreads, _var(over, a.add(x, y))), constant(2))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from typing import Any, Final
 
 import pandas as pd
 
@@ -19,6 +19,9 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.plan.expressions import Unsupported
+
+MAX_PAIRED: Final = 16
+"""Columns of a correlation matrix. Its proof grows with their square."""
 
 
 def _reduction(name: str) -> Callable[..., Any]:
@@ -220,15 +223,31 @@ def describe(self: Table, percentiles: Any = None, include: Any = None, exclude:
 
 @method(Table)
 def mode(self: Table, dropna: bool = True, numeric_only: bool = False) -> Any:
-    if isinstance(self, DataFrame):
-        return self.numeric(numeric_only).apply(lambda series: mode(series, dropna))
-    found = self.dropna() if dropna else self
-    rows, partition = found.rows, found.partition_keys
-    count = rows.window("count", None, [*partition, found.col.expr])
-    found = found.kept(
-        a.compare("=", Col(count, "int", False), Col(rows.window("max", count, partition), "int", False))
-    )
-    found = found.drop_duplicates()
+    table = self.numeric(numeric_only) if isinstance(self, DataFrame) else self
+    found = table.apply(mode, dropna=dropna) if isinstance(table, DataFrame) else _modes(table, dropna)
+    if dropna:
+        found.__dict__["first_row"] = (
+            found.rows,
+            found.cols,
+            [_first_mode(table, each) for each in table.cols],
+        )
+    return found
+
+
+def _frequency(table: Table, col: Col) -> Col:
+    return Col(table.rows.window("count", None, [*table.partition_keys, col.expr]), "int", False)
+
+
+def _first_mode(table: Table, col: Col) -> Col:
+    """Most code reads only this, which needs no table of all the modes."""
+    return table.over().of("first", col, order=tuple(sort_keys([_frequency(table, col), col], [False, True])))
+
+
+def _modes(series: Table, dropna: bool) -> Any:
+    found = series.dropna() if dropna else series
+    count = _frequency(found, found.col)
+    most = Col(found.rows.window("max", count.expr, found.partition_keys), "int", False)
+    found = found.kept(a.compare("=", count, most)).drop_duplicates()
     return found.with_rows(found.rows.sort(sort_keys(found.cols))).renumbered()
 
 
@@ -247,6 +266,8 @@ def _pairwise(name: str) -> Callable[..., Any]:
             other = self.column_from(args[0] if args else options.pop("other"))
             return Scalar(c.guarded(_paired, self, self.col, other, name, *args[1:], **options))
         cols = (frame := self.numeric(numeric_only)).cols
+        if len(cols) > MAX_PAIRED:
+            raise Unsupported(f"`{name}` can be proven for at most {MAX_PAIRED} columns.")
         places = range(len(cols))
         records = [
             [

@@ -324,7 +324,7 @@ def _compared(op: ast.cmpop, left: Any, right: Any) -> Any:
         if isinstance(left, Symbolic) and not found:
             with suppress(Unsupported):
                 found = left.as_argument_of("is", right)
-        return found if isinstance(op, ast.Is) else ~found if isinstance(found, Symbolic) else not found
+        return found if isinstance(op, ast.Is) else _negated(found)
     if not isinstance(op, (ast.In, ast.NotIn)):
         return operated(OPERATORS[type(op)], left, right)
     _require_known((left, right))
@@ -334,7 +334,11 @@ def _compared(op: ast.cmpop, left: Any, right: Any) -> Any:
         found = right.__contains__(left)  # `in` would take the truth value of a stand-in
     else:
         found = left in right
-    return found if isinstance(op, ast.In) else ~found if isinstance(found, Symbolic) else not found
+    return found if isinstance(op, ast.In) else _negated(found)
+
+
+def _negated(value: Any) -> Any:
+    return operated("invert", value) if isinstance(value, Symbolic) else not value
 
 
 def _item(base: Any, key: Any) -> Any:

@@ -8,13 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
-from typing import TypeAlias
+from typing import Final, TypeAlias
 from weakref import WeakKeyDictionary
 
 from zkp_nb.frontends.symbolic import CONTEXT, Context
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Column, Expr, Unsupported, all_of, call, walk
 from zkp_nb.plan.operators import Measure, Named, Plan, SortKey
+
+_JOINED: Final = 8
+"""Tables in a run of inner joins, which the prover orders as a whole. A projection starts a new run."""
 
 
 @dataclass(frozen=True)
@@ -268,6 +271,8 @@ def _extended(
             return op.Window(input=plan, partition=first.partition, measures=measures), (*names, *batch)
         case Measured():
             scalars, _ = _aggregate(_groups(first), measures)
+            if _joined_tables(plan) >= _JOINED:
+                plan = op.Project(input=plan, columns=_kept(names))
             return op.Join(how="inner", left=plan, right=scalars), (*names, *batch)
         case LookedUp():
             keys = [Named(name=CONTEXT.get().fresh(stem_of(it, "key")), expr=it) for it in first.theirs]
@@ -281,9 +286,18 @@ def _extended(
                 how="left", left=plan, right=op.Project(input=right, columns=(*keys, *values)), on=on
             )
             return joined, (*names, *(each.name for each in keys), *batch)
-    kept = [Named(name=name, expr=Column(name=name)) for name in names]
     added = [Named(name=name, expr=it.expr) for name, it in batch.items() if isinstance(it, Computed)]
-    return op.Project(input=plan, columns=(*kept, *added)), (*names, *batch)
+    return op.Project(input=plan, columns=(*_kept(names), *added)), (*names, *batch)
+
+
+def _kept(names: Iterable[str]) -> tuple[Named, ...]:
+    return tuple(Named(name=name, expr=Column(name=name)) for name in names)
+
+
+def _joined_tables(plan: Plan) -> int:
+    if isinstance(plan, op.Filter) or (isinstance(plan, op.Join) and plan.how == "inner"):
+        return sum(map(_joined_tables, op.inputs_of(plan)))
+    return 1
 
 
 def stem_of(expr: Expr | None, otherwise: str) -> str:
