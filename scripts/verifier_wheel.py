@@ -22,7 +22,7 @@ ROOT = Path(__file__).parents[1]
 LEFT_OUT = (
     "benchmark/", "frontends/numpy/", "frontends/pandas/", "frontends/polars/",
     "frontends/python/", "frontends/sklearn/", "notebook/scripts/", "page/runtime.zip", "planner/", "server/api/",
-    "server/jobs/", "statements/inference/",
+    "server/jobs/",
 )  # fmt: skip
 """Large parts of the package that verifying never uses."""
 
