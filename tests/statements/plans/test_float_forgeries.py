@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from decimal import Decimal, localcontext
 from fractions import Fraction
 from itertools import product
@@ -15,10 +16,11 @@ from tests.statements.plans.forger import Forger
 from tests.statements.plans.test_floats import INF, SCAN, X, Y, f, project
 from zkp_nb.errors import StatementError
 from zkp_nb.plan import operators as op
+from zkp_nb.plan.expressions import Column, Unsupported
 from zkp_nb.statements.bound_table import records_of, uncommitted
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.circuit import Circuit
-from zkp_nb.statements.plans.floats import exponentials, reals
+from zkp_nb.statements.plans.floats import exponentials, functions, reals
 from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.plans.relation import Relation
@@ -225,3 +227,47 @@ def test_a_statement_cannot_understate_its_tolerance():
     for terms in (None, statement.floats.model_copy(update={"tolerances": (("r", -12),)})):
         with pytest.raises(StatementError, match="do not fit its plan"):
             statement.model_copy(update={"floats": terms}).circuit(Builder(records_of(table, output, *made)))
+
+
+@pytest.mark.parametrize("lie", [1, -1])
+def test_zero_is_no_boundary_of_a_truncation(monkeypatch, lie):
+    x = np.array([0.3, lie * -1e-20, THIRD])
+    plan, true = project(r=f("trunc", f("*", X, 100))), np.trunc(x * 100)
+    honest = forged(plan, {"x": x}, {"r": true}, {"r": true})
+    assert ({*leeway_of(honest).margins}, honest.violated()) == ({"rounding"}, [])
+    claimed, guide = true + np.array([0, lie, 0]), functions._guide
+    monkeypatch.setattr(
+        functions, "_guide", lambda rows, *call: guide(rows, *call) if rows.circuit.proving else claimed
+    )
+    assert forged(plan, {"x": x}, {"r": true}, {"r": claimed}).violated()
+
+
+def sentence_of(plan, frame, result):
+    table, output = committed(pd.DataFrame(frame), "t"), committed(pd.DataFrame(result), "result")
+    output = replace(output, commit=lambda witness, name: uncommitted(witness, name, table))
+    return state_plan(plan, {"t": table}, output).sentence({})
+
+
+def test_a_cast_to_float32_that_is_not_carried_out_is_not_called_exact():
+    assert not (VALUES.astype(np.float32) == VALUES).any()
+    sentence = sentence_of(project(r=f("=", f("to_float32", X), X)), {"x": VALUES}, {"r": [True] * 3})
+    assert "is the result (casts to FLOAT are taken not to round) of" in sentence
+    assert "is exactly" in sentence_of(
+        project(r=f(">", X, f("to_float32", 0.1))), {"x": VALUES}, {"r": [True] * 3}
+    )
+    with pytest.raises(Unsupported, match="too large"):
+        sentence_of(project(r=f("<", X, f("to_float32", 10**39))), {"x": VALUES}, {"r": [True] * 3})
+
+
+def test_a_margin_may_be_wider_than_the_step_of_a_rounding():
+    x = np.array([0.3, THIRD, 5e13])
+    sentence = sentence_of(project(r=f("floor", f("*", X, 100))), {"x": x}, {"r": np.floor(x * 100)})
+    assert "a number may be off by up to 1,000 before it is rounded" in sentence
+
+
+def test_an_approximated_duration_does_not_pass_for_an_exact_one():
+    """A third of a second is less than an hour, so it is its own remainder."""
+    frame = {"x": pd.to_timedelta([1], "s"), "y": pd.to_timedelta([1], "h"), "n": [3]}
+    third = f("/", X, Column(name="n"))
+    with pytest.raises(Unsupported, match="only be approximated"):
+        sentence_of(project(r=f("=", f("%", third, Y), third)), frame, {"r": [False]})

@@ -17,7 +17,7 @@ from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative, packing_order
-from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, leeway_of
+from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, cast_notes, leeway_of
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
@@ -96,8 +96,9 @@ class PlanStatement(Statement):
         if self.renamed:
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
         notes += [f"{quoted(name)} to within {decimal_text(1, scale)}" for name, scale in self.rounded]
-        notes += self.floats.notes() if self.floats else []
-        exactly = "" if self.floats and (self.floats.tolerances or self.floats.margins) else "exactly "
+        inexact = [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]
+        notes += inexact
+        exactly = "" if inexact else "exactly "
         remark = f" ({'; '.join(notes)})" if notes else ""
         query = describe(self.plan, tables, has_rowid=self.has_rowid)
         return f"{name_of(names, self.outputs[0])} is {exactly}the result{remark} of {query}."

@@ -55,6 +55,14 @@ def arithmetic(rows: Rows, name: str, args: Sequence[Value]) -> Value:
     if kind is None:
         raise Unsupported(f"The function {name!r} is not supported for {' and '.join(map(described, args))}.")
     found = apply(rows, name, [replace(each, kind="number") for each in args])
+    if found.kind == "real":
+        # Only a real carries its error bound along.
+        if kind == "number":
+            return found
+        raise Unsupported(
+            f"The result of {name!r} could only be approximated, and times and durations are exact.",
+            todo="Calculate with numbers of seconds instead.",
+        )
     zone = next((each.zone for each in args if each.zone and kind == "zoned time"), None)
     return replace(found, kind=kind, zone=zone, literal=None)
 

@@ -236,6 +236,8 @@ def rounded(
 
         slack = floor(margin(rows, "rounding", [fixed(rows, value)], needed, error) * per_unit)
         low = high = value.divisor * -slack
+        if mode == "trunc":
+            at_least_zero(regular, found)  # Otherwise a magnitude near 0 could be rounded down to -1.
     rest = top - found * bottom
     most = bottom.high + 2 * low.size
     at_least_zero(regular, rest - low, most)

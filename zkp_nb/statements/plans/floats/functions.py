@@ -153,9 +153,11 @@ def extreme(rows: Rows, sign: int, values: Sequence[Value]) -> Value:
 
 
 def _to_float32(rows: Rows, value: Value) -> Value:
-    """A constant is rounded. For other values the cast is one more rounding error, which tolerances cover."""
+    """A constant is rounded. Other values stay as they are, which the sentence says; see `cast_notes`."""
     leeway_of(rows.circuit).saw_float32 = True
-    if (number := _number_of(value)) is not None and abs(number) < 2**127:
+    if (number := _number_of(value)) is not None:
+        if abs(number) >= 2**128 - 2**103:
+            raise Unsupported("A constant is too large for a cast to float32.")
         # As a committed float32 is: the shortest decimal that gives it.
         single = pack("f", float(number))
         decimals = (float(f"{unpack('f', single)[0]:.{digits}e}") for digits in range(9))

@@ -9,6 +9,8 @@ from typing import Annotated, Final, Literal, TypeAlias
 import numpy as np
 from pydantic import Field
 
+from zkp_nb.plan import expressions
+from zkp_nb.plan.operators import Plan, expressions_of, operators_of
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.statement import DocumentModel, listed, quoted
@@ -22,7 +24,7 @@ Exponent: TypeAlias = Annotated[int, Field(ge=-400, le=400)]
 
 _OPEN: Final[dict[Decision, str]] = {
     "comparison": "a comparison of numbers within {} of each other may go either way",
-    "rounding": "a number within {} of a rounding boundary may be rounded either way",
+    "rounding": "a number may be off by up to {} before it is rounded",
     "sign": "a number within {} of 0 may count as 0 or have either sign",
     "key": "keys within {} of each other may count as equal or as different",
     "order": "numbers within {} of each other may be in either order",
@@ -45,6 +47,15 @@ class FloatTerms(DocumentModel):
             *(f"{listed(names)} to within {_power(exponent)}" for exponent, names in columns.items()),
             *(_OPEN[decision].format(_power(exponent)) for decision, exponent in self.margins),
         ]
+
+
+def cast_notes(plan: Plan) -> list[str]:
+    """The clause of the sentence for casts to float32, which the circuit carries out only for constants."""
+    exprs = (expr for each in operators_of(plan) for expr in expressions_of(each))
+    calls = (it for expr in exprs for it in expressions.walk(expr) if isinstance(it, expressions.Call))
+    casts = (arg for each in calls if each.function == "to_float32" for arg in each.args)
+    is_skipped = not all(isinstance(each, expressions.Literal) for each in casts)
+    return ["casts to FLOAT are taken not to round"] if is_skipped else []
 
 
 def _power(exponent: int) -> str:
