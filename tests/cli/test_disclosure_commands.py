@@ -29,7 +29,7 @@ for name in src.name[7:8]:
     one = src[src.name == name]
 two = only(src, src.name[9])
 written = only(src, "Person-02")
-keyed = src.assign(name=src.name.map(lambda s: hashlib.sha1(("PEPPER" + s).encode()).hexdigest()))
+keyed = src[["name"]].map(lambda s: hashlib.sha1(("PEPPER" + s).encode()).hexdigest())
 keyed.to_csv("keyed.csv", index=False)
 """
 

@@ -69,7 +69,7 @@ def test_functions_and_arguments(here: Path, tmp_path_factory: pytest.TempPathFa
     assert done.stdout.endswith(" adults\n")
     assert "✓ out/adults.parquet: `adults, version 3`, id " in done.stderr
     assert "`adults, version 3` came from `people` by 3 proven steps." in done.stderr
-    assert "`states` has one row for each state of" in done.stderr
+    assert "GROUP BY state" in done.stderr
     # Somebody else gets the folder, and nothing of the project.
     given = shutil.copytree(here / "out", tmp_path_factory.mktemp("given") / "out")
     shutil.rmtree(here / ".zkp")
@@ -95,7 +95,7 @@ def test_training() -> None:
         assert outputs[name]["status"] == "proven"
         assert "is in exactly one of `train` and `test`" in outputs[name]["sentences"][0]
     assert outputs["scored.feather"]["status"] == "asserted"
-    assert "is what a model predicts" in outputs["scored.feather"]["reasons"][0]
+    assert "Column predicted is not proven" in outputs["scored.feather"]["reasons"][0]
     assert outputs["scored.feather"]["opening"]
     assert outputs["published.csv"]["status"] == "proven"
     assert any("with risk = whether " in each for each in outputs["published.csv"]["sentences"])

@@ -155,7 +155,7 @@ def test_an_edited_frame_never_gets_its_old_receipt(notebook: Notebook, edit: st
     notebook.run(edit)
     new = notebook.run("out.zkp.prove()")
     assert new.index != old.index
-    assert not new.exact
+    assert {each.id for each in new.datasets} != {each.id for each in old.datasets}
     notebook.run("%zkp_track off")
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.cli import run
 from zkp_nb.ledger.records import AssertedEntry
 from zkp_nb.notebook import session
 
@@ -30,6 +31,9 @@ def test_the_other_columns_are_proven(mid):
     assert "zlib.crc32" in note
     assert "123" not in note
     assert b"zlib" not in mid.to_bytes()
+    assert mid.verify().unproven == ("odd",)
+    path = str(mid.save("mid.zkp"))
+    assert (run(["verify", path]), run(["verify", path, "--allow-asserted"])) == (1, 0)
     trace = zkp.trace(mid)
     answer = trace.came_from("mid", "src")
     assert (trace.ok, answer.ok, answer.exact, answer.unbroken) == (False, False, False, ("k", "a", "twice"))

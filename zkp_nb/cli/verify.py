@@ -288,6 +288,8 @@ def _complaint(verdict: Verdict, allow_asserted: bool) -> str:
     """Why a receipt is not accepted; empty where it is."""
     if verdict.status == "asserted" and verdict.ok and not allow_asserted:
         return "It holds no proof; --allow-asserted accepts it."
+    if verdict.unproven and verdict.ok and not allow_asserted:
+        return "It only asserts some of its columns; --allow-asserted accepts it."
     return verdict.failure
 
 
@@ -329,6 +331,7 @@ def _verdict_document(file: str, verdict: Verdict) -> dict[str, Any]:
         "unsupported": verdict.unsupported,
         "exact": verdict.exact,
         "weaknesses": verdict.weaknesses,
+        "unproven": verdict.unproven,
         "assumptions": verdict.assumptions,
         "sentence": verdict.sentence,
         "results": verdict.results.to_json(),

@@ -145,7 +145,7 @@ class Gate:
         """Whether a name in a plan is a private value."""
         screen = self.screen(written, [*planned.tables.values()])
         # Front ends and hidden columns number their names.
-        names = {re.sub(r"#\d+|^hidden \d+$", "", name) for name in planned.names}
+        names = {re.sub(r"#\d+|^hidden \d+$", "", name) for name in planned.names - {*planned.tables}}
         # A join adds a suffix to a public name.
         names = {
             name.removeprefix(max(filter(name.startswith, screen.public), key=len, default=""))

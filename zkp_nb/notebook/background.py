@@ -6,6 +6,7 @@ import queue
 import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import count
 from typing import Any, Final
 
 from zkp_nb.disclosure.written import Written
@@ -63,7 +64,9 @@ class Worker:
 
     def __init__(self, versions: dict[bytes, Version], tell: Callable[[], None]) -> None:
         self._versions, self._tell = versions, tell
-        self._jobs: queue.Queue[Job] = queue.Queue()
+        # Nothing depends on an optional job, so it waits for the others.
+        self._jobs: queue.PriorityQueue[tuple[bool, int, Job]] = queue.PriorityQueue()
+        self._numbers = count()
         self._stop = threading.Event()
         self._thread: threading.Thread | None = None
         self.unwritten: list[Job] = []
@@ -71,7 +74,7 @@ class Worker:
 
     def put(self, job: Job) -> None:
         """Adds a job."""
-        self._jobs.put(job)
+        self._jobs.put((job.optional, next(self._numbers), job))
         if self._thread is None or not self._thread.is_alive():
             self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
             self._thread.start()
@@ -97,7 +100,7 @@ class Worker:
         self.unwritten.clear()
         while True:
             try:
-                job = self._jobs.get_nowait()
+                *_, job = self._jobs.get_nowait()
             except queue.Empty:
                 break
             self._fail(job, "Tracking was switched off.")
@@ -111,7 +114,7 @@ class Worker:
     def _work(self) -> None:
         while not self._stop.is_set():
             try:
-                job = self._jobs.get(timeout=0.2)
+                *_, job = self._jobs.get(timeout=0.2)
             except queue.Empty:
                 continue
             try:

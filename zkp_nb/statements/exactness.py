@@ -188,3 +188,9 @@ def unordered(entries: Iterable[object], records: Records) -> set[str]:
     for step in proven:
         chain.add(step)
     return chain.open
+
+
+def unproven_columns(entries: Iterable[object]) -> tuple[str, ...]:
+    """The output columns that the proven steps only assert."""
+    parts = (part for each in entries if isinstance(each, ProofEntry) for part in parts_of(each.statement))
+    return tuple(name for each in parts if each["kind"] == "plan" for name in parse(each).unproven)

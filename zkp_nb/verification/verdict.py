@@ -21,7 +21,7 @@ from zkp_nb.ledger.note import Checkpoint
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.results import Results
-from zkp_nb.statements.exactness import weaknesses
+from zkp_nb.statements.exactness import unproven_columns, weaknesses
 from zkp_nb.statements.naming import fenced
 from zkp_nb.statements.sentences import sentence_with_notes
 from zkp_nb.statements.statement import (
@@ -99,6 +99,7 @@ class Verdict:
         assumptions: column types that the proofs rely on without proving them, one sentence each. Only receipts of
             format version 1 can have any; whoever committed the table could have made such a receipt's claim false.
         weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.statements.exactness`.
+        unproven: the columns that a proven step only asserts.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -119,6 +120,7 @@ class Verdict:
     tables: Mapping[str, str] = field(default_factory=dict, repr=False)
     assumptions: tuple[str, ...] = ()
     weaknesses: tuple[str, ...] = ()
+    unproven: tuple[str, ...] = ()
     _results: Results = field(default_factory=Results, repr=False, compare=False)
 
     def __bool__(self) -> bool:
@@ -269,7 +271,9 @@ def verify(
     tables = {name: each for each, name in names_of(records).items() if each in document.spoken_of}
     weak = weaknesses(document.entries, records)
     verdict = Verdict(True, status, sentence, tuple(checks), origin, known, head, tables, assumptions, weak)
-    verdict = replace(verdict, _results=Results.of(document.entries, records))
+    verdict = replace(
+        verdict, unproven=unproven_columns(document.entries), _results=Results.of(document.entries, records)
+    )
     return with_pins([verdict], pinned or {})[0]
 
 

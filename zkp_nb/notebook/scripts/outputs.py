@@ -14,6 +14,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.versions import State, Version
 from zkp_nb.provenance import trace
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.statements.exactness import unproven_columns
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.verdict import made_by, verify
 
@@ -78,13 +79,16 @@ def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: 
         return Output(file, "failed", reasons=(str(error),))
     opening, remark = _opening(file, found.dataset, steps[0])
     how, entries = steps[0].sentence, [each.file.entry for each in steps]
+    notes = [
+        note for each in steps if unproven_columns(each.file.entries) for note in each.disclosed.withheld
+    ]
     return Output(
         file,
         "proven" if answer else "committed" if steps[0].status == "committed" else "asserted",
         found.dataset.name,
         found.dataset.id,
         (answer.sentence,) if how in answer.sentence else (*how.split("\n"), answer.sentence),
-        tuple(dict.fromkeys(each.reason for each in entries if isinstance(each, AssertedEntry))),
+        tuple(dict.fromkeys([*(each.reason for each in entries if isinstance(each, AssertedEntry)), *notes])),
         paths,
         opening,
         remark,
