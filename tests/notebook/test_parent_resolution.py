@@ -232,7 +232,7 @@ def test_rows_that_code_chose_or_that_are_telling_have_one(told: Notebook, code:
 def test_of_several_tables_with_its_rows_the_one_that_they_tell_is_the_parent(told: Notebook) -> None:
     told.run("long = pd.concat([a[['v', 'name']]] * 3)\nlong.zkp.commit()\na.to_parquet('a.parquet')")
     told.run("some = pd.read_parquet('a.parquet', columns=['v', 'name']).tail(6)")
-    assert "`a`" in told.run("some.zkp.prove()").sentence
+    assert parents(told.run("some.zkp.prove()")) == ["a"]
 
 
 def test_an_asserted_change_names_what_the_code_made_it_from(told: Notebook) -> None:
