@@ -116,7 +116,7 @@ def _terms(document: object) -> Iterator[Mapping[str, Any]]:
 def stated(claim: Claim, subject: BoundTable) -> Statement:
     """The statement of a claim. If the claim is false only for the numbers as committed, the error says so."""
     # Imported on first use: verifiers do not need it.
-    from zkp_nb.statements.facts.fixed_point import with_floats
+    from zkp_nb.statements.plans.fixed_point import with_floats
 
     try:
         return with_floats(subject, claim.state)

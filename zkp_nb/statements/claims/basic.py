@@ -28,6 +28,7 @@ from zkp_nb.statements.facts import (
     weighted,
 )
 from zkp_nb.statements.facts import profile as profiles
+from zkp_nb.statements.plans.fixed_point import float_spreads
 from zkp_nb.statements.rows import filters, subsets
 from zkp_nb.statements.statement import Statement
 
@@ -397,7 +398,9 @@ def profile(*columns: str) -> Claim:
         in `df` is 20 (sum 120, sum of squares 5,600, 3 values). No value of age occurs twice in `df`, nulls aside.
         [proven]
     """
-    return Claim(call("profile", *columns), lambda subject: profiles.state_profile(subject, columns))
+    return Claim(
+        call("profile", *columns), lambda subject: profiles.state_profile(subject, columns, float_spreads)
+    )
 
 
 def same_rows() -> Claim:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from zkp_nb.errors import StatementError
@@ -11,20 +11,24 @@ from zkp_nb.statements.conjunctions import MAX_CLAIMS, conjunction
 from zkp_nb.statements.expressions.columns import check_squares, distinct
 from zkp_nb.statements.expressions.values import present_of
 from zkp_nb.statements.facts.extremes import state_min_max
-from zkp_nb.statements.facts.fixed_point import as_decimals, with_floats
 from zkp_nb.statements.facts.keys import state_unique
 from zkp_nb.statements.facts.sums import state_nulls, state_variances
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.statement import Statement
 
 
-def state_profile(subject: BoundTable, names: Sequence[str]) -> Statement:
+def state_profile(
+    subject: BoundTable,
+    names: Sequence[str],
+    of_floats: Callable[[BoundTable, Sequence[SourceColumn]], Sequence[Statement]],
+) -> Statement:
     """States what is known of columns: nulls; least and greatest values; means and deviations; distinctness.
 
     Each where it exists or holds; distinctness of as many columns as one receipt has room for.
 
     Args:
         names: the columns; all where none is named.
+        of_floats: states the means and deviations of those columns that hold floats.
 
     Raises:
         StatementError: a column does not exist.
@@ -38,10 +42,7 @@ def state_profile(subject: BoundTable, names: Sequence[str]) -> Statement:
     numbers = [column.name for column in columns if _has_spread(column)]
     if numbers:
         statements.append(state_variances(subject, numbers, 1, "standard deviation"))
-    floats = [column.name for column in columns if subject.commit and _is_summable_float(subject, column)]
-    if floats:
-        spreads = with_floats(subject, lambda table: state_variances(table, floats, 1, "standard deviation"))
-        statements += spreads.parts
+    statements += of_floats(subject, columns)
     for column in columns:
         if len(statements) < MAX_CLAIMS:
             with suppress(StatementError):
@@ -52,16 +53,6 @@ def state_profile(subject: BoundTable, names: Sequence[str]) -> Statement:
 def _has_ends(subject: BoundTable, name: str) -> bool:
     try:
         state_min_max(subject, [name])
-    except StatementError:
-        return False
-    return True
-
-
-def _is_summable_float(subject: BoundTable, column: SourceColumn) -> bool:
-    if column.type.kind != "float64" or int(present_of(column).sum()) < 2:
-        return False
-    try:
-        as_decimals(subject.table.column(column.name))
     except StatementError:
         return False
     return True

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
@@ -13,7 +14,9 @@ from zkp_nb.plan.expressions import Column as Read
 from zkp_nb.plan.operators import Named, Project, Scan, Sort, SortKey
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.conjunctions import conjunction
-from zkp_nb.statements.programs.sources import FloatColumn
+from zkp_nb.statements.expressions.values import present_of
+from zkp_nb.statements.facts.sums import state_variances
+from zkp_nb.statements.programs.sources import FloatColumn, SourceColumn
 from zkp_nb.statements.statement import Statement
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import float_values
@@ -56,6 +59,18 @@ def with_floats(subject: BoundTable, state: Callable[[BoundTable], Statement]) -
         raise refusal
     named = {*_strings(statement.document())}
     return _of_copy(subject, table, [name for name in table.names if name in named], state)
+
+
+def float_spreads(subject: BoundTable, columns: Sequence[SourceColumn]) -> Sequence[Statement]:
+    """The standard deviations of those columns that hold at least two floats and have a copy as decimals."""
+    names = []
+    for each in columns:
+        if subject.commit and each.type.kind == "float64" and int(present_of(each).sum()) >= 2:
+            with suppress(StatementError):
+                names.append(as_decimals(subject.table.column(each.name)).name)
+    if not names:
+        return ()
+    return with_floats(subject, lambda table: state_variances(table, names, 1, "standard deviation")).parts
 
 
 def as_decimals(column: Column) -> Column:
