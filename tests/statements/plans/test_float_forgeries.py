@@ -271,3 +271,10 @@ def test_an_approximated_duration_does_not_pass_for_an_exact_one():
     third = f("/", X, Column(name="n"))
     with pytest.raises(Unsupported, match="only be approximated"):
         sentence_of(project(r=f("=", f("%", third, Y), third)), frame, {"r": [False]})
+
+
+def test_an_infinity_minus_itself_is_not_zero():
+    plan, frame = project(r=f("-", X, X)), {"x": [INF, THIRD]}
+    sentence_of(plan, frame, {"r": [np.nan, 0]})
+    with pytest.raises(StatementError):
+        sentence_of(plan, frame, {"r": [0, 0]})

@@ -25,7 +25,7 @@ from tests.statements.plans.building import (
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import cases, check, proven
 from zkp_nb.errors import ProofRejected, StatementFalse
-from zkp_nb.plan.expressions import NULL, call
+from zkp_nb.plan.expressions import NULL, Unsupported, call
 from zkp_nb.statements.plans import lowering
 from zkp_nb.statements.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.statements.plans.joins import Strategy
@@ -119,3 +119,10 @@ def test_range_checks_are_narrow_where_the_numbers_allow_it(largest, narrow):
     plan, rows = grouped(where(T, ">=", X, number(0)), [], measure("count")), table(x=[-1] * 299 + [largest])
     circuit, _ = evaluated(plan, {"t": committed(rows)}, committed(table(m=[1]), "result"))
     assert circuit.narrowable() == narrow
+
+
+def test_a_key_that_can_wrap_around_the_field_is_not_looked_up():
+    huge = call("+", call("*", K, number(10**55)), number("0." + "0" * 5 + "1"))
+    plan = select(joined(T, U, call("=", huge, J), "left"), Y)
+    with pytest.raises(Unsupported, match="too large"):
+        Forger(plan, KEYS, table(y=[7, 9, 9]), choices=[Strategy.FOREIGN_KEY])

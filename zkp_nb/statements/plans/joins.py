@@ -33,7 +33,7 @@ from zkp_nb.statements.plans.keys import (
 )
 from zkp_nb.statements.plans.relation import Relation, null_unless, union
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit
+from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, too_large
 from zkp_nb.statements.plans.values import Value, are_inexact, key_of, of_literal, rebuilt, terms_of, unified
 
 
@@ -127,6 +127,8 @@ class Equijoin:
             return self.build.live, [*terms]
         if strategy is Strategy.MATCH:
             return match(*probe, chain(self.build, self.build_key, probe), terms)
+        if any(each.size >= LIMIT for each in (*self.probe_key.order, *self.build_key.order)):
+            raise too_large()  # A lookup compares modulo the prime.
         distinct(source, self.build_key)
         wanted = [self.build.live if strategy is Strategy.FOREIGN_KEY else ONE, *terms]
         places = cache(lambda: self._partners(source))

@@ -221,7 +221,7 @@ def add(rows: Rows, a: Value, b: Value) -> Value:
     """The sum. That of opposite infinities is null."""
     a, b = aligned(rows, [a, b])
     null, number, infinite = any_bit([a.null, b.null]), a.number + b.number, a.infinite + b.infinite
-    if infinite != ZERO:
+    if (a.infinite, b.infinite) != (ZERO, ZERO):
         both = (a.infinite * b.infinite).flat()
         if both != ZERO:
             opposite = rows.is_zero(both + 1)
