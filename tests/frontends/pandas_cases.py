@@ -257,6 +257,8 @@ w.assign(k=w.index.str.upper())
 """
 
 LOOPS = [
+    "def is_number(v):\n try:\n  float(v)\n  return True\n except ValueError:\n  return False\n"
+    "t = t.dropna(subset='s'); t[~t.s.apply(is_number)]",
     "out = pd.DataFrame(columns=['k', 'n'])\nfor k in 'ab': out.loc[len(out)] = [k, t[t.k == k].n.sum()]\nout",
     "t['y'] = [a * b if a > b else 0 for a, b in zip(t.n, t.g)]",
     "pd.DataFrame([{'a': r.n, 'b': r.k} for r in t.itertuples() if r.f])",

@@ -115,6 +115,9 @@ class Scalar(Values):
         col = self.col
         match builtin, args:
             case "int" | "float" | "bool", ():
+                if builtin != "bool" and col.kind in c.TEXT:
+                    readable = c.not_null(c.number(col))
+                    branches.raise_if(Scalar(c.logic("and", [c.not_null(col), c.negated(readable)])))
                 return self.each(conversions.cast, builtin)
             case "str" | "format", () | ("",):
                 return Scalar(c.filled(conversions.cast(col, "str"), c.constant("nan")))

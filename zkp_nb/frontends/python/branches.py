@@ -61,3 +61,28 @@ def paths(function: Callable[..., Any], *args: Any, **options: Any) -> list[tupl
 def in_a_row_function() -> bool:
     """Whether a function is being followed by `paths`."""
     return _run.get() is not None
+
+
+class _Raised(BaseException):
+    """The code raises on this path. It is no `Exception`, which the interpreter would take for its own failure."""
+
+
+_trying: ContextVar[_Run | None] = ContextVar("trying", default=None)
+
+
+def fails(body: Callable[[], object]) -> bool:
+    """Runs the body of a `try`, and says whether it raises on the path that is being followed."""
+    token = _trying.set(_run.get())
+    try:
+        body()
+    except _Raised:
+        return True
+    finally:
+        _trying.reset(token)
+    return False
+
+
+def raise_if(condition: object) -> None:
+    """A call raises for some rows. Outside of a `try` of the row function there were none, or the cell had failed."""
+    if _run.get() is not None and _trying.get() is _run.get() and decide(condition):
+        raise _Raised

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from operator import delitem
 from typing import Any
 
-from zkp_nb.frontends.python.branches import in_a_row_function
+from zkp_nb.frontends.python.branches import fails, in_a_row_function
 from zkp_nb.frontends.python.evaluator import OPERATORS, Evaluator, TooLong, operated
 from zkp_nb.frontends.python.libraries import Library
 from zkp_nb.frontends.python.scopes import Class, Scope
@@ -91,8 +91,12 @@ class Interpreter:
                     if item.optional_vars:
                         evaluator.assign(item.optional_vars, evaluator.value(item.context_expr, scope), scope)
                 self._block(body, scope)
-            case ast.Try(body=body, orelse=orelse, finalbody=final):
-                self._block([*body, *orelse, *final], scope)
+            case ast.Try(body=body, handlers=handlers, orelse=orelse, finalbody=final):
+                failed = bool(handlers) and fails(lambda: self._block(body, scope))
+                self._block(
+                    [*(handlers[0].body if failed else orelse), *final] if handlers else [*body, *final],
+                    scope,
+                )
             case ast.FunctionDef(name=name, args=spec, body=body):
                 scope.set(
                     name, evaluator.function(name, spec, scope, lambda inner: self._returned(body, inner))
