@@ -240,6 +240,7 @@ pd.crosstab(t.k, t.f)
 pd.crosstab(t.k, t.g, normalize="index")
 t[t.n > 3].groupby(["g", "k"]).size().unstack(fill_value=0)
 t.groupby([t.d.dt.month, "g"]).n.sum().unstack(0)
+w = t[t.n != 9].groupby(["g", "k"]).size().unstack(); w.columns.name = ""; w["y"] = w.a + w.b; w[["y", "c"]]
 t.melt(id_vars="id", value_vars=["n", "x"])
 w[["p", "q"]].stack()
 w[["p", "q"]].T

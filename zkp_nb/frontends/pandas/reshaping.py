@@ -56,7 +56,9 @@ def _occurring(col: Col, others: Sequence[Any] = ()) -> list[Any]:
     values = [each for each in known if not pd.isna(each)]
     values = values if col.categories else sorted(values)
     texts = {str(each) for each in shown}
-    return values if col.exact else [each for each in values if each in shown or str(each) in texts] or values
+    found = [each for each in values if each in shown or str(each) in texts]
+    may_lack = not col.exact and 0 < len(found) < len(values)
+    return found if may_lack and CONTEXT.get().guess("the result has every label") else values
 
 
 def _is_label(col: Col, labels: Sequence[Any], label: Any) -> Col:

@@ -350,7 +350,8 @@ def _item(base: Any, key: Any) -> Any:
 
 def _set_attribute(base: Any, name: str, value: Any) -> None:
     _require_known([base])
-    if not isinstance(base, Symbolic):
+    names_an_axis = name in ("name", "names") and type(base).__module__.startswith("pandas")
+    if not isinstance(base, Symbolic) and not names_an_axis:
         raise Unsupported(f"Assigning `{name}` is not supported.")
     setattr(base, name, value)
 
