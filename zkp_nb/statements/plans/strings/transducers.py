@@ -20,6 +20,8 @@ from zkp_nb.statements.plans.strings.machines import END, Machine, Piece, too_co
 
 MAX_TRANSITIONS: Final = 24_576
 
+_MAX_SETS: Final = 8192
+
 _MAX_WORK: Final = 2_000_000
 """Bounds the steps of the compiler, which a verifier runs on patterns from strangers."""
 
@@ -189,6 +191,8 @@ class Transducer:
                 if viable not in numbers:
                     numbers[viable] = len(sets)
                     sets.append(viable)
+                    if len(sets) > _MAX_SETS:
+                        raise too_complex()
                 earlier[-1].append(numbers[viable])
         return sets, earlier
 
