@@ -32,7 +32,7 @@ class LastExpression(NamedTuple):
 
 def last_expression(cell: str) -> LastExpression | None:
     """The last statement of a cell, if it is an expression on lines of its own."""
-    last = (statements_of(cell) or [None])[-1]
+    last = next(reversed(statements_of(cell)), None)
     if not isinstance(last, ast.Expr) or last.col_offset:
         return None
     lines = cell.split("\n")

@@ -230,14 +230,15 @@ class Tracker:
                     for name, each in read(without_sql).items()
                 }
             if failed_at is None and (last := last_expression(cell)):
-                shown = last, read(last.assigned).get(SHOWN)
+                found = read(last.assigned).get(SHOWN)
+                shown = None if found is None else (last, found)
         except Exception as error:  # noqa: BLE001 - the user's cell must not suffer
             made = {}
             self._unread = f"The code of a cell could not be read ({type(error).__name__})."
         look = self._look(made, digests, files)
         with suppress(Exception):  # as above; what is only shown is logged only if all goes well
             self._take_others(look, made, digests)
-            if shown is not None and shown[1] is not None:
+            if shown is not None:
                 self._take_shown(look, getattr(result, "result", None), *shown)
 
     def _touched(self, digests: Mapping[str, bytes | None]) -> list[str]:

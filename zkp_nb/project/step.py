@@ -196,7 +196,7 @@ class Step:
             return project._subject_alone(project._commit(frame, name, progress=self._progress)[0].id)
 
         statement = planning.statement(fit, subject, commit)
-        return statement and project._prove(statement, self._progress)
+        return None if statement is None else project._prove(statement, self._progress)
 
     def _proven(self, statements: Sequence[Statement], why: str) -> Receipt:
         """The receipt of the last step. It also has the facts about intermediate tables, which no other would show.
