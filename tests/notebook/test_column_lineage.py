@@ -116,3 +116,12 @@ def test_the_first_rows_are_exact_after_a_step_that_proves_the_order(notebook, m
     before = notebook.run("%zkp_prove before")
     notebook.run("out = before.head(3)")
     assert zkp.trace([before, notebook.run("%zkp_prove out")]).came_from("out").exact == exact
+
+
+def test_positions_stay_constants_beside_a_hidden_one(notebook, mid):
+    notebook.set(unseen=lambda: 987_654_321)
+    notebook.run("words = src.assign(w=[f'word-{each}' for each in range(12)])\n%zkp_commit words")
+    notebook.run("secret = unseen()\nout = words.assign(b=words.a + secret, w=words.w.str[3:7])")
+    disclosed = notebook.run("out.zkp.prove(dry_run=True)")
+    assert [note for note in disclosed.withheld if "not proven" in note] == []
+    assert "987654321" not in str(disclosed)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import re
+from collections import Counter
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.disclosure.report import Basis
 from zkp_nb.disclosure.screen import Screen
@@ -11,14 +13,25 @@ if TYPE_CHECKING:
     from zkp_nb.plan.expressions import Literal
     from zkp_nb.planner.fitting import Planned
 
+_SETTINGS: Final = {
+    "date_trunc": slice(1), "regexp_extract": slice(2, 3), "round": slice(1, 2), "round_even": slice(1, 2),
+    "split_part": slice(2, 3), "substring": slice(1, 3),
+}  # fmt: skip
+"""The arguments that choose what a function does."""
+
 
 def private_literals(planned: Planned, screen: Screen, *, computed: bool) -> list[Literal]:
     """The constants that are neither written, nor labels, nor, unless `computed`, derived from literals alone."""
-    labels = _labels(planned, screen)
+    labels, settings = _labels(planned, screen), _settings(planned)
 
     def is_public(literal: Literal) -> bool:
         text = literal.value
-        if literal.type in ("bool", "null") or text in labels or _is_written(text, screen):
+        if (
+            literal.type in ("bool", "null")
+            or literal in settings
+            or text in labels
+            or _is_written(text, screen)
+        ):
             return True
         if literal.type == "string":
             # A column name, which melting turns into a constant, may be a private value itself.
@@ -61,3 +74,25 @@ def _labels(planned: Planned, screen: Screen) -> set[str]:
                     it for it in values if any(screen.rows_with(each, it) >= least for each in columns)
                 )
     return found
+
+
+def _settings(planned: Planned) -> set[Literal]:
+    """Small integers that occur only as a position or a number of digits, and units of time. A circuit needs them
+    as constants, and a translation often shifts what the user wrote.
+    """
+    from zkp_nb.plan.expressions import Call, Literal, walk
+    from zkp_nb.plan.operators import expressions_of, operators_of
+
+    parts = (
+        part for each in operators_of(planned.plan) for expr in expressions_of(each) for part in walk(expr)
+    )
+    found = Counter(
+        arg
+        for part in parts
+        if isinstance(part, Call) and part.function in _SETTINGS
+        for arg in part.args[_SETTINGS[part.function]]
+        if isinstance(arg, Literal)
+        and (part.function == "date_trunc" or re.fullmatch(r"-?\d{1,2}", arg.value))
+    )
+    used = Counter(planned.literals)
+    return {each for each, count in found.items() if count == used[each]}
