@@ -13,16 +13,18 @@ if TYPE_CHECKING:
     from zkp_nb.plan.expressions import Literal
     from zkp_nb.planner.fitting import Planned
 
-_SETTINGS: Final = {
-    "date_trunc": slice(1), "regexp_extract": slice(2, 3), "round": slice(1, 2), "round_even": slice(1, 2),
-    "split_part": slice(2, 3), "substring": slice(1, 3),
-}  # fmt: skip
+_WITH_SETTINGS: Final = """contains ends_with ilike like ltrim regexp_extract regexp_full_match regexp_matches
+    regexp_replace replace round round_even rtrim split_part starts_with strptime substring trim"""
+
+_SETTINGS: Final = dict.fromkeys(_WITH_SETTINGS.split(), slice(1, None)) | {"date_trunc": slice(1)}
 """The arguments that choose what a function does."""
+
+_PATTERN_SYNTAX: Final = re.compile(r"\\[A-Za-z]|%[A-Za-z]|\(\?[a-z]+[:)]")
 
 
 def private_literals(planned: Planned, screen: Screen, *, computed: bool) -> list[Literal]:
     """The constants that are neither written, nor labels, nor, unless `computed`, derived from literals alone."""
-    labels, settings = _labels(planned, screen), _settings(planned)
+    labels, settings = _labels(planned, screen), _settings(planned, screen)
 
     def is_public(literal: Literal) -> bool:
         text = literal.value
@@ -76,12 +78,21 @@ def _labels(planned: Planned, screen: Screen) -> set[str]:
     return found
 
 
-def _settings(planned: Planned) -> set[Literal]:
-    """Small integers that occur only as a position or a number of digits, and units of time. A circuit needs them
-    as constants, and a translation often shifts what the user wrote.
+def _settings(planned: Planned, screen: Screen) -> set[Literal]:
+    """Constants that a circuit needs as such and that a translation derives from what the user wrote, if they occur
+    nowhere else: small positions and digits, units of time, and patterns whose words are all written or names.
     """
     from zkp_nb.plan.expressions import Call, Literal, walk
     from zkp_nb.plan.operators import expressions_of, operators_of
+
+    names = planned.names
+
+    def is_harmless(function: str, literal: Literal) -> bool:
+        if literal.type != "string":
+            return bool(re.fullmatch(r"-?\d{1,2}", literal.value))
+        words = re.findall(r"[^\W_]+", _PATTERN_SYNTAX.sub(" ", literal.value))
+        known = all(each in screen.written.words or each in names for each in words)
+        return function == "date_trunc" or (known and not screen.holds_private(literal.value))
 
     parts = (
         part for each in operators_of(planned.plan) for expr in expressions_of(each) for part in walk(expr)
@@ -91,8 +102,7 @@ def _settings(planned: Planned) -> set[Literal]:
         for part in parts
         if isinstance(part, Call) and part.function in _SETTINGS
         for arg in part.args[_SETTINGS[part.function]]
-        if isinstance(arg, Literal)
-        and (part.function == "date_trunc" or re.fullmatch(r"-?\d{1,2}", arg.value))
+        if isinstance(arg, Literal) and is_harmless(part.function, arg)
     )
     used = Counter(planned.literals)
     return {each for each, count in found.items() if count == used[each]}
