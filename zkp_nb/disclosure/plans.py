@@ -75,6 +75,11 @@ def _labels(planned: Planned, screen: Screen) -> set[str]:
                 found.update(
                     it for it in values if any(screen.rows_with(each, it) >= least for each in columns)
                 )
+            case Call(
+                function="=",
+                args=(Call(function="year" | "month" | "quarter" | "weekday"), Literal(value=value)),
+            ):
+                found.add(value)  # a coarse part of a date
     return found
 
 

@@ -31,6 +31,7 @@ class DataFrame(Table):
     join_where = joining.join_where
     unpivot = reshaping.unpivot
     pivot = reshaping.pivot
+    partition_by = reshaping.partition_by
     to_dummies = reshaping.to_dummies
     group_by = grouping.group_by
     group_by_dynamic = grouping.group_by_dynamic

@@ -1,4 +1,4 @@
-"""`pivot`, `unpivot` and `to_dummies`."""
+"""`pivot`, `unpivot`, `to_dummies` and `partition_by`."""
 
 from __future__ import annotations
 
@@ -37,12 +37,14 @@ def _label(value: Any) -> str:
     return "null" if value is None else str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _categories(col: Col, prefix: str) -> list[Any]:
-    """The values of a column that become columns, in the order of their first rows."""
+def _categories(col: Col, prefix: str | None) -> list[Any]:
+    """The values of a column that become columns with this prefix, or all, in the order of their first rows."""
     context, known = CONTEXT.get(), col.values()
     if known is None:
         raise Unsupported("The values that become columns are not known.")
     context.computed = True
+    if prefix is None:
+        return list(known)
     places = {str(each): at for at, each in enumerate(context.result_labels)}
     shown = [each for each in known if prefix + _label(each) in places]
     return (
@@ -101,3 +103,13 @@ def to_dummies(
             test = c.is_null(col) if label is None else c.computed("=", "bool", col, label)
             found[name + separator + _label(label)] = c.case([(test, c.constant(1))], c.constant(0))
     return self.made(self.rows, found)
+
+
+def partition_by(self: DataFrame, by: Any, *, maintain_order: bool = True, as_dict: bool = False) -> Any:
+    """A frame for each value of one column, in the order of their first rows."""
+    (col,) = (self.cols[name] for name in self.names(by))
+    parts = {}
+    for label in _categories(col, None):
+        test = c.is_null(col) if label is None else c.computed("=", "bool", col, label)
+        parts[label,] = self.made(self.rows.filter(test.expr), self.cols)
+    return parts if as_dict else [*parts.values()]
