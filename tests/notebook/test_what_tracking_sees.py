@@ -83,6 +83,14 @@ def test_a_displayed_result_that_depends_on_an_unproven_order_is_not_logged(trac
     assert "row order" in repr(current().status())
 
 
+def test_a_result_that_was_displayed_first_can_be_a_parent(notebook, tracked):
+    with session.lock:  # so that all cells have run before the first proof
+        for cell in ("raw = pd.read_csv('a.csv')", "raw.assign(m=raw.n + 1)", "raw['m'] = raw.n + 1"):
+            notebook.run(cell)
+        notebook.run("out = raw.assign(k=raw.m * 2)")
+    assert tracked()["out"].receipt.exact
+
+
 def test_a_bug_in_the_prover_thread_is_called_one(tracked, monkeypatch):
     monkeypatch.setattr(Project, "commit", lambda *_, **__: []["secret".count("x")])
     assert tracked("raw = pd.read_csv('a.csv')")["raw"].trouble.startswith(

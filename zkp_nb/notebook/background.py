@@ -37,7 +37,6 @@ class Job:
 
     Attributes:
         files: what the cell read from files: the code of each call, and its frame's layout and version.
-        optional: it is logged only if it is proven exactly.
     """
 
     version: Version
@@ -47,7 +46,6 @@ class Job:
     parents: Mapping[VariableAt, Version]
     code: FromCode | None = None
     files: Sequence[tuple[str, Layout, Version]] = ()
-    optional: bool = False
 
 
 class Worker:
@@ -74,7 +72,7 @@ class Worker:
 
     def put(self, job: Job) -> None:
         """Adds a job."""
-        self._jobs.put((job.optional, next(self._numbers), job))
+        self._jobs.put((job.version.optional, next(self._numbers), job))
         if self._thread is None or not self._thread.is_alive():
             self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
             self._thread.start()
@@ -135,19 +133,21 @@ class Worker:
     def _fail(self, job: Job, why: str) -> None:
         version = job.version
         version.state, version.trouble = "failed", why
-        if job.optional:
+        if version.optional and self._versions.get(version.digest) is version:
             self._versions.pop(version.digest, None)
             self.unlogged = [*self.unlogged, f"{version.name}: not logged. {why}"][-_MOST_NOTES:]
 
     def _prove(self, job: Job, project: Project) -> None:
         version = job.version
+        if version.optional and self._versions.get(version.digest) is not version:
+            return  # a variable got the same content meanwhile
         known = project.dataset(job.frame)
         name = known.name if known is not None else version.name
-        receipt, parts = None, [] if job.optional else self._parts_beside(version, job.frame)
+        receipt, parts = None, [] if version.optional else self._parts_beside(version, job.frame)
         if known is not None:
             told = (each for each in project.history(known) if _tells(each, known.id, version.code))
             receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
-        if receipt is None and job.optional and (why := self._inexact(job, project)):
+        if receipt is None and version.optional and (why := self._inexact(job, project)):
             self._fail(job, why)
             return
         if receipt is None and committed(version.parents):

@@ -305,9 +305,8 @@ class Tracker:
             version = self._versions[digest] = Version(
                 name if last or session.is_written_name(name) else "data", digest
             )
-            self._worker.put(
-                replace(self._job(look, version, name, frame, sources, made, last), optional=True)
-            )
+            version.optional = True
+            self._worker.put(self._job(look, version, name, frame, sources, made, last))
 
     def _is_same(self, name: str, frame: object | None) -> bool:
         """Whether a variable holds the very frame that it held before."""
@@ -326,6 +325,8 @@ class Tracker:
         if digest is None:
             self._seen[name] = _Seen(weakref.ref(frame))
             return sources
+        if (earlier := self._versions.get(digest)) and earlier.optional and earlier.dataset is None:
+            self._versions.pop(digest, None)  # other frames may depend on this content now, so it cannot wait
         sources = self._with_files(look, name, digest, sources)
         version = self._versions.get(digest)
         if version is None or _says_more(made, sources, version):

@@ -32,6 +32,7 @@ class Version:
         trouble: why it failed, one line.
         variables: those that got this content.
         frame: a copy of it, until it is committed.
+        optional: no variable's frame has it, so it is logged only if it is proven exactly.
     """
 
     name: str
@@ -44,6 +45,7 @@ class Version:
     trouble: str = ""
     variables: tuple[VariableAt, ...] = field(default=(), repr=False)
     frame: Any = field(default=None, repr=False)
+    optional: bool = False
 
 
 class Tracking(Protocol):
