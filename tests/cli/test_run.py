@@ -94,8 +94,8 @@ def test_training() -> None:
     for name in ("train.parquet", "test.parquet"):
         assert outputs[name]["status"] == "proven"
         assert "is in exactly one of `train` and `test`" in outputs[name]["sentences"][0]
-    assert outputs["scored.feather"]["status"] == "asserted"
-    assert "Column predicted is not proven" in outputs["scored.feather"]["reasons"][0]
+    assert outputs["scored.feather"]["status"] == "proven"
+    assert "AS predicted" in outputs["scored.feather"]["sentences"][0]
     assert outputs["scored.feather"]["opening"]
     assert outputs["published.csv"]["status"] == "proven"
     assert any("with risk = whether " in each for each in outputs["published.csv"]["sentences"])

@@ -107,8 +107,11 @@ def test_a_page_is_read_with_the_keyboard_alone_and_in_the_dark(
     page.locator(".zkp-page .zkp-proven").wait_for()
     page.wait_for_function("document.activeElement.closest('.zkp-page') !== null")
     shot("viewer-dark")
-    page.keyboard.press("Tab")
-    assert page.evaluate("document.activeElement.textContent") == "Read and check again"
+    reached = []
+    while "Read and check again" not in reached:  # the card's own controls come first
+        assert len(reached) < 5, reached
+        page.keyboard.press("Tab")
+        reached.append(page.evaluate("document.activeElement.textContent"))
     page.evaluate("window.before = document.querySelector('.zkp-page .zkp-card')")
     page.keyboard.press("Enter")
     page.wait_for_function("!window.before.isConnected")
