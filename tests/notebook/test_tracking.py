@@ -65,7 +65,7 @@ STEPS = [
     Step("tail = from_global()", "tail", ("orders",), "proven"),
     Step("def spoil(d):\n    d['price'] = (d.price.astype(float) ** 1.5).round(2)", "", (), ""),
     Step("spoiled = orders.head(30)", "spoiled", ("orders",), "proven"),
-    Step("spoil(spoiled)", "spoiled", ("spoiled",)),
+    Step("spoil(spoiled)", "spoiled", ("spoiled",), "proven"),
     Step(
         "parts = []\nfor n in range(3):\n    part = orders[orders['shop'] == n]\n    parts.append(part)",
         "part",
