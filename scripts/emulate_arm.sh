@@ -28,7 +28,7 @@ done
 platforms=(--platform manylinux2014_aarch64)
 for glibc in $(seq 17 28); do platforms+=(--platform "manylinux_2_${glibc}_aarch64"); done
 "$python" -m pip install -q --target "$work/packages" "${platforms[@]}" --python-version 3.13 --only-binary=:all: \
-    "$work"/dist/*.whl
+    "$work"/dist/zkp_nb-*.whl
 arm() { PYTHONPATH="$work/packages" qemu-aarch64 "$work/python/bin/python" "$@"; }
 
 # The trusted setup is generated on the host, which is much faster.
