@@ -79,9 +79,11 @@ def test_a_script_and_its_revealed_source(src, capsys, tmp_path):
 def test_nothing_passes_the_gate_undecided(src):
     with closing(Project.open()) as project:
         parent, child = project.commit(src), project.commit(src[:1])
-        statement = claims.filter("name == 'Person-00'").state(project._subject(child.id, [parent.id], None))
+        statement = claims.filter("name == 'Person-00'").state(
+            project.workspace.subject(child.id, [parent.id], None)
+        )
         with pytest.raises(ZkpError, match="without a check of what it discloses"):
-            project._prove(statement, None)
+            project._recorder.prove(statement, None)
         assert project.ledger.size == 2
 
 

@@ -209,12 +209,12 @@ def test_two_proofs_of_one_statement_share_no_element(tmp_path: Path, people: pd
     """In the same ledger, with the same commitments: only the prover's randomness differs."""
     project = Project(tmp_path / "p")
     project.commit(people, "people")
-    subject = project._subject(project.commit(people).id, (), people)
+    subject = project.workspace.subject(project.commit(people).id, (), people)
     statement = claims.between("age", 0, 99).state(subject)
     project._gate.clear_claims([statement])
     elements = []
     for _ in range(2):
-        proof = project._prove_anew(statement, None)
+        proof = project._recorder.prove_anew(statement, None)
         entry = proof.file.entry
         assert isinstance(entry, ProofEntry)
         data = entry.proof_bytes()[0]

@@ -36,7 +36,7 @@ def row(project, name, **columns):
 
 def prove(project, statement):
     project._gate.clear_claims([statement])
-    return project._prove(statement, None)
+    return project._recorder.prove(statement, None)
 
 
 @pytest.fixture(autouse=True)

@@ -59,7 +59,7 @@ def committed(project, type_, cells, nulls=None):
 
 def type_receipt(project, *column):
     statement = ColumnTypes(inputs=(committed(project, *column),), columns=("x",), null_flags=())
-    return project._prove(statement, None)
+    return project._recorder.prove(statement, None)
 
 
 @pytest.mark.parametrize("name", TYPES)
@@ -155,7 +155,7 @@ def test_the_forgeries_cannot_be_made_again(project):
     ):
         project._gate.clear_claims([statement])
         with pytest.raises(StatementFalse):
-            project._prove(statement, None)
+            project._recorder.prove(statement, None)
 
 
 PAY = pd.DataFrame({"pay": [50, 50, None, None], "age": [20, 30, 40, 50], "name": list("abcd")})

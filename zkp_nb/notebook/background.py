@@ -164,7 +164,9 @@ class Worker:
         files = [each.receipt.file for each in [*self._versions.values()] if each.receipt]
         records = {name: record for each in files for name, record in each.records().items()}
         open_ = unordered((entry for each in files for entry in each.entries), records)
-        step = Step(project, job.frame, None, committed(job.version.parents), (), (), job.written, None)
+        step = Step(
+            project.workspace, job.frame, None, committed(job.version.parents), (), (), job.written, None
+        )
         return step.why_inexact(_derivation(job), open_)
 
     def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:

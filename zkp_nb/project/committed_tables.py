@@ -30,6 +30,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.project.setup_change import note_recommit
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.srs import srs_id_of, table_depth
+from zkp_nb.statements import BoundTable
 from zkp_nb.table import ColumnType, Table, from_frame, vectors
 from zkp_nb.table.columns import Column
 from zkp_nb.table.frames import at_hand, may_be_mixed
@@ -113,6 +114,15 @@ class CommittedTables:
 
     def __contains__(self, dataset_id: object) -> bool:
         return dataset_id in self._held
+
+    def bound(self, dataset_id: str) -> BoundTable:
+        """A loaded table as statements take it, without parents."""
+        held = self._held[dataset_id]
+        return BoundTable(dataset_id, held.record, held.table)
+
+    def all_bound(self) -> list[BoundTable]:
+        """The same for each of the user's own loaded tables, newest first."""
+        return [*map(self.bound, self)]
 
     def variables(self, dataset_id: str) -> set[VariableAt]:
         """The variables that held its content when it was committed in this session."""

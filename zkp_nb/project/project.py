@@ -7,16 +7,11 @@ the proof before anybody is told of it.
 
 from __future__ import annotations
 
-import base64
 import copy
 import os
-import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
-from functools import partial
-from importlib.metadata import version
-from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overload
 
@@ -41,26 +36,24 @@ from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry
-from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.ledger.records import DatasetEntry, ProofEntry
 from zkp_nb.progress import Progress
-from zkp_nb.project.committed_tables import CommittedTables, Content, VariableAt
+from zkp_nb.project.committed_tables import CommittedTables, VariableAt
 from zkp_nb.project.dry_run import DryProver, throwaway
 from zkp_nb.project.parent_resolution import Parentage
-from zkp_nb.project.step import Step, tried
-from zkp_nb.proving import LocalProver, Prover, Task
-from zkp_nb.proving.types import TypeProver
-from zkp_nb.receipt import Dataset, Receipt, Timings
-from zkp_nb.srs import known_key, srs_id_of
-from zkp_nb.statements import BoundTable, Claim, Statement
+from zkp_nb.project.recorder import Recorder
+from zkp_nb.project.step import Step
+from zkp_nb.project.workspace import Workspace
+from zkp_nb.proving import LocalProver, Prover
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.srs import srs_id_of
+from zkp_nb.statements import Claim
 from zkp_nb.statements.exactness import weaknesses
-from zkp_nb.statements.inference.empty import with_rows
 from zkp_nb.storage.sqlite import make_private_folder
-from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import float_values
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
-from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.trust import Origin, origin_of
 from zkp_nb.verification.verdict import (
@@ -70,14 +63,12 @@ from zkp_nb.verification.verdict import (
     sentence_of,
     status_of,
     verify,
-    verify_entry,
 )
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.project.derivations import Derivation
 
-PROVER: Final = f"zkp-nb/{version('zkp-nb')}"
 _VAULT: Final = "vault.sqlite"
 
 
@@ -129,6 +120,7 @@ class Project:
         parentage: finds the tables that a frame may be derived from.
         endorser: signs the user's entries, and keeps signatures and stamps.
         published: the models that claims have disclosed since the project was opened.
+        workspace: its parts, for the other packages of zkp_nb. They may change in any release.
 
     Raises:
         VaultError, LedgerError: the folder's files cannot be opened or are damaged, or it holds other files.
@@ -149,20 +141,38 @@ class Project:
         if not is_project(folder):
             _begin(folder)
         self._vault = Vault.open(folder / _VAULT)
-        self._gate = Gate(self._vault, policy, self._at_hand)
-        self._dry = False
         self._ledger = ledger or Ledger.open(folder / "ledger.sqlite")
         self._logs = KnownLogs.open()
         self._logs.observe(self._ledger)
         self.endorser = Endorser(folder, self._ledger)
         self._prover: Prover = prover or LocalProver()
-        self._types = TypeProver(self._prover, self._ledger.find)
         self._tables = CommittedTables(self._vault, self._ledger, self._prover, self._append)
+        self._gate = Gate(self._vault, policy, self._tables.all_bound)
+        self._recorder = Recorder(
+            self._ledger, self._prover, self._tables, self._gate, self.endorser, self._logs
+        )
         self.variable_of: Callable[[object], VariableAt | None] = lambda frame: None
         self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
         self.parentage = Parentage(self._tables, self._ledger)
         self.published = set[str]()
-        self._models: list[Claim] = []
+        self.workspace = self._workspace()
+
+    def _workspace(self, models: Sequence[Claim] = ()) -> Workspace:
+        # The notebook assigns `variable_of` and `written_of` later.
+        return Workspace(
+            self._ledger,
+            self._tables,
+            self._gate,
+            self._recorder,
+            self.parentage,
+            lambda frame: self.variable_of(frame),
+            lambda variable: self.written_of(variable),
+            self.published,
+            models,
+        )
+
+    def _append(self, entry: AnyEntry) -> int:
+        return self._recorder.append(entry)
 
     @classmethod
     def open(cls, folder: str | Path | None = None) -> Project:
@@ -245,13 +255,8 @@ class Project:
             >>> project.origin_of_setup(dataset.record.srs_id)
             'dev'
         """
-        key = self._key_of(srs_id)
+        key = self._recorder.key_of(srs_id)
         return "dev" if key is None else origin_of(key)
-
-    def _key_of(self, srs_id: str) -> bytes | None:
-        """The verification key of a set-up: of the one in use, or of one before."""
-        key = self._prover.verification_key()
-        return key if srs_id_of(key) == srs_id else known_key(srs_id)
 
     @property
     def ledger_id(self) -> str:
@@ -307,60 +312,10 @@ class Project:
             'loans, version 2'
         """
         self._tables.make_room()
-        dataset = self._dataset(*self._commit(frame, name, scales, widths, progress, written))
-        return replace(dataset, omitted=omitted_index(frame))
-
-    def _commit(
-        self,
-        frame: object,
-        name: str | None = None,
-        scales: Mapping[str, int] | None = None,
-        widths: Mapping[str, int | str] | None = None,
-        progress: Progress | None = None,
-        written: Written | None = None,
-    ) -> tuple[DatasetRecord, float | None]:
-        variable = self.variable_of(frame)
-        sources = self.parentage.said(variable)
-        content = self._tables.read(frame, scales, widths, sources, variable)
-        content = self._screened(content, sources, written or self._written(variable))
-        return self._tables.commit(content, name, variable, progress)
-
-    def _written(self, variable: VariableAt | None) -> Written:
-        return Written() if variable is None else self.written_of(variable)
-
-    def _screened(
-        self,
-        content: Content,
-        sources: Sequence[str],
-        written: Written,
-        claims: Sequence[Claim] = (),
-        hints: Sequence[Claim] = (),
-    ) -> Content:
-        """The content under column names that may be public, and the datasets that have it under these."""
-        table, parents = content.table, [*map(self._subject_alone, sources)]
-        if content.known and "values" not in self.policy.publish:
-            naming = self._gate.naming_of(content.known[0].record.id)
-        else:
-            naming = self._gate.name_columns(table, written, parents, hints)
-        if claims and naming.hidden and (others := parents or self._at_hand()):
-            naming = self._gate.release_claimed(
-                naming, table, lambda it: tried(it, others, claims, (), self._subject_of)
-            )
-        public = self._gate.clear_columns(table, naming)
-        known = [
-            each for each in content.known if tuple(it.name for it in each.record.columns) == public.names
-        ]
-        # Types were matched by the real names, which these records do not have.
-        records = [*(each.record for each in parents), *(each.record for each in known[:1])]
-        hidden = [
-            each for record in records for each in record.columns if each.name in naming.hidden.values()
-        ]
-        public = (
-            public.aligned({each.name: ColumnType.from_json(each.type) for each in hidden})
-            if hidden
-            else public
+        dataset = self._recorder.dataset(
+            *self.workspace.commit(frame, name, scales, widths, progress, written)
         )
-        return replace(content, table=public, known=known)
+        return replace(dataset, omitted=omitted_index(frame))
 
     def dataset(self, frame: object) -> Dataset | None:
         """Returns the committed dataset with this frame's content, or None.
@@ -376,7 +331,7 @@ class Project:
             True
         """
         record = self._tables.find(frame, self.variable_of(frame))
-        return None if record is None else self._dataset(record)
+        return None if record is None else self._recorder.dataset(record)
 
     def opening(self, frame: object, progress: Progress | None = None) -> Opening:
         """Returns the opening of a frame or dataset, with which a recipient can check the table against its
@@ -393,7 +348,7 @@ class Project:
             True
         """
         if isinstance(frame, Dataset):
-            dataset_id = self._resolve(frame)
+            dataset_id = self.workspace.resolve(frame)
         elif record := self._tables.find(frame, self.variable_of(frame)):
             dataset_id = record.id
         else:
@@ -435,7 +390,7 @@ class Project:
                 todo="Work on the same ledger server (zkp.connect), or commit the frame yourself.",
             )
         self._tables.adopt(frame, record, bytes.fromhex(held.seed))
-        return self._dataset(record)
+        return self._recorder.dataset(record)
 
     def values(self, dataset_id: str, column: str) -> npt.NDArray[np.float64] | list[str | None] | None:
         """Returns a committed column: floats with NaN for null, or strings if it has few distinct ones.
@@ -479,11 +434,6 @@ class Project:
             True
         """
         return self._vault.newest(limit)
-
-    def _dataset(self, record: DatasetRecord, seconds: float | None = None) -> Dataset:
-        index = self._ledger.index_of(DatasetEntry(record=record))
-        assert index is not None
-        return Dataset(record, self._receipt(index, commit=seconds))
 
     # -- proving ------------------------------------------------------------------------------
 
@@ -577,7 +527,7 @@ class Project:
                     todo='Call one, as in prove(zkp.mean("price")) or prove(zkp.filter("price > 5")).',
                 )
         self._tables.make_room()
-        step = Step(self, frame, name, parents, claims, hints, written, progress)
+        step = Step(self.workspace, frame, name, parents, claims, hints, written, progress)
         return step.claimed() if claims else step.derived(derivation, chosen, code)
 
     @contextmanager
@@ -596,93 +546,15 @@ class Project:
         """
         with throwaway(self._vault, self.folder) as (vault, ledger):
             dry = copy.copy(self)
-            dry._dry, dry._vault, dry._ledger, dry._prover = True, vault, ledger, DryProver(self._prover)
-            dry._gate, dry.published = self._gate.copy(vault, dry._at_hand), {*self.published}
+            dry._vault, dry._ledger, dry._prover = vault, ledger, DryProver(self._prover)
             dry._tables = self._tables.copy(vault, ledger, dry._prover, dry._append)
+            dry._gate, dry.published = self._gate.copy(vault, dry._tables.all_bound), {*self.published}
+            dry._recorder = self._recorder.dry(ledger, dry._prover, dry._tables, dry._gate)
             dry.parentage = self.parentage.among(dry._tables)
+            dry.workspace = dry._workspace(self.workspace.models)
             records = [DatasetEntry(record=self._tables[each].record) for each in self._tables]
-            ledger.extend(records, verifier=dry._verify)
+            ledger.extend(records, verifier=dry._recorder.verify)
             yield dry
-
-    def _subject(self, dataset_id: str, parents: Sequence[str], frame: object) -> BoundTable:
-        held = self._tables[dataset_id]
-        return BoundTable(
-            dataset_id,
-            held.record,
-            held.table,
-            parents=tuple(map(self._subject_alone, parents)),
-            resolve=self._subject_of,
-            commit=lambda table, name: self._subject_alone(self._tables.commit_for_a_proof(table, name)),
-            frame=frame,
-        )
-
-    def _subject_alone(self, dataset_id: str) -> BoundTable:
-        held = self._tables[dataset_id]
-        return BoundTable(dataset_id, held.record, held.table)
-
-    def _at_hand(self) -> list[BoundTable]:
-        return [*map(self._subject_alone, self._tables)]
-
-    def _subject_of(self, frame: object) -> BoundTable:
-        return with_rows(self._subject_alone(self._resolve(frame)))
-
-    def _resolve(self, frame: object) -> str:
-        if isinstance(frame, Dataset):
-            if frame.id not in self._tables:
-                raise VaultError(
-                    f"The data of `{frame.name}` are not loaded.", todo="Load the frame and commit it again."
-                )
-            return frame.id
-        return self._commit(frame)[0].id
-
-    def _prove(self, statement: Statement, progress: Progress | None) -> Receipt:
-        document = statement.document()
-        outputs = document["outputs"] or document["inputs"]
-        for logged in self._ledger.find(outputs[0]):
-            if isinstance(logged.entry, ProofEntry) and logged.entry.statement == document:
-                receipt = self._receipt(logged.index)
-                if not assumes_types(receipt.file):  # an entry of format version 1 may, and is proven again
-                    return receipt
-        return self._prove_anew(statement, progress)
-
-    def _prove_anew(self, statement: Statement, progress: Progress | None) -> Receipt:
-        document = statement.document()
-        tables = {
-            name: self._tables[name] for role in ("inputs", "outputs", "witnesses") for name in document[role]
-        }
-        task = Task(statement, self.ledger_id, tables)
-        self._tables.check_receipt_size(tables)
-        started = time.perf_counter()
-        type_proofs = () if self._dry else self._types.proofs_for(task, progress)
-        proofs = self._prover.prove(task, progress)
-        proven = time.perf_counter()
-        entry = ProofEntry(
-            version=2 if type_proofs else 1,
-            statement=document,
-            proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
-            layouts=statement.layouts({name: table.record for name, table in tables.items()}),
-            prover=PROVER,
-            type_proofs=type_proofs,
-        )
-        # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
-        records = [table.record for table in tables.values() if table.record.made_for_a_proof]
-        index = self._append(*(DatasetEntry(record=record) for record in records), entry)
-        return self._receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
-
-    def _append(self, *entries: AnyEntry) -> int:
-        """Logs them all, and gives the last one's index."""
-        if not isinstance(last := entries[-1], DatasetEntry):
-            self._tables.check_receipt_size(chain(*last.named().values()), last)
-        self._gate.admit(entries)
-        extend = partial(self._ledger.extend, entries, verifier=self._verify)
-        *_, index = extend() if self._dry else self.endorser.signing(entries, extend)
-        if not self._dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
-            self._logs.observe(self._ledger)
-        return index
-
-    def _verify(self, entry: ProofEntry, records: Mapping[str, DatasetRecord]) -> None:
-        if not self._dry:
-            verify_entry(entry, records, self._prover.verification_key(), self.ledger_id)
 
     # -- looking back -------------------------------------------------------------------------
 
@@ -704,7 +576,7 @@ class Project:
                 "This frame is not committed, so it has no history.", todo="Commit it first."
             )
         found = {logged.index for each in ids for logged in self._ledger.find(each)}
-        return [self._receipt(index) for index in sorted(found)]
+        return [self._recorder.receipt(index) for index in sorted(found)]
 
     def log(self, limit: int = 50) -> list[LogLine]:
         """Returns the latest entries of the ledger, newest first.
@@ -744,7 +616,7 @@ class Project:
             >>> project.receipt(loans.index).status
             'committed'
         """
-        return self._receipt(index)
+        return self._recorder.receipt(index)
 
     def stamp(self, *, timestamp: str | None = None, witness: str | None = None) -> int:
         """Has third parties date all entries so far, and returns their number. Receipts then carry the stamps.
@@ -805,14 +677,6 @@ class Project:
             {}
         """
         return {alias: real for real, alias in self._gate.naming_of(dataset.id).hidden.items()}
-
-    def _receipt(self, index: int, **seconds: float | None) -> Receipt:
-        file = self._ledger.receipt(index)
-        if file.verification_key is None and len(file.setups) == 1 and (key := self._key_of(*file.setups)):
-            file = file.with_key(key)
-        if not self._dry:
-            file = self.endorser.attach(file)
-        return Receipt.of(file, Timings(**seconds), self._gate.notes(file))
 
 
 def _begin(folder: Path) -> None:

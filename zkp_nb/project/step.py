@@ -6,7 +6,7 @@ what the data alone show; a plan that leaves columns unproven or has hidden cons
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain
@@ -20,8 +20,9 @@ from zkp_nb.errors import (
 )
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.progress import Progress
+from zkp_nb.project.workspace import tried
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import BoundTable, Claim, Statement, conjunction, path
+from zkp_nb.statements import BoundTable, Claim, Statement, conjunction
 from zkp_nb.statements.bound_table import records_of, uncommitted
 from zkp_nb.statements.claims import conforms
 from zkp_nb.statements.claims.predicting import predictions
@@ -36,15 +37,15 @@ from zkp_nb.table.frames import at_hand
 if TYPE_CHECKING:
     from zkp_nb.planner.search import Fit
     from zkp_nb.project.derivations import Derivation, Planning
-    from zkp_nb.project.project import Project
+    from zkp_nb.project.workspace import Workspace
 
 
 class Step:
-    """A frame that is to be proven. It is the part of `Project` that decides, and uses its private methods."""
+    """A frame that is to be proven."""
 
     def __init__(
         self,
-        project: Project,
+        workspace: Workspace,
         frame: object,
         name: str | None,
         parents: object,
@@ -53,39 +54,42 @@ class Step:
         written: Written | None,
         progress: Progress | None,
     ) -> None:
-        self._project, self._tables, self._gate = project, project._tables, project._gate
+        self._workspace, self._tables, self._gate = workspace, workspace.tables, workspace.gate
+        self._recorder = workspace.recorder
         self._name, self._claims, self._hints, self._progress = name, claims, [*hints], progress
-        self._variable, self._frame = project.variable_of(frame), at_hand(frame)
-        self._named = [*map(project._resolve, parents if isinstance(parents, (list, tuple)) else [parents])]
-        said = self._named or project.parentage.said(self._variable)
-        beside = [project._resolve(other) for claim in claims for other in claim.others]
+        self._variable, self._frame = workspace.variable_of(frame), at_hand(frame)
+        self._named = [*map(workspace.resolve, parents if isinstance(parents, (list, tuple)) else [parents])]
+        said = self._named or workspace.parentage.said(self._variable)
+        beside = [workspace.resolve(other) for claim in claims for other in claim.others]
         self._content = self._tables.read(self._frame, sources=[*said, *beside], variable=self._variable)
         self._said = [each for each in said if self._tables[each].table.n_rows]
-        self._parents = tuple(map(project._subject_alone, self._said))
+        self._parents = tuple(map(self._tables.bound, self._said))
         if written is None:
             written = (
-                Written.of_claims(each.text for each in hints) if hints else project._written(self._variable)
+                Written.of_claims(each.text for each in hints) if hints else workspace.written(self._variable)
             )
         self._written = written
 
     def claimed(self) -> Receipt:
         """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
-        project = self._project
+        workspace = self._workspace
         subject, _ = self._committed(self._as_calculated())
         statements = [stated(claim, subject) for claim in self._claims]
         self._gate.clear_claims(statements)
         parts = [part for each in statements for part in each.parts]
         steps = [each for each in parts if any(map(self._is_intermediate, each.outputs))]
         for step in steps:
-            project._prove(step, self._progress)
-        receipt = project._prove(conjunction([each for each in parts if each not in steps]), self._progress)
-        project.published |= {claim.publishes for claim in self._claims if claim.publishes}
-        project._models = [*project._models, *(claim for claim in self._claims if claim.model)]
+            self._recorder.prove(step, self._progress)
+        receipt = self._recorder.prove(
+            conjunction([each for each in parts if each not in steps]), self._progress
+        )
+        workspace.published |= {claim.publishes for claim in self._claims if claim.publishes}
+        workspace.models = [*workspace.models, *(claim for claim in self._claims if claim.model)]
         return receipt
 
     def derived(self, derivation: Derivation | None, chosen: Collection[str] | None, code: str) -> Receipt:
         """Proves as much as can be of how the frame was derived."""
-        project, planning, table, fit = self._project, self._planning(derivation), self._as_calculated(), None
+        planning, table, fit = self._planning(derivation), self._as_calculated(), None
         if planning and planning.readings:
             self._hints += planning.hints
             if not ((self._hints or planning.is_large) and self._is_one_exact_step(table)):
@@ -99,9 +103,9 @@ class Step:
         if planning and fit and (receipt := self._proven_by(planning, fit, subject)):
             return receipt
         if not subject.table.n_rows and not origins:
-            return project._dataset(subject.record).receipt
+            return self._recorder.dataset(subject.record).receipt
         if not subject.parents and not origins:
-            return project._prove(conforms().state(subject), self._progress)
+            return self._recorder.prove(conforms().state(subject), self._progress)
         found = self._searched(subject, chosen, made_from=bool(origins))
         if planning and (not found.steps or found.withheld):
             fit = planning.fit(subject.table, subject.name, partial=not found.steps)
@@ -115,7 +119,7 @@ class Step:
         if why:
             found.why = why if found.why.startswith(NO_STATEMENT) else f"{why} {found.why}".strip()
         entry = self._gate.asserted(subject, origins, code, found, self._written, self._hints)
-        return project._receipt(project._append(entry))
+        return self._recorder.receipt(self._recorder.append(entry))
 
     def why_inexact(self, derivation: Derivation | None, unordered: Collection[str]) -> str:
         """Why no plan proves the frame exactly; "" if one does. Nothing is committed.
@@ -132,16 +136,16 @@ class Step:
 
     def _committed(self, table: Table) -> tuple[BoundTable, Sequence[str]]:
         """The committed table with its possible parents, and the ids of those that it is said to come from."""
-        project, parentage = self._project, self._project.parentage
+        workspace, parentage = self._workspace, self._workspace.parentage
         content = replace(self._content, table=table)
-        content = project._screened(content, self._said, self._written, self._claims, self._hints)
+        content = workspace.screened(content, self._said, self._written, self._claims, self._hints)
         record, _ = self._tables.commit(content, self._name, self._variable, self._progress)
         sources = self._named or parentage.tracked(record.id).parents or self._said
         origins = [each for each in sources if each != record.id]
         candidates = origins or ([] if self._named else parentage.possible(record.id))
         if self._claims and record.id in sources:  # a step may have changed nothing
             candidates = [*candidates, record.id]
-        subject = project._subject(
+        subject = workspace.subject(
             record.id, [each for each in candidates if self._tables[each].table.n_rows], self._frame
         )
         check_provable(subject, self._claims)
@@ -155,7 +159,7 @@ class Step:
         return rounded_where_said(table, self._parents, self._tried)
 
     def _tried(self, table: Table) -> Sequence[Statement]:
-        return tried(table, self._parents, self._claims, self._hints, self._project._subject_of)
+        return tried(table, self._parents, self._claims, self._hints, self._workspace.subject_of)
 
     def _is_one_exact_step(self, table: Table) -> bool:
         """Whether one statement of the catalogue proves the table."""
@@ -177,26 +181,26 @@ class Step:
         # Imported on first use: building the classes of plans takes time.
         from zkp_nb.project.derivations import Inputs, Planning
 
-        bound = self._project._subject_alone
+        bound = self._tables.bound
         return Planning(derivation, Inputs(bound, bound(like)), self._gate, self._written)
 
     def _searched(self, subject: BoundTable, chosen: Collection[str] | None, *, made_from: bool) -> Found:
-        project = self._project
+        workspace = self._workspace
         if chosen is None and (self._named or self._variable):
-            chosen = self._named or project.parentage.chosen(self._variable)
-        hints = [*predictions(project._models, subject), *self._hints]
+            chosen = self._named or workspace.parentage.chosen(self._variable)
+        hints = [*predictions(workspace.models, subject), *self._hints]
         return self._gate.find_origin(
-            subject, self._written, project._subject_alone, hints, chosen, made_from=made_from
+            subject, self._written, self._tables.bound, hints, chosen, made_from=made_from
         )
 
     def _proven_by(self, planning: Planning, fit: Fit, subject: BoundTable) -> Receipt | None:
-        project = self._project
+        workspace = self._workspace
 
         def commit(frame: object, name: str) -> BoundTable:
-            return project._subject_alone(project._commit(frame, name, progress=self._progress)[0].id)
+            return self._tables.bound(workspace.commit(frame, name, progress=self._progress)[0].id)
 
         statement = planning.statement(fit, subject, commit)
-        return None if statement is None else project._prove(statement, self._progress)
+        return None if statement is None else self._recorder.prove(statement, self._progress)
 
     def _proven(self, statements: Sequence[Statement], why: str) -> Receipt:
         """The receipt of the last step. It also has the facts about intermediate tables, which no other would show.
@@ -210,38 +214,19 @@ class Step:
         ]
         for step in earlier:
             if step not in facts:
-                self._project._prove(step, self._progress)
+                self._recorder.prove(step, self._progress)
         records = {name: self._tables[name].record for name in (*last.inputs, *last.outputs)}
         if why and any(
             Chain((), records, {}).weakness(each.document()) for each in last.parts if each.outputs
         ):
             self._gate.explain(last, f"No exact statement was found. {why}")
-        return self._project._prove(conjunction([*facts, last]), self._progress)
+        return self._recorder.prove(conjunction([*facts, last]), self._progress)
 
     def _logged(self, subject: BoundTable, kind: type[ProofEntry | AssertedEntry]) -> Receipt | None:
         """The newest receipt of that kind that says where the table came from."""
-        found = self._project.ledger.find(subject.dataset_id, ("outputs",))
+        found = self._workspace.ledger.find(subject.dataset_id, ("outputs",))
         indices = [each.index for each in found if type(each.entry) is kind]
-        return self._project.receipt(max(indices)) if indices else None
+        return self._recorder.receipt(max(indices)) if indices else None
 
     def _is_intermediate(self, dataset_id: str) -> bool:
         return self._tables[dataset_id].record.made_for_a_proof
-
-
-def tried(
-    table: Table,
-    parents: Sequence[BoundTable],
-    claims: Sequence[Claim],
-    hints: Sequence[Claim],
-    resolve: Callable[[object], BoundTable],
-) -> Sequence[Statement]:
-    """The claims about a table that is not committed, or else the steps that lead to it."""
-    alone = uncommitted(table, "tried", parents[0])
-    subject = replace(
-        alone,
-        parents=tuple(parents),
-        resolve=resolve,
-        commit=lambda table, name: uncommitted(table, name, alone),
-    )
-    found = [claim.state(subject) for claim in claims] or path(subject, hints)
-    return [part for each in found for part in each.parts]

@@ -1,0 +1,134 @@
+"""Proves statements about committed tables, logs the entries, and issues their receipts."""
+
+from __future__ import annotations
+
+import base64
+import time
+from collections.abc import Mapping
+from functools import partial
+from importlib.metadata import version
+from itertools import chain
+from typing import TYPE_CHECKING, Final
+
+from zkp_nb.disclosure.gate import Gate
+from zkp_nb.ledger import Ledger
+from zkp_nb.ledger.endorser import Endorser
+from zkp_nb.ledger.known import KnownLogs
+from zkp_nb.ledger.log import AnyEntry
+from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.progress import Progress
+from zkp_nb.project.committed_tables import CommittedTables
+from zkp_nb.proving import Prover, Task
+from zkp_nb.proving.types import TypeProver
+from zkp_nb.receipt import Dataset, Receipt, Timings
+from zkp_nb.srs import known_key, srs_id_of
+from zkp_nb.statements import Statement
+from zkp_nb.verification.entries import assumes_types
+from zkp_nb.verification.verdict import (
+    verify_entry,
+)
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.remote import RemoteLedger
+
+PROVER: Final = f"zkp-nb/{version('zkp-nb')}"
+
+
+class Recorder:
+    """The one way in which a project writes to its ledger. An entry is logged before anybody gets its receipt."""
+
+    def __init__(
+        self,
+        ledger: Ledger | RemoteLedger,
+        prover: Prover,
+        tables: CommittedTables,
+        gate: Gate,
+        endorser: Endorser,
+        logs: KnownLogs,
+    ) -> None:
+        self._ledger = ledger
+        self._prover = prover
+        self._tables = tables
+        self._gate = gate
+        self._endorser = endorser
+        self._logs = logs
+        self._types = TypeProver(prover, ledger.find)
+        self._dry = False
+
+    def dry(self, ledger: Ledger, prover: Prover, tables: CommittedTables, gate: Gate) -> Recorder:
+        """The recorder of a dry run, which neither verifies nor signs."""
+        other = Recorder(ledger, prover, tables, gate, self._endorser, self._logs)
+        other._dry = True
+        return other
+
+    def prove(self, statement: Statement, progress: Progress | None) -> Receipt:
+        """The receipt of a statement: of its entry if the ledger has one, or else of a new proof."""
+        document = statement.document()
+        outputs = document["outputs"] or document["inputs"]
+        for logged in self._ledger.find(outputs[0]):
+            if isinstance(logged.entry, ProofEntry) and logged.entry.statement == document:
+                receipt = self.receipt(logged.index)
+                if not assumes_types(receipt.file):  # an entry of format version 1 may, and is proven again
+                    return receipt
+        return self.prove_anew(statement, progress)
+
+    def prove_anew(self, statement: Statement, progress: Progress | None) -> Receipt:
+        """Proves a statement with the type proofs that it needs, and logs it."""
+        document = statement.document()
+        tables = {
+            name: self._tables[name] for role in ("inputs", "outputs", "witnesses") for name in document[role]
+        }
+        task = Task(statement, self._ledger.id, tables)
+        self._tables.check_receipt_size(tables)
+        started = time.perf_counter()
+        type_proofs = () if self._dry else self._types.proofs_for(task, progress)
+        proofs = self._prover.prove(task, progress)
+        proven = time.perf_counter()
+        entry = ProofEntry(
+            version=2 if type_proofs else 1,
+            statement=document,
+            proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
+            layouts=statement.layouts({name: table.record for name, table in tables.items()}),
+            prover=PROVER,
+            type_proofs=type_proofs,
+        )
+        # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
+        records = [table.record for table in tables.values() if table.record.made_for_a_proof]
+        index = self.append(*(DatasetEntry(record=record) for record in records), entry)
+        return self.receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
+
+    def append(self, *entries: AnyEntry) -> int:
+        """Logs them all, and gives the last one's index."""
+        if not isinstance(last := entries[-1], DatasetEntry):
+            self._tables.check_receipt_size(chain(*last.named().values()), last)
+        self._gate.admit(entries)
+        extend = partial(self._ledger.extend, entries, verifier=self.verify)
+        *_, index = extend() if self._dry else self._endorser.signing(entries, extend)
+        if not self._dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
+            self._logs.observe(self._ledger)
+        return index
+
+    def verify(self, entry: ProofEntry, records: Mapping[str, DatasetRecord]) -> None:
+        """Checks an entry before the ledger takes it."""
+        if not self._dry:
+            verify_entry(entry, records, self._prover.verification_key(), self._ledger.id)
+
+    def dataset(self, record: DatasetRecord, seconds: float | None = None) -> Dataset:
+        """The dataset of a logged record, whose commitment took that long."""
+        index = self._ledger.index_of(DatasetEntry(record=record))
+        assert index is not None
+        return Dataset(record, self.receipt(index, commit=seconds))
+
+    def receipt(self, index: int, **seconds: float | None) -> Receipt:
+        """The receipt of the entry at an index, with the fields of `Timings`."""
+        file = self._ledger.receipt(index)
+        if file.verification_key is None and len(file.setups) == 1 and (key := self.key_of(*file.setups)):
+            file = file.with_key(key)
+        if not self._dry:
+            file = self._endorser.attach(file)
+        return Receipt.of(file, Timings(**seconds), self._gate.notes(file))
+
+    def key_of(self, srs_id: str) -> bytes | None:
+        """The verification key of the trusted setup in use, or of an earlier one."""
+        key = self._prover.verification_key()
+        return key if srs_id_of(key) == srs_id else known_key(srs_id)
