@@ -166,9 +166,9 @@ def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
 
 
 class _Entry(Document):
-    """Base of entries. One has version 2 only if it uses a field that version 1 lacks, so old readers take the rest."""
+    """Base of entries. Each has the lowest version that can hold it, so old readers take what they can."""
 
-    version: Literal[1, 2] = 1
+    version: Literal[1, 2, 4] = 1
 
     def named(self) -> dict[str, tuple[str, ...]]:
         """The ids of the datasets that this entry names, by role."""
@@ -312,7 +312,7 @@ class ProofEntry(_Claim, Proven):
 
     Attributes:
         prover: name and version of the software that made them.
-        type_proofs: of the columns whose types the statement relies on; only in version 2.
+        type_proofs: of the columns whose types the statement relies on; not in version 1.
     """
 
     kind: Literal["proof"] = "proof"
@@ -321,7 +321,8 @@ class ProofEntry(_Claim, Proven):
 
     @model_validator(mode="after")
     def _versioned(self) -> Self:
-        if (self.version == 2) != bool(self.type_proofs):
+        # Version 4 depends on the statement, so the verifier checks it.
+        if self.version != 4 and (self.version == 2) != bool(self.type_proofs):
             raise LedgerError(
                 "A proof entry has version 2 if it carries type proofs, and version 1 otherwise."
             )
@@ -365,7 +366,7 @@ class AssertedEntry(_Claim):
 
     @model_validator(mode="after")
     def _versioned(self) -> Self:
-        if (self.version == 2) != bool(self.code_hash):
+        if self.version != (2 if self.code_hash else 1):
             raise LedgerError(
                 "An asserted entry has version 2 if it carries a code hash, and version 1 otherwise."
             )

@@ -85,7 +85,7 @@ class Recorder:
         proofs = self._prover.prove(task, progress)
         proven = time.perf_counter()
         entry = ProofEntry(
-            version=2 if type_proofs else 1,
+            version=2 if type_proofs and statement.format_version == 1 else statement.format_version,
             statement=document,
             proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
             layouts=statement.layouts({name: table.record for name, table in tables.items()}),

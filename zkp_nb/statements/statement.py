@@ -12,7 +12,7 @@ from collections.abc import Collection, Container, Iterable, Iterator, Mapping, 
 from decimal import Decimal
 from functools import cached_property, lru_cache
 from importlib import import_module
-from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, NamedTuple, Self, TypeVar
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self, TypeVar
 
 from pydantic import BeforeValidator, Field, PlainSerializer, ValidationError, model_validator
 from pydantic_core import to_json
@@ -170,6 +170,11 @@ class Statement(DocumentModel):
     def parts(self) -> tuple[Statement, ...]:
         """The individual statements: just this one, unless it is a conjunction of several claims."""
         return (self,)
+
+    @property
+    def format_version(self) -> Literal[1, 4]:
+        """4 if it or one of its parts has a kind or field that verifiers of format version 3 cannot read."""
+        return 4 if any(part is not self and part.format_version == 4 for part in self.parts) else 1
 
     @property
     def unproven(self) -> tuple[str, ...]:

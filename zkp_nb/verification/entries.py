@@ -48,7 +48,7 @@ def verify_entry(
         The statement's sentence.
 
     Raises:
-        ProofRejected: a proof, or the number of them, is wrong, or an entry of version 2 lacks a type proof.
+        ProofRejected: a proof, or the number of them, is wrong, or an entry after version 1 lacks a type proof.
         StatementError: the statement is malformed or does not fit its tables.
         SetupError: the verification key is not the one that the records name.
     """
@@ -85,6 +85,8 @@ def _verify_entry(
         The sentence, and the column types that the entry assumes.
     """
     statement = parse(entry.statement, written)
+    if (entry.version == 4) != (statement.format_version == 4):
+        raise ProofRejected("The entry's format version is not that of its statement.")
     srs_id = srs_id_of(verification_key)
     if any(record.srs_id != srs_id for record in records.values()):
         raise SetupError("A dataset was committed under another setup than the verification key at hand.")
