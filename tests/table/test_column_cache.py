@@ -83,6 +83,43 @@ def test_a_renamed_column_shares_its_cells() -> None:
     assert renamed.column_digests == first.column_digests
 
 
+def test_columns_of_other_types_share_their_cells_until_they_are_edited() -> None:
+    numbers = np.arange(1000)
+    frame = pd.DataFrame(
+        {
+            "text": numbers.astype(str),
+            "gaps": pd.Series(numbers.astype(str)).where(numbers % 3 > 0),
+            "time": pd.to_datetime(numbers, unit="D"),
+            "category": pd.Categorical((numbers % 5).astype(str)),
+            "flag": numbers % 2 == 0,
+        }
+    )
+
+    def shares(other: object) -> list[bool]:
+        return [a.parts is b.parts for a, b in zip(first.columns, from_frame(other).columns, strict=True)]
+
+    first = from_frame(frame)
+    assert all(shares(frame.copy()))
+    assert all(shares(pl.from_pandas(frame)))
+    frame.iloc[-1] = frame.iloc[2]
+    assert not any(shares(frame))
+
+
+def test_a_write_to_the_buffer_of_strings_is_seen() -> None:
+    content = np.frombuffer(b"abcd", np.uint8).copy()
+    buffers = [None, pa.py_buffer(np.array([0, 2, 4], np.int64)), pa.py_buffer(content)]
+    frame = pa.table({"text": pa.Array.from_buffers(pa.large_string(), 2, buffers)})
+    first = from_frame(frame)
+    content[3] = ord("x")
+    assert from_frame(frame).column("text").known_texts() == ["ab", "cx"]
+    assert first.column("text").known_texts() == ["ab", "cd"]
+
+
+def test_bytes_are_not_taken_for_the_same_strings() -> None:
+    text, raw = from_frame(pa.table({"x": ["a", "b"]})), from_frame(pa.table({"x": [b"a", b"b"]}))
+    assert (text.column("x").type.kind, raw.column("x").type.kind) == ("text", "bytes")
+
+
 _KINDS = [np.int8, np.uint8, np.int64, np.uint64, np.float32, np.float64]
 _VALUES = [-1, 0, 1, 100, 0.5, -0.0, 0.1, 2**53, 2**53 + 1, 2**63, 2**64 - 1, float("nan"), float("inf")]
 

@@ -17,7 +17,7 @@ from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.srs import MIN_DEPTH, current_srs
 from zkp_nb.statements.programs.program import Extent, Program
-from zkp_nb.table import Column, Table
+from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.verification.openings import column_label, opened_table
 
@@ -27,12 +27,16 @@ those of one statement are made at the same time."""
 
 
 class LocalProver:
-    """Proves with `zkp_nb._core`. Cells handed to the engine once are kept there as long as their table lives."""
+    """Proves with `zkp_nb._core`.
+
+    The engine keeps a vector of cells, and its commitment before blinding, as long as any table has that vector. A
+    column that a step leaves unchanged is therefore neither converted nor committed again.
+    """
 
     def __init__(self) -> None:
         self._srs: _core.Srs | None = None
-        # id() and not a weak dictionary: a table compares by content, and hashing it would read every cell.
-        self._native: dict[int, dict[tuple[int, str], _core.Column]] = {}
+        # By id(), as arrays cannot be keys of a weak dictionary.
+        self._native: dict[int, _core.Column] = {}
 
     def srs(
         self, depth: int = MIN_DEPTH, lanes: int = 1, progress: Callable[[int, int], None] | None = None
@@ -111,18 +115,12 @@ class LocalProver:
         self._native.clear()
 
     def _column(self, table: Table, number: int, label: str) -> _core.Column:
-        key = id(table)
+        cells = next(part.cells for part in table.columns[number].parts if part.label == label)
+        key = id(cells)
         if key not in self._native:
-            self._native[key] = {}
-            weakref.finalize(table, self._native.pop, key, None)
-        held = self._native[key]
-        if (number, label) not in held:
-            held[number, label] = _core.Column(_cells(table.columns[number], label))
-        return held[number, label]
-
-
-def _cells(column: Column, label: str) -> np.ndarray[tuple[int, ...], np.dtype[np.generic]]:
-    return next(part.cells for part in column.parts if part.label == label)
+            self._native[key] = _core.Column(cells)
+            weakref.finalize(cells, self._native.pop, key, None)
+        return self._native[key]
 
 
 def _share(progress: Progress | None, part: int, parts: int) -> Callable[[int, int], None] | None:

@@ -59,10 +59,12 @@ def column_from_arrow(name: str, data: pa.ChunkedArray[Any]) -> Column:
     """
     data = plain(name, data)
     null = None if pt.is_null(data.type) else _null_mask(data)
+    if is_text(data.type) or is_binary(data.type):
+        return column_cache.strings(name, data, lambda strings: _converted(name, strings, null))
     if not (pt.is_integer(data.type) or pt.is_floating(data.type)) or not len(data):
-        return _converted(name, data, null)
+        return column_cache.shared(_converted(name, data, null))
     values = [raw for _, raw in _buffers(data, physical(data.type))]
-    return column_cache.read(name, values, null, lambda: _converted(name, data, null))
+    return column_cache.numbers(name, values, null, lambda: _converted(name, data, null))
 
 
 def _converted(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> Column:

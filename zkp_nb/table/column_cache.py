@@ -1,26 +1,35 @@
-"""A cache of numeric columns from an earlier read of the same data.
+"""A cache of the columns from earlier reads, which lasts as long as some table has them.
 
-A frame is read again for every claim about it. Comparing its numbers with the cached ones takes a fraction of
-the time of a copy, and no memory.
+A frame is read again for every claim about it, and a step often leaves most columns unchanged. Comparing values takes
+a fraction of the time of converting them. Columns that share their cells also share their digest and, in the local
+prover, their commitment before blinding.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import Final
+from threading import Lock
+from typing import Any, Final
 from weakref import WeakKeyDictionary
 
 import numpy as np
+import pyarrow as pa
+import pyarrow.types as pt
 
 from zkp_nb.table.cells import Cells, blocks, float_values
-from zkp_nb.table.columns import Column
+from zkp_nb.table.columns import Column, Part
 
-_FEWEST: Final = 1 << 16
-"""Rows from which on a column is looked for."""
+_FEWEST: Final = 1 << 12
+"""Shorter columns are converted faster than they are looked up."""
 
-_read: Final[WeakKeyDictionary[Column, np.dtype[np.generic]]] = WeakKeyDictionary()
-"""What was read, and what the values were before."""
+_PROBE: Final = 64
+
+_read: Final[WeakKeyDictionary[Column, object]] = WeakKeyDictionary()
+"""Each column with what it was read from: the dtype of numbers, a copy of strings, or None."""
+
+_lock: Final = Lock()
+"""Tracking reads frames in two threads."""
 
 
 def same_cells(a: Cells, b: Cells) -> bool:
@@ -28,7 +37,15 @@ def same_cells(a: Cells, b: Cells) -> bool:
     return a is b or (len(a) == len(b) and _agree(a, b))
 
 
-def read(name: str, values: Sequence[Cells], null: Cells | None, convert: Callable[[], Column]) -> Column:
+def same_values(column: Column, other: Column) -> bool:
+    """Whether two columns have the same type and cells."""
+    if column.type != other.type or column.nullable != other.nullable:
+        return False
+    pairs = zip(column.parts, other.parts, strict=True)
+    return all(a is b or same_cells(_words(a), _words(b)) for a, b in pairs)
+
+
+def numbers(name: str, values: Sequence[Cells], null: Cells | None, convert: Callable[[], Column]) -> Column:
     """A column of numbers: one that is at hand and was made of the same values, or a new one.
 
     Args:
@@ -39,13 +56,57 @@ def read(name: str, values: Sequence[Cells], null: Cells | None, convert: Callab
     rows, dtype = sum(map(len, values)), values[0].dtype
     if rows < _FEWEST:
         return convert()
-    for column, of in list(_read.items()):
-        if of == dtype and len(column.data[0]) == rows and _holds(column, values, null):
-            return column if column.name == name else replace(column, name=name)
+    for column, origin in _cached(rows):
+        if isinstance(origin, np.dtype) and origin == dtype and _holds(column, values, null):
+            return _named(column, name, origin)
     column = convert()
-    if column.nullable == (null is not None):  # NaN is null too, but not marked as such
-        _read[column] = dtype
+    # NaN is null too, but not marked as such.
+    return _keep(column, dtype) if column.nullable == (null is not None) else shared(column)
+
+
+def strings(
+    name: str, data: pa.ChunkedArray[Any], convert: Callable[[pa.ChunkedArray[Any]], Column]
+) -> Column:
+    """A column of strings or bytes: a cached one that was made of the same values, or a new one."""
+    if len(data) < _FEWEST:
+        return convert(data)
+    is_text = pt.is_string(data.type) or pt.is_large_string(data.type)
+    data = data.cast(pa.large_string() if is_text else pa.large_binary())
+    for column, origin in _cached(len(data)):
+        if isinstance(origin, pa.ChunkedArray) and origin.equals(data):
+            return _named(column, name, origin)
+    # The frame's own buffers may be written to later.
+    copy = pa.chunked_array([pa.concat_arrays(data.chunks)])
+    return _keep(convert(copy), copy)
+
+
+def shared(column: Column) -> Column:
+    """The same column, with the very cells of a cached one if they are equal."""
+    rows = len(column.data[0])
+    if rows < _FEWEST:
+        return column
+    known = next((each for each, _ in _cached(rows) if same_values(column, each)), None)
+    return _keep(column if known is None else replace(column, parts=known.parts), None)
+
+
+def _cached(rows: int) -> list[tuple[Column, object]]:
+    with _lock:
+        return [each for each in _read.items() if len(each[0].parts[0].cells) == rows]
+
+
+def _keep(column: Column, origin: object) -> Column:
+    with _lock:
+        _read[column] = origin
     return column
+
+
+def _named(column: Column, name: str, origin: object) -> Column:
+    return column if column.name == name else _keep(replace(column, name=name), origin)
+
+
+def _words(part: Part) -> Cells:
+    """The cells of a part, those of 32 bytes as words: these are compared faster."""
+    return part.cells.view(np.uint64) if part.cells.ndim == 2 else part.cells
 
 
 def _holds(column: Column, values: Sequence[Cells], null: Cells | None) -> bool:
@@ -83,5 +144,5 @@ def _agree(
         same = value_of(cells[block]) == values[block]
         return bool((same if null is None else same | null[block]).all())
 
-    # Most columns differ in the first block.
-    return all(map(agree, blocks(len(cells))))
+    # Most columns differ in the first rows.
+    return agree(slice(_PROBE)) and all(map(agree, blocks(len(cells))))

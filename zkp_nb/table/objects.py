@@ -74,7 +74,10 @@ def object_column(name: Any, objects: Iterable[Any]) -> pa.ChunkedArray[Any] | C
 
 def committed_values(objects: Iterable[Any]) -> list[Any]:
     """None for every kind of null, and strings for UUIDs and for the periods and intervals of pandas."""
-    values = [None if is_null(value) else value for value in objects]
+    values = list(objects)
+    if _are_plain(values):
+        return values
+    values = [None if is_null(value) else value for value in values]
     samples = {type(value): value for value in values}
     written = {
         cls
@@ -84,12 +87,22 @@ def committed_values(objects: Iterable[Any]) -> list[Any]:
     return [str(value) if type(value) in written else value for value in values] if written else values
 
 
+def _are_plain(values: list[Any]) -> bool:
+    """Whether all values are committed as they are, as those of Parquet's decimals and dates; checked at C speed."""
+    classes = set(map(type, values)) - {type(None)}
+    if classes == {Decimal}:
+        return not any(map(Decimal.is_nan, filter(None, values)))
+    return classes <= {bool, int, str, bytes, dt.date, dt.datetime, dt.time, dt.timedelta}
+
+
 def _of_one_kind(name: Any, values: list[Any], kinds: set[str]) -> pa.ChunkedArray[Any] | None:
     """None where no one type holds all values exactly."""
     if kinds <= {"int"} or (kinds <= {"int", "duration"} and all(map(_is_count, values))):
         return _integers(name, values)
     if kinds == {"decimal"} or kinds == {"decimal", "int"}:
-        return _decimals(name, values)
+        return _decimals(
+            name, [Decimal(int(v)) if _is_int(v) else v for v in values] if "int" in kinds else values
+        )
     if kinds == {"float", "int"} and all(
         v is None or abs(v) <= 2**53 or isinstance(v, float) for v in values
     ):
@@ -236,12 +249,12 @@ def _integers(name: Any, values: list[Any]) -> pa.ChunkedArray[Any]:
 
 
 def _decimals(name: Any, values: list[Any]) -> pa.ChunkedArray[Any]:
-    if any(isinstance(value, Decimal) and value.is_infinite() for value in values):
+    if any(map(Decimal.is_infinite, filter(None, values))):
         raise TableError(
             f"Column {name!r} holds infinite decimals.", todo="Remove them, or convert it to float."
         )
     try:
-        data = pa.array([Decimal(int(v)) if _is_int(v) else v for v in values])
+        data = pa.array(values)
     except (pa.ArrowException, OverflowError):
         raise too_long(name) from None
     return pa.chunked_array([data])

@@ -15,9 +15,8 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.cells import Cells
-from zkp_nb.table.column_cache import same_cells
-from zkp_nb.table.columns import Column, Part
+from zkp_nb.table.column_cache import same_values
+from zkp_nb.table.columns import Column
 from zkp_nb.table.natural import cast, natural
 from zkp_nb.table.rounding import fitting
 from zkp_nb.table.types import MAX_SCALE, ColumnType
@@ -165,22 +164,10 @@ class Table:
 def _is_known(column: Column, known: Iterable[Column]) -> bool:
     """Whether its digest is known, if only of another column with the same cells: comparing is faster than hashing."""
     for other in known:
-        if column is other or _same_cells(column, other):
+        if column is other or same_values(column, other):
             _digests[column] = _digests[other]
             return True
     return False
-
-
-def _same_cells(column: Column, other: Column) -> bool:
-    if column.type != other.type or column.nullable != other.nullable:
-        return False
-    pairs = zip(column.parts, other.parts, strict=True)
-    return all(a is b or same_cells(_words(a), _words(b)) for a, b in pairs)
-
-
-def _words(part: Part) -> Cells:
-    """The cells of a part, those of 32 bytes as words: these are compared faster."""
-    return part.cells.view(np.uint64) if part.cells.ndim == 2 else part.cells
 
 
 def _digest_of(column: Column) -> bytes:
