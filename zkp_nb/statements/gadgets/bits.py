@@ -7,7 +7,7 @@ inverse where b = 0. Nothing is asked of nulls; their bit is 0.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
 import numpy as np
@@ -27,16 +27,17 @@ from zkp_nb.statements.expressions.resolved import (
     Same,
     Tree,
     Within,
-    atoms,
     columns_of,
     holds,
     interval,
 )
+from zkp_nb.statements.gadgets.near import near_width, thresholds_of
 from zkp_nb.statements.programs import witness
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
+from zkp_nb.statements.programs.usage import Property
 from zkp_nb.table.cells import Cells, blocks
 
 _HEAD: Final = 0
@@ -47,21 +48,25 @@ class Bits:
 
     Args:
         given: bits that are proven elsewhere.
+        near: names of the columns whose comparisons also prove their types (near.py).
     """
 
     def __init__(
-        self, builder: Builder, source: Source, tree: Tree, given: Mapping[Atom, Expr] | None = None
+        self,
+        builder: Builder,
+        source: Source,
+        tree: Tree,
+        given: Mapping[Atom, Expr] | None = None,
+        near: Iterable[str] = (),
     ) -> None:
         self._builder = builder
         self._source = source
         self._bits: dict[Atom, Expr] = dict(given or {})
         self._ways: dict[SourceColumn, tuple[Expr, Expr, Expr]] = {}
-        self._thresholds: dict[SourceColumn, set[int]] = {}
-        for atom in atoms(tree):
-            if isinstance(atom, AtLeast):
-                self._thresholds.setdefault(atom.column, set()).add(atom.threshold)
-            elif isinstance(atom, Within):
-                self._thresholds.setdefault(atom.column, set()).update((atom.first, atom.last))
+        self._thresholds = thresholds_of(tree)
+        self._near = {
+            each: near_width(each, self._thresholds.get(each, ())) for each in map(source.column, near)
+        }
 
     def of(self, tree: Tree) -> Expr:
         """1 where the tree holds."""
@@ -134,12 +139,27 @@ class Bits:
         b = self._builder
         if isinstance(atom, NotLess):
             x, null, c = atom.difference.expr(b), self._null(atom), 0
-            width = min(atom.difference.bits, MAX_WIDTH)
+            column, width = None, min(atom.difference.bits, MAX_WIDTH)
         else:
             (x, null), c = b.value(atom.column), atom.threshold
             low, high = interval(atom.column)
-            width = max(high - c, c - 1 - low).bit_length()
-        b.nonnegative(self._source, bit * (2 * (x - c) + 1) - (x - (c - 1)), width, b.negated(null))
+            column, width = atom.column, max(high - c, c - 1 - low).bit_length()
+        self._distance(column, bit * (2 * (x - c) + 1) - (x - (c - 1)), width, b.negated(null))
+
+    def _distance(
+        self,
+        column: SourceColumn | None,
+        distance: Expr,
+        width: int,
+        present: Expr,
+        cells: Callable[[], witness.Words] | None = None,
+    ) -> None:
+        """Range-checks the distance between a column and one of its thresholds, on every row that is not null."""
+        if column is not None and column in self._near:
+            self._builder.range(self._source, distance, self._near[column], present, cells)
+            column.proven(Property.IN_RANGE)
+        else:
+            self._builder.nonnegative(self._source, distance, width, present, cells)
 
     def _three_ways(self, column: SourceColumn) -> tuple[Expr, Expr, Expr]:
         """Bits of x < first or null, first <= x < last, last <= x, from one column of -1, 0, 1."""
@@ -155,12 +175,8 @@ class Bits:
         b.require(source, null * (place + 1))
         distance = inside * (x - first) + below * (first - 1 - x) + above * (x - last)
         width = max(high - last, first - 1 - low, last - 1 - first).bit_length()
-        b.nonnegative(
-            source,
-            distance,
-            width,
-            b.negated(null),
-            cells=lambda: self._distances(column, place, first, last),
+        self._distance(
+            column, distance, width, b.negated(null), lambda: self._distances(column, place, first, last)
         )
         b.nonnegative(source, last - 1 - x, (last - 1 - first).bit_length(), inside)
         return below, inside, above

@@ -47,6 +47,7 @@ def answered(
     statement: Statement,
     predicates: Sequence[Predicate],
     conclude: Callable[..., None],
+    near: Sequence[str] = (),
 ) -> list[Task]:
     """The tasks that prove the bits of predicates, followed by the task that concludes from them.
 
@@ -57,6 +58,7 @@ def answered(
         builder: only for inspecting the tables.
         statement: the predicates apply to its first input; its witnesses are empty or the table of bits.
         conclude: adds the concluding constraints, given a builder, the bits, and the tree of each predicate.
+        near: see `Bits`.
 
     Raises:
         StatementError: the witness table does not have a bit for each test.
@@ -65,7 +67,7 @@ def answered(
     def at_once(builder: Builder) -> None:
         source = builder.table(statement.inputs[0])
         tree = _asked(predicates, source)
-        conclude(builder, Bits(builder, source, tree), *tree.terms)
+        conclude(builder, Bits(builder, source, tree, near=near), *tree.terms)
 
     if not statement.witnesses:
         return [at_once]
@@ -89,7 +91,7 @@ def answered(
     def answer(at: int, builder: Builder) -> None:
         source, tree, asked = apart(builder)
         atom, column = asked[at]
-        Bits(builder, source, tree).prove(atom, builder.committed_bit(column))
+        Bits(builder, source, tree, near=near).prove(atom, builder.committed_bit(column))
 
     def follow(builder: Builder) -> None:
         source, tree, asked = apart(builder)

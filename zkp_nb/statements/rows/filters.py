@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import ClassVar
+from typing import ClassVar, Literal
+
+from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.formula import Predicate, predicate_text
 from zkp_nb.statements.expressions.polynomials import apart
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.statements.expressions.resolved import (
+    MAX_TERMS,
     AtLeast,
     Tree,
     Within,
@@ -21,6 +25,7 @@ from zkp_nb.statements.expressions.resolved import (
     resolve,
 )
 from zkp_nb.statements.gadgets.bits import Bits
+from zkp_nb.statements.gadgets.near import near_columns
 from zkp_nb.statements.gadgets.predicate_witness import answered, with_bits
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
@@ -38,6 +43,7 @@ class Filter(RowsStatement):
     Attributes:
         predicate: its constants in the form of their columns' types.
         witnesses: none, or one table of bits: a column for each question of the predicate that needs one.
+        near: the columns whose comparisons also prove their types, since all their cells are near the thresholds.
     """
 
     kind: ClassVar[str] = "filter"
@@ -45,6 +51,11 @@ class Filter(RowsStatement):
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
 
     predicate: Predicate
+    near: tuple[Name, ...] = Field(default=(), max_length=MAX_TERMS, exclude_if=lambda names: not names)
+
+    @property
+    def format_version(self) -> Literal[1, 4]:
+        return 4 if self.near else 1
 
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
@@ -66,7 +77,7 @@ class Filter(RowsStatement):
         return found
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        return answered(builder, self, [self.predicate], self._select)
+        return answered(builder, self, [self.predicate], self._select, self.near)
 
     def _select(self, builder: Builder, bits: Bits, tree: Tree) -> None:
         result = builder.table(self.outputs[0], may_be_empty=True)
@@ -110,6 +121,10 @@ def state_filter(parent: BoundTable, child: BoundTable, predicate: Predicate) ->
             f"{'is' if other == 1 else 'are'} not among them.",
         )
     statement = Filter(
-        inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=columns, predicate=predicate
+        inputs=(parent.dataset_id,),
+        outputs=(child.dataset_id,),
+        columns=columns,
+        predicate=predicate,
+        near=near_columns(tree),
     )
     return with_bits(statement, [statement.predicate], parent, child)
