@@ -208,11 +208,37 @@ def test_computed_lists_are_sorted(patients):
 
 
 def test_codes_do_not_tell_the_first_row(patients):
-    codes = "codes = eval('{w: n for n, w in enumerate(src.ward.unique())}')\n"
+    codes = "codes = eval('{w: n for n, w in enumerate([*src.ward.unique(), \"south\"][::-1])}')\n"
     disclosed = dry_run(patients, codes + "out = src.assign(code=src.ward.map(codes) * 2 + 1)")
     assert [each.value for each in disclosed.constants if each.basis == "label"] == ["east", "north", "west"]
     assert not {"0", "1", "2"} & {each.value for each in disclosed.constants}
     assert "out: constants" in disclosed.withheld[0]
+
+
+@pytest.mark.parametrize(
+    ("column", "values"),
+    [
+        ("ward", "src.ward.unique()"),
+        ("dx", "sorted(set(src.dx)), 1"),
+        ("age", "sorted(set(src.age.dropna()))"),
+    ],
+)
+@pytest.mark.parametrize("lookup", ["codes", "lambda value: codes.get(value)"])
+def test_a_dictionary_that_numbers_a_column_is_a_rank(patients, column, values, lookup):
+    codes = f"codes = eval('{{value: n for n, value in enumerate({values})}}')\n"
+    disclosed = dry_run(patients, f"{codes}out = src.assign(code=src.{column}.map({lookup}))")
+    assert (disclosed.steps, [*disclosed.withheld]) == (PLAN, [])
+    assert {each.value for each in disclosed.constants} <= {"1"}
+
+
+def test_one_hot_columns_need_no_hidden_constants(patients):
+    code = """from sklearn.preprocessing import OneHotEncoder
+out = pd.DataFrame(OneHotEncoder().fit_transform(src[['ward']]).toarray(), columns=['a', 'b', 'c'])
+"""
+    disclosed = dry_run(patients, code)
+    assert (disclosed.steps, [*disclosed.withheld]) == (PLAN, [])
+    scaled = dry_run(patients, f"rate = eval('1 + 1')\n{code}out = out * rate")
+    assert "out: constants" in scaled.withheld[0]
 
 
 def test_pivoted_labels_are_sorted(patients):

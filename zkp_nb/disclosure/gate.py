@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from zkp_nb.disclosure import counting
 from zkp_nb.disclosure.constants import constants_of
 from zkp_nb.disclosure.names import Naming, may_be_spread_from, naming
-from zkp_nb.disclosure.plans import basis_of, private_literals
+from zkp_nb.disclosure.plans import PlanConstants
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Basis, Notes, constant_key
 from zkp_nb.disclosure.screen import Screen, claim_key
@@ -156,28 +156,29 @@ class Gate:
         )
 
     def private_literals(
-        self, planned: Planned, written: Written, *, computed: bool, codes: Collection[object]
-    ) -> list[Literal]:
+        self, planned: Planned, written: Written, *, computed: bool, codes: Collection[object],
+        places: Collection[object],
+    ) -> list[Literal]:  # fmt: skip
         """The constants of a plan that may not be public.
 
         Args:
             computed: some may come from the data; otherwise all follow from the code's literals.
-            codes: those that are private in any case.
+            codes: those that are private even if the code has the same number as a literal.
+            places: those that are public where they only meet a rank.
         """
         if "values" in self.policy.publish:
             return []
         screen = self.screen(written, [*planned.tables.values()])
-        private = private_literals(planned, screen, computed=computed)
-        return [each for each in dict.fromkeys(planned.literals) if each in private or each in codes]
+        return PlanConstants(planned, screen).private(computed=computed, codes=codes, places=places)
 
     def state_plan(
         self, planned: Planned, subject: BoundTable, written: Written, withheld: Sequence[str] = ()
     ) -> Statement:
         """The statement of a plan without private constants or names. Raises as `Planned.statement`."""
         statement = planned.statement(subject)
-        screen = self.screen(written, [*planned.tables.values()])
+        constants = PlanConstants(planned, self.screen(written, [*planned.tables.values()]))
         uses = constants_of(statement)
-        self._clear(statement, [(use, basis_of(use.value, planned, screen)) for use in uses], withheld)
+        self._clear(statement, [(use, constants.basis_of(use.value)) for use in uses], withheld)
         return statement
 
     def explain(self, statement: Statement, note: str) -> None:

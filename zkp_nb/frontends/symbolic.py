@@ -153,6 +153,8 @@ class Context:
     Attributes:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
         codes: the numbers in dictionaries of the running session. They may number labels in the order of the rows.
+        places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, and the 1
+            that makes a rank count from 0.
     """
 
     def __init__(
@@ -167,6 +169,7 @@ class Context:
         self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source
         self.computed = False
         self.codes: set[Expr] = set()
+        self.places: set[Expr] = set()
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

@@ -113,7 +113,7 @@ class FromCode:
                 # A file that is only read is left to the data, which tell a copy from a coincidence.
                 found += (each for each in tried if each.result.plan.op != "scan")
         found = found or translate(code, self.expression, self.labels, added)
-        return [Reading(each.result, each.computed or run_time, each.codes) for each in found]
+        return [Reading(each.result, each.computed or run_time, each.codes, each.places) for each in found]
 
 
 def from_code(

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import typing
 from collections.abc import Iterable, Iterator
+from datetime import date, datetime
+from decimal import Decimal
 from typing import Annotated, Final, TypeAlias
 
 from pydantic import BaseModel, ConfigDict, Field
@@ -38,6 +40,15 @@ class Literal(Node):
     op: typing.Literal["literal"] = "literal"
     type: typing.Literal["number", "string", "bool", "date", "timestamp", "null"]
     value: str = ""
+
+    def as_python(self) -> object:
+        """Its value. A number is an `int` or a `Decimal`."""
+        match self.type:
+            case "number":
+                return int(self.value) if self.value.lstrip("-").isdigit() else Decimal(self.value)
+            case "date" | "timestamp":
+                return (date if self.type == "date" else datetime).fromisoformat(self.value)
+        return {"bool": self.value == "true", "null": None}.get(self.type, self.value)
 
 
 class Call(Node):

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import cached_property
 
-from zkp_nb.plan.expressions import Literal, walk
+from zkp_nb.plan.expressions import Expr, Literal, walk
 from zkp_nb.plan.operators import Plan, expressions_of, names_of, operators_of
 from zkp_nb.plan.positions import position_dependence
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
-from zkp_nb.statements.plans.statement import PlanStatement, evaluated, state_plan
+from zkp_nb.statements.plans.statement import PlanStatement, evaluation_of, state_plan
 from zkp_nb.table import Table
 
 
@@ -20,13 +21,18 @@ class Planned:
     plan: Plan
     tables: Mapping[str, BoundTable]
 
+    @cached_property
+    def expressions(self) -> list[Expr]:
+        """Every node of every expression in the plan."""
+        exprs = (expr for each in operators_of(self.plan) for expr in expressions_of(each))
+        return [each for expr in exprs for each in walk(expr)]
+
     @property
     def literals(self) -> list[Literal]:
         """The constants in the plan."""
-        exprs = (expr for each in operators_of(self.plan) for expr in expressions_of(each))
-        return [each for expr in exprs for each in walk(expr) if isinstance(each, Literal)]
+        return [each for each in self.expressions if isinstance(each, Literal)]
 
-    @property
+    @cached_property
     def names(self) -> set[str]:
         """The names of all its columns and tables."""
         schemas = {name: each.table.names for name, each in self.tables.items()}
@@ -43,7 +49,7 @@ class Planned:
         Raises:
             StatementError: it is not the result, or the plan cannot be proven.
         """
-        evaluated(self.plan, self.tables, uncommitted(table, "result", next(iter(self.tables.values()))))
+        evaluation_of(self.plan, self.tables, uncommitted(table, "result", next(iter(self.tables.values()))))
         return table
 
     def statement(self, result: BoundTable) -> PlanStatement:

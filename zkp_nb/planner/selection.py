@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Callable
-from datetime import date, datetime
-from decimal import Decimal
 from functools import reduce
 from typing import Any, Final
 
@@ -19,14 +17,6 @@ _OPERATORS: Final[dict[str, Callable[..., Any]]] = {
     "=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
     "+": operator.add, "-": operator.sub, "*": operator.mul,
 }  # fmt: skip
-
-_READERS: Final[dict[str, Callable[[str], object]]] = {
-    "number": lambda text: int(text) if text.lstrip("-").isdigit() else Decimal(text),
-    "bool": lambda text: text == "true",
-    "date": date.fromisoformat,
-    "timestamp": datetime.fromisoformat,
-    "string": str,
-}
 
 
 def selected(plan: Plan, columns: tuple[Named, ...] = ()) -> list[Claim]:
@@ -82,8 +72,8 @@ def _operand(expr: Expr) -> Any:
     match expr:
         case Column(name=name):
             return col(name)
-        case Literal(type=type_, value=value) if type_ in _READERS:
-            return _READERS[type_](value)
+        case Literal(type=type_) if type_ != "null":
+            return expr.as_python()
         case Call(function=name, args=(left, right)) if name in _OPERATORS:
             sides = _operand(left), _operand(right)
             if any(isinstance(each, Col) for each in sides):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from datetime import date, datetime
+from decimal import Decimal
 from functools import cached_property
 from typing import Any, Final, Protocol
 
@@ -33,12 +33,6 @@ _CONSTANTS: Final = ": constants"
 LARGE: Final = 2**16
 """Rows of an input from which on the cost of a proof counts."""
 
-_READERS: Final[dict[str, Callable[[str], object]]] = {
-    "number": lambda text: int(text) if text.lstrip("-").isdigit() else float(text),
-    "date": date.fromisoformat,
-    "timestamp": datetime.fromisoformat,
-}
-
 
 @dataclass(frozen=True)
 class Reading:
@@ -48,11 +42,13 @@ class Reading:
         result: a whole plan is proven as it is, or not at all.
         computed: it may have constants that do not follow from the code's literals.
         codes: constants that are private even if the code has the same number as a literal.
+        places: constants that are public where they only meet a rank; see `Context`.
     """
 
     result: Result | Plan
     computed: bool = True
     codes: frozenset[Expr] = frozenset()
+    places: frozenset[Expr] = frozenset()
 
 
 class Inputs:
@@ -192,7 +188,7 @@ class Planning:
             raise Unsupported("Some columns are named after private cell values, which a plan would publish.")
         computed = reading.computed or self._written.outside or not self._written.known
         private = self._gate.private_literals(
-            fit.planned, self._written, computed=computed, codes=reading.codes
+            fit.planned, self._written, computed=computed, codes=reading.codes, places=reading.places
         )
         if computed:
             fit = replace(
@@ -217,4 +213,5 @@ class Planning:
 
 
 def _value(literal: Literal) -> object:
-    return _READERS.get(literal.type, str)(literal.value)
+    value = literal.as_python()
+    return float(value) if isinstance(value, Decimal) else value

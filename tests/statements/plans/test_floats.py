@@ -51,6 +51,7 @@ def check(plan, frame, result):
     assert [each for each in circuit.constraints if not holds(circuit, each)] == []
     builder, derived = Builder(records_of(table, output)), Circuit(circuit.width, circuit.choices)
     leeway_of(derived).floating = leeway_of(circuit).floating
+    leeway_of(derived).allows_compact = leeway_of(circuit).is_compact
     with pytest.MonkeyPatch.context() as patch:
         for name, module in [*sys.modules.items()]:  # Verifiers run without numpy.
             if name.startswith("zkp_nb.statements.plans.") and hasattr(module, "np"):

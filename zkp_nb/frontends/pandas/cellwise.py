@@ -14,6 +14,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.numbering import as_rank
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed
@@ -231,14 +232,15 @@ def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **opti
 
 @method(Values, names="map applymap")
 def map_(self: Values, arg: Any = None, *args: Any, func: Any = None, **options: Any) -> Any:
-    return self.each(_mapped, func if arg is None else arg, *args, **options)
+    found = self.each(_mapped, func if arg is None else arg, *args, **options)
+    return found.each(partial(as_rank, found.rows)) if isinstance(found, Table) else found
 
 
 @method(Series, Row, names="apply")
 def apply_to_values(self: Values, func: Any, args: tuple[Any, ...] = (), **options: Any) -> Any:
     if isinstance(func, str | list | dict):
         return self.agg(func, *args, **options)
-    return self.each(_mapped, func, *args, **options)
+    return map_(self, func, *args, **options)
 
 
 @method(DataFrame)

@@ -55,12 +55,13 @@ class Translation:
 
     Attributes:
         computed: it may have constants that do not follow from the code's literals.
-        codes: see `Context`.
+        codes, places: see `Context`.
     """
 
     result: Result
     computed: bool
     codes: frozenset[Expr]
+    places: frozenset[Expr]
 
 
 def translate(
@@ -120,7 +121,8 @@ class _Run:
             value = self._evaluator.value(last.node.value, self.interpreter.globals)
             if not isinstance(value, Symbolic):
                 raise Unsupported("The code does not compute it from a committed table.")
-            return Translation(value.as_result(), context.computed, frozenset(context.codes))
+            result = value.as_result()
+            return Translation(result, context.computed, frozenset(context.codes), frozenset(context.places))
         finally:
             CONTEXT.reset(token)
 

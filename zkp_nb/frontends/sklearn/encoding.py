@@ -15,7 +15,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.relations.rows import ascending
 from zkp_nb.frontends.sklearn.base import Columnwise, holding
-from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.frontends.symbolic import CONTEXT, literal
 from zkp_nb.plan.expressions import Unsupported
 
 
@@ -76,6 +76,7 @@ class OneHotEncoder(_Encoder):
         columns, drop = [], self.params["drop"]
         for at, (name, col) in enumerate(zip(frame.columns, frame.cols, strict=True)):
             code, categories = c.once(c.guarded(self.code, at, col)), self.categories(at)
+            CONTEXT.get().places.update(map(literal, range(len(categories))))
             if drop is None or isinstance(drop, str):
                 dropped = 0 if drop == "first" or (drop == "if_binary" and len(categories) == 2) else None
             else:

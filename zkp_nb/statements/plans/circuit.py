@@ -18,7 +18,8 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.constraints import Balance, Constraint, Copy, Nonnegative, Side, Zero, cells_of
 from zkp_nb.statements.plans.integers import Integers
-from zkp_nb.statements.plans.terms import ONE, Term, Wire, evaluate, lift
+from zkp_nb.statements.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift
+from zkp_nb.statements.programs.usage import Property
 from zkp_nb.table import Column, ColumnType, Table
 
 WIDTHS: Final = (64, 128, 192)
@@ -34,6 +35,7 @@ MAX_CONSTRAINTS: Final = 2000
 """More do not fit one entry. The limit also bounds the work that a forged statement causes."""
 
 _FIELD: Final = ColumnType.decimal(0, 128)
+_WORD: Final = ColumnType.integer()
 
 T = TypeVar("T")
 
@@ -70,6 +72,8 @@ class Circuit:
         self.constraints: dict[Constraint, None] = {}
         self.choices: list[int] = []
         self.witness_types: dict[int, list[ColumnType]] = {}
+        self.proven_types: dict[tuple[str, int], Property] = {}
+        """What its constraints prove of the types of committed columns, by dataset id and column number."""
         self.string_literals: list[str] = []
         self._given, self._tables = choices, tables or {}
         self._cells: dict[Wire, Integers] = {}
@@ -210,6 +214,14 @@ class Space:
         """A term on every row, for the prover."""
         return evaluate(term, self.rows, self.circuit.cells)
 
+    def words(self, term: Term) -> Integers:
+        """The same modulo 2^64, as uint64."""
+        return evaluate_words(term, self.rows, self.circuit.cells)
+
+    def word(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:
+        """Like `wire`, for honest cells that fit int64. They are cheaper to commit, but no less free to lie."""
+        return self.term(self.circuit.allocate(self.rows, _WORD, cells), low, high)
+
     def wire(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:
         """An unconstrained witness column. The caller's constraints must imply the interval on live rows."""
         return self.term(self.circuit.allocate(self.rows, _FIELD, cells), low, high)
@@ -221,10 +233,11 @@ class Space:
             self.circuit.add(Zero(self.rows, ONE, (bit * (bit - 1),)))
         return bit
 
-    def stored(self, term: Term) -> Term:
+    def stored(self, term: Term, *, is_word: bool = False) -> Term:
         """A witness column that equals the term on every row."""
         if term not in self._stored:
-            stored = self._stored[term] = self.wire(term.low, term.high, lambda: self.values(term))
+            allocate = self.word if is_word else self.wire
+            stored = self._stored[term] = allocate(term.low, term.high, lambda: self.values(term))
             # Put together by hand: subtracting could store the term again.
             linear = ((*term.linear[0], (stored.linear[0][0][0], -1)), term.linear[1])
             self.circuit.add(Zero(self.rows, ONE, (Term(linear, 0, 0, self, term.products),)))

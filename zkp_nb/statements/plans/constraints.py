@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, TypeAlias
 
@@ -10,11 +10,13 @@ import numpy as np
 
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.integers import Integers
-from zkp_nb.statements.plans.terms import ONE, Form, Term, Wire, evaluate
+from zkp_nb.statements.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Entry, Expr
 from zkp_nb.statements.programs.sources import Cell, Source
+from zkp_nb.statements.programs.witness import words
 from zkp_nb.table import Table
+from zkp_nb.table.cells import Cells
 
 
 class Copy(NamedTuple):
@@ -98,15 +100,15 @@ def packing_order(constraint: Constraint) -> tuple[int, int]:
     return -constraint.rows, 1 if isinstance(constraint, Nonnegative) else 2
 
 
-def cells_of(wire: Wire, table: Table | None) -> Integers:
+def cells_of(
+    wire: Wire, table: Table | None, read: Callable[[Cells], Integers] = integers.of_cells
+) -> Integers:
     """The cells of a public column, or of a column of this table."""
     if wire.part in ("index", "first"):
         index = np.arange(wire.rows)
         return index if wire.part == "index" else (index < wire.column).astype(np.int64)
     assert table is not None
-    return integers.of_cells(
-        next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part)
-    )
+    return read(next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part))
 
 
 class Compiler:
@@ -147,7 +149,7 @@ class Compiler:
                 builder.certified(weight, lambda: self._values(constraint.weight, rows))
                 expr = self._term(term)
                 (builder.range if exact else builder.nonnegative)(
-                    source, expr, width, weight, lambda: integers.to_words(self._values(term, rows))
+                    source, expr, width, weight, lambda: self._words(term, rows)
                 )
             case IsZero(term=term, result=result):
 
@@ -181,11 +183,13 @@ class Compiler:
         return source.columns[wire.column].cell(wire.part)
 
     def _values(self, term: Term, rows: int) -> Integers:
-        def cells(wire: Wire) -> Integers:
-            public = wire.part in ("index", "first")
-            return cells_of(wire, None if public else self._cell(wire).source.table)
+        return evaluate(term, rows, lambda wire: cells_of(wire, self._table(wire)))
 
-        return evaluate(term, rows, cells)
+    def _words(self, term: Term, rows: int) -> Integers:
+        return evaluate_words(term, rows, lambda wire: cells_of(wire, self._table(wire), words))
+
+    def _table(self, wire: Wire) -> Table | None:
+        return None if wire.part in ("index", "first") else self._cell(wire).source.table
 
     def _term(self, term: Term) -> Expr:
         total = self._form(term.linear)

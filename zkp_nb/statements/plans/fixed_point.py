@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from decimal import Decimal
 from typing import Final
 
 import numpy as np
 
 from zkp_nb.errors import ParentMissing, StatementError, TableError
+from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.plan.expressions import Column as Read
+from zkp_nb.plan.expressions import Expr
 from zkp_nb.plan.operators import Named, Project, Scan, Sort, SortKey
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.conjunctions import conjunction
@@ -119,8 +122,24 @@ def _of_copy(
     assert subject.commit
     copy = subject.commit(table.select(names), f"{subject.name[:150]}{SUFFIX}")
     copy = replace(copy, resolve=subject.resolve, commit=subject.commit, frame=subject.frame)
-    # In the same order, the rows are compared in place.
-    position = "row" + "_" * max((len(name) for name in table.names if name.startswith("row")), default=0)
-    rows = Sort(input=Scan(table="t", position=position), keys=(SortKey(expr=Read(name=position)),))
-    plan = Project(input=rows, columns=tuple(Named(name=name, expr=Read(name=name)) for name in names))
+    plan = row_by_row({name: Read(name=name) for name in names}, table.names)
     return conjunction([state_plan(plan, {"t": subject}, copy), state(copy)])
+
+
+def row_by_row(columns: Mapping[str, Expr], names: Collection[str]) -> Project:
+    """The plan of these columns, in the order of the table `t`, which has those names. Rows are compared in place."""
+    position = "row" + "_" * max((len(name) for name in names if name.startswith("row")), default=0)
+    rows = Sort(input=Scan(table="t", position=position), keys=(SortKey(expr=Read(name=position)),))
+    return Project(input=rows, columns=tuple(Named(name=name, expr=expr) for name, expr in columns.items()))
+
+
+def rounding_of(step: Statement, source: DatasetRecord) -> Decimal | None:
+    """The largest unit to which a step rounds, if it only copies columns of the source to decimals; otherwise None."""
+    fields, names = dict(step), [each.name for each in source.columns]
+    if step.kind != "plan" or not isinstance(plan := fields["plan"], Project) or not fields["rounded"]:
+        return None
+    terms = fields["floats"]
+    is_copy = plan == row_by_row({each.name: Read(name=each.name) for each in plan.columns}, names)
+    if not is_copy or fields["renamed"] or fields["ordered_by"] != 1 or (terms and terms.notes()):
+        return None
+    return Decimal(1).scaleb(-min(scale for _, scale in fields["rounded"]))

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import reduce
+from math import prod
 from typing import Any, Final, TypeAlias
 
 import numpy as np
@@ -15,17 +17,22 @@ from zkp_nb.table.cells import FIELD_MODULUS, Cells, to_ints, wide_from_ints
 Integers: TypeAlias = "npt.NDArray[Any]"
 Places: TypeAlias = "npt.NDArray[np.int64]"
 
+Product: TypeAlias = "tuple[int, Sequence[Integers]]"
+"""A coefficient and its factors."""
+
 _LIMIT: Final = 2**63
+_ESTIMATED: Final = 2**108
+"""Up to here, the rounding errors of a sum of products in floating point are small beside `_LIMIT`."""
 
 
 def of_cells(cells: Cells) -> Integers:
-    """Committed cells as signed integers."""
+    """Committed cells as integers, for `sum_of_products`: they may be of the type uint64."""
     if cells.ndim == 2:
         narrow = words(cells).view(np.int64)
         return (
             narrow if np.array_equal(vectors.scaled(narrow, 1), cells) else np.array(to_ints(cells), object)
         )
-    return cells.astype(object if cells.dtype == np.uint64 else np.int64, copy=False)
+    return cells if cells.dtype == np.uint64 else cells.astype(np.int64, copy=False)
 
 
 def to_field(numbers: Integers) -> Cells:
@@ -67,6 +74,38 @@ def multiply(a: Integers, b: Integers) -> Integers:
     return (
         a * b if _narrow(a, b) and largest(a) * largest(b) < _LIMIT else a.astype(object) * b.astype(object)
     )
+
+
+def wrapped(products: Sequence[Product], rows: int) -> Words:
+    """The sum of products modulo 2^64, row by row."""
+    total = np.zeros(rows, np.uint64)
+    for coefficient, factors in products:
+        product: Any = np.uint64(coefficient % 2**64)
+        for each in factors if product else ():
+            product = product * to_words(each)
+        total += product
+    return total
+
+
+def sum_of_products(products: Sequence[Product], rows: int) -> Integers:
+    """The exact sum of products, row by row. Large products that cancel need no Python integers."""
+    if all(each.dtype != object for _, factors in products for each in factors):
+        sizes = [abs(it) * prod(max(largest(each), 1) for each in factors) for it, factors in products]
+        if (bound := sum(sizes)) < _LIMIT:
+            return wrapped(products, rows).view(np.int64)
+        if bound < _ESTIMATED:
+            estimate = np.zeros(rows)
+            for coefficient, factors in products:
+                estimate += prod(factors, start=float(coefficient))
+            operations = sum(2 * len(factors) + 2 for _, factors in products)
+            if largest(estimate) + 1 + (bound * operations >> 52) < _LIMIT:
+                return wrapped(products, rows).view(np.int64)
+    total = full(rows, 0)
+    for coefficient, factors in products:
+        signed = [each.astype(object) if each.dtype == np.uint64 else each for each in factors]
+        scalar = [] if coefficient == 1 and signed else [full(1, coefficient)]
+        total = add(total, reduce(multiply, [*scalar, *signed]))
+    return total
 
 
 def _narrow(a: Integers, b: Integers) -> bool:

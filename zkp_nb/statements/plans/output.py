@@ -13,9 +13,9 @@ import numpy as np
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.floats import reals
+from zkp_nb.statements.plans.floats import compact, reals
 from zkp_nb.statements.plans.floats.emulation import emulated
-from zkp_nb.statements.plans.floats.results import is_approximate, require_near
+from zkp_nb.statements.plans.floats.results import is_approximate, is_compact_copy, require_near
 from zkp_nb.statements.plans.functions import difference
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.placement import Placement
@@ -66,10 +66,14 @@ def require_output(placement: Placement, columns: Sequence[Value | None], output
         rows.zero(ONE)
         return
     target, tied = Rows(rows.circuit.space(output.extent.rows)), list[_Tied]()
+    is_whole = rows.count == target.count
+    if is_whole and not placement.order.values and any(each and each.kind == "real" for each in columns):
+        # Any order will do, and in this one the wide numbers need not be moved.
+        placement.in_order |= compact.is_chosen(rows, lambda: True)
     for value, column in zip(columns, output.columns, strict=True):
         if value is not None:
             with about_column(column.name):
-                tied.append(_tied(rows, target, value, column))
+                tied.append(_tied(rows, target, value, column, in_place=is_whole and placement.in_order))
     ours, theirs = placement.copied_terms(target)
     ours += [term for each in tied for term in each.ours]
     theirs += [term for each in tied for term in each.theirs]
@@ -83,8 +87,9 @@ def require_output(placement: Placement, columns: Sequence[Value | None], output
     for at, value in rebuilt(inexact, copies).items():
         column, shown = tied[at].column, tied[at].shown
         with about_column(column.name):
-            if value.kind == "real":
-                require_near(target, value, shown, column, reals.addends_of(rows, value))
+            if value.kind in ("real", "float64"):
+                addends = reals.addends_of(rows, value) if value.approximation else []
+                require_near(target, value, shown, column, addends)
                 continue
             excess = difference(target, shown, value).flat()
             if column.type.rounded:
@@ -95,10 +100,11 @@ def require_output(placement: Placement, columns: Sequence[Value | None], output
                 target.zero(excess)
 
 
-def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn) -> _Tied:
+def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_place: bool) -> _Tied:
     shown = of_column(column, target.space)
     if is_approximate(target, value, shown, column):
-        value = reals.fixed(rows, value)
+        if not (in_place and is_compact_copy(target, value, shown, column)):
+            value = reals.fixed(rows, value)
         return _Tied(column, [value.null], [shown.null], shown, value)
     try:
         value, shown = unified(replace(value, literal=None), shown)

@@ -26,6 +26,8 @@ class Placement:
 
     def __init__(self, rows: Rows, order: Order, copies: Sequence[tuple[SourceColumn, SourceColumn]]) -> None:
         self.rows, self.order, self.copies = rows, order, copies
+        self.in_order = rows.count == 1 or order.is_position(rows)
+        """Whether the output has the live rows in the order in which they lie."""
 
     def copied_terms(self, target: Rows) -> tuple[list[Term], list[Term]]:
         """The terms that each side begins with: 1, and the parts of the copied columns."""
@@ -41,8 +43,7 @@ class Placement:
         Args:
             search: the live row that each target row is. It is not called where the order tells that.
         """
-        rows, circuit = self.rows, self.rows.circuit
-        in_order = rows.count == 1 or self.order.is_position(rows)
+        rows, circuit, in_order = self.rows, self.rows.circuit, self.in_order
         places = cache(lambda: np.resize(np.flatnonzero(rows.mask), target.count)) if in_order else search
         if circuit.proving and in_order:
             self._check(target, ours, theirs, places())

@@ -73,7 +73,8 @@ class Rows:
 
     def values(self, term: Term) -> Integers:
         """A term on the live rows, and 0 on the others, for the prover."""
-        return integers.narrowed(np.where(self.mask, self.space.values(term), 0))
+        found = self.space.values(term)
+        return integers.narrowed(found if self.live == ONE else np.where(self.mask, found, 0))
 
     def zero(self, term: Term) -> None:
         """Requires the term to be 0."""

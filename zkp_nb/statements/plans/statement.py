@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Annotated, ClassVar, Self
+from typing import Annotated, ClassVar, Final, Literal, NamedTuple, Self
+from weakref import WeakKeyDictionary, ref
 
 from pydantic import Field, model_validator
 
@@ -17,6 +18,7 @@ from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative, packing_order
+from zkp_nb.statements.plans.floats import compact
 from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, cast_notes, leeway_of
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
@@ -24,6 +26,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.statement import Statement, count_of, decimal_text, listed, name_of, quoted, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.table import Table
 from zkp_nb.table.types import MAX_SCALE
 
 
@@ -69,6 +72,10 @@ class PlanStatement(Statement):
         return self
 
     @property
+    def format_version(self) -> Literal[1, 4]:
+        return 4 if self.floats and self.floats.compact else 1
+
+    @property
     def rounds(self) -> frozenset[str]:
         return frozenset(name for name, _ in self.rounded)
 
@@ -111,6 +118,8 @@ class PlanStatement(Statement):
             (rows, [(each, False) for each in types]) for rows, types in circuit.witness_types.items()
         ]:
             raise StatementError("The witness tables of the statement do not fit its plan.")
+        for (dataset, number), proven in circuit.proven_types.items():
+            builder.table(dataset).columns[number].proven(proven)
         witnesses = {each.extent.rows: each.dataset for each in sources}
         named = (builder.table(each, may_be_empty=True) for each in (*self.inputs, *self.outputs))
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
@@ -132,6 +141,7 @@ class PlanStatement(Statement):
         inputs = (builder.table(each, may_be_empty=True) for each in self.inputs)
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
         leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
+        leeway_of(circuit).allows_compact = bool(self.floats and self.floats.compact)
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
         found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
         if self.has_rowid != _has_rowid(sources.values()):
@@ -168,14 +178,26 @@ def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) 
     data = {each.dataset_id: each.table for each in (*tables.values(), output)}
 
     circuit: Circuit
+    is_large = any(each.n_rows >= compact.LARGE for each in data.values())
+
+    def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
+        nonlocal circuit
+        circuit = Circuit(width, tables=data)
+        leeway = leeway_of(circuit)
+        leeway.follow(arithmetic)
+        leeway.allows_compact = allows_compact
+        try:
+            return circuit, Lowering(circuit, plan, sources, output.source).run()
+        except StatementError:
+            if not leeway.is_compact:
+                raise
+        # The gadgets for large tables have fewer digits, and take the rows to be in place.
+        return lowered(width, arithmetic, allows_compact=False)
 
     def following(arithmetic: Arithmetic | None) -> tuple[Circuit, int]:
-        nonlocal circuit
         for width in WIDTHS:
-            circuit = Circuit(width, tables=data)
-            leeway_of(circuit).follow(arithmetic)
             try:
-                return circuit, Lowering(circuit, plan, sources, output.source).run()
+                return lowered(width, arithmetic, allows_compact=is_large and width == WIDTHS[0])
             except TooNarrow:
                 if width == WIDTHS[-1]:
                     raise
@@ -196,24 +218,54 @@ def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) 
     raise failure
 
 
+class Evaluation(NamedTuple):
+    """What a statement takes from the prover's circuit. Nothing in it depends on the ids of the datasets."""
+
+    witnesses: list[Table]
+    width: int
+    narrow: tuple[int, ...]
+    choices: tuple[int, ...]
+    ordered_by: int
+    floats: FloatTerms | None
+
+
+_LATEST: Final[WeakKeyDictionary[Table, tuple[object, Evaluation]]] = WeakKeyDictionary()
+"""The latest evaluation of each output, and what it was of. A plan is tried before its output is committed, and the
+step to a copy of floats is stated again for every fact."""
+
+
+def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> Evaluation:
+    """`evaluated`, unless it is known for these very tables. Raises as that does."""
+    ids = [each.dataset_id for each in (*tables.values(), output)]
+    asked = plan, {name: ref(each.table) for name, each in tables.items()}, [*map(ids.index, ids)]
+    known = _LATEST.get(output.table)
+    if known is None or known[0] != asked:
+        circuit, ordered_by = evaluated(plan, tables, output)
+        found = Evaluation(
+            circuit.witness_tables(), circuit.width, circuit.narrowable(), tuple(circuit.choices), ordered_by,
+            leeway_of(circuit).terms(),
+        )  # fmt: skip
+        known = _LATEST[output.table] = asked, found
+    return known[1]
+
+
 def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
     """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`."""
-    circuit, ordered_by = evaluated(plan, tables, output)
-    witnesses = WitnessTables(output)
-    for number, table in enumerate(circuit.witness_tables(), 1):
+    found, witnesses = evaluation_of(plan, tables, output), WitnessTables(output)
+    for number, table in enumerate(found.witnesses, 1):
         witnesses.add(table, f"{output.name[:150]}: witness {number}")
     statement = PlanStatement(
         inputs=tuple(tables[each].dataset_id for each in tables_of(plan)),
         outputs=(output.dataset_id,),
         witnesses=witnesses.ids,
         plan=plan,
-        width=circuit.width,
-        narrow=circuit.narrowable(),
-        choices=tuple(circuit.choices),
-        ordered_by=ordered_by,
+        width=found.width,
+        narrow=found.narrow,
+        choices=found.choices,
+        ordered_by=found.ordered_by,
         has_rowid=_has_rowid(tables[each].source for each in tables_of(plan)),
         rounded=_rounded(output.source),
         renamed=_renamed(plan, {name: each.source for name, each in tables.items()}, output.source),
-        floats=leeway_of(circuit).terms(),
+        floats=found.floats,
     )
     return witnesses.committed(statement, *tables.values())

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple, Protocol, TypeAlias
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.integers import Integers, Product
 
 LIMIT: Final = 2**250
 """An integer below this in magnitude is told apart from all others in the field, even after adding a range."""
@@ -168,25 +168,29 @@ def any_bit(bits: Iterable[Term]) -> Term:
 
 def evaluate(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Integers:
     """The value on every row."""
+    return _evaluated(term, rows, cells, integers.sum_of_products)
 
-    def scaled(numbers: Integers, factor: int) -> Integers:
-        return numbers if factor == 1 else integers.multiply(numbers, integers.full(1, factor))
 
-    def linear(form: Form) -> Integers:
-        if len(form[0]) == 1 and not form[1]:
-            return scaled(cells(form[0][0][0]), form[0][0][1])
-        total = integers.full(rows, form[1])
-        for wire, factor in form[0]:
-            total = integers.add(total, scaled(cells(wire), factor))
-        return total
+def evaluate_words(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Integers:
+    """The value on every row modulo 2^64, as uint64."""
+    return _evaluated(term, rows, cells, integers.wrapped).view("uint64")
 
-    total = linear(term.linear)
-    for factor, (first, *others) in term.products:
-        product = linear(first)
-        for form in others:
-            product = integers.multiply(product, linear(form))
-        total = integers.add(total, scaled(product, factor))
-    return total
+
+def _evaluated(
+    term: Term, rows: int, cells: Callable[[Wire], Integers], total: Callable[[list[Product], int], Integers]
+) -> Integers:
+    def parts(form: Form) -> list[Product]:
+        constant: list[Product] = [(form[1], [])] if form[1] else []
+        return [*((factor, [cells(wire)]) for wire, factor in form[0]), *constant]
+
+    def summed(products: list[Product]) -> Integers:
+        match products:
+            case [(1, [column])] if column.dtype == "int64":
+                return column
+        return total(products, rows)
+
+    products = [(factor, [summed(parts(each)) for each in forms]) for factor, forms in term.products]
+    return summed([*parts(term.linear), *products])
 
 
 class TooLarge(Unsupported):

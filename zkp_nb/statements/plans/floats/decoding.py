@@ -11,11 +11,13 @@ import numpy as np
 
 from zkp_nb.statements.plans.constraints import Zero
 from zkp_nb.statements.plans.floats.gadgets import STEP, flag, others, pick, ranged
+from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import constants, look_up
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
 from zkp_nb.statements.plans.values import Approximation, Value
+from zkp_nb.statements.programs.usage import Property
 from zkp_nb.table.cells import float_codes, float_values
 from zkp_nb.util.float_codes import code_of, float_of
 
@@ -50,7 +52,7 @@ def codes(value: Value, behind_null: float = 0.0) -> Term:
 
 def floats_of(rows: Rows, code: Term) -> Integers:
     """The floats on the live rows, and 0 on the others; for the prover."""
-    return np.where(rows.mask, float_values(rows.values(code).astype(np.uint64)), 0.0)
+    return np.where(rows.mask, float_values(rows.space.words(code)), 0.0)
 
 
 def exponents_of(floats: Integers) -> Places:
@@ -64,8 +66,23 @@ def decoded(rows: Rows, value: Value) -> Decoded:
     if code.constant is not None:
         return _constant(code.constant, value.null)
     return rows.circuit.once(
-        ("decoded", rows.count, rows.live, code, value.null), lambda: _decoded(rows, code, value.null)
+        ("decoded", rows.count, rows.live, code, value.null), lambda: _decoded(rows, code, value)
     )
+
+
+def prove_type(rows: Rows, value: Value) -> None:
+    """Spares a committed column its type proof. The caller has required its `codes` to be those of finite floats."""
+    wire = next(value.number.wires(), None)
+    if rows.live != ONE or not wire or not wire.dataset or value.number != rows.space.term(wire, 0, 0):
+        return
+    proven = Property.IN_RANGE
+    if value.null == rows.space.term(wire._replace(part="null"), 0, 1):
+        for term in (value.null * (value.null - 1), value.null * value.number):
+            rows.zero(term)
+        proven |= Property.BOOLEAN_NULLS | Property.ZERO_BEHIND_NULLS
+    elif value.null != ZERO:
+        return
+    rows.circuit.proven_types.setdefault((wire.dataset, wire.column), proven)
 
 
 def _constant(code: int, null: Term) -> Decoded:
@@ -77,7 +94,7 @@ def _constant(code: int, null: Term) -> Decoded:
     return Decoded(value, lift(code >> FRACTION_BITS))
 
 
-def _decoded(rows: Rows, code: Term, null: Term) -> Decoded:
+def _decoded(rows: Rows, code: Term, given: Value) -> Decoded:
     floats = cache(lambda: floats_of(rows, code))
     exponents = cache(lambda: exponents_of(floats()))
     used = cache(lambda: exponents()[(floats() != 0) & np.isfinite(floats())])
@@ -115,6 +132,8 @@ def _decoded(rows: Rows, code: Term, null: Term) -> Decoded:
     if flushes:
         ranged(small, head - (TOP_EXPONENT + 1 - start), 12)
         ranged(small, TOP_EXPONENT + start - head, 12)
+    elif start and not has_infinities and leeway_of(rows.circuit).may_be_compact():
+        prove_type(rows, given)
 
     significand = fraction + positive * (3 * IMPLICIT - 1) - (2 * IMPLICIT - 1)
     significand -= ZERO if start else flags[0] * IMPLICIT
@@ -122,7 +141,7 @@ def _decoded(rows: Rows, code: Term, null: Term) -> Decoded:
     value = Value(
         "real",
         (power * significand).within(-size, size),
-        null,
+        given.null,
         Fraction(2) ** (max(start, 1) - BIAS - FRACTION_BITS),
         ONE,
         clean=True,

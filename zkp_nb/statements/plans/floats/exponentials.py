@@ -13,7 +13,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.plan.expressions import Unsupported
-from zkp_nb.statements.plans.floats import reals
+from zkp_nb.statements.plans.floats import compact, reals
 from zkp_nb.statements.plans.floats.arithmetic import divide, integer_power, multiply, sqrt
 from zkp_nb.statements.plans.floats.decisions import away_from_zero
 from zkp_nb.statements.plans.floats.decoding import (
@@ -195,7 +195,8 @@ def _near_one(rows: Rows, value: Value) -> Value:
 def log2(rows: Rows, value: Value) -> Value:
     """The base-2 logarithm: -inf of 0, and null of a negative number."""
     if value.kind == "float64":
-        return _near_one(rows, _log_of_float(rows, value))
+        is_compact = compact.is_chosen(rows, lambda: compact.has_logarithm(rows, value))
+        return _near_one(rows, (compact.log2 if is_compact else _log_of_float)(rows, value))
     return _near_one(rows, _log_of_real(rows, real(rows, value, "The logarithm")))
 
 

@@ -37,6 +37,7 @@ class FloatTerms(DocumentModel):
     floating: bool
     tolerances: tuple[tuple[str, Exponent], ...]
     margins: tuple[tuple[Decision, Exponent], ...]
+    compact: bool = Field(default=False, exclude_if=lambda compact: not compact)
 
     def notes(self) -> list[str]:
         """What they leave open, as clauses of the sentence."""
@@ -72,6 +73,8 @@ class Leeway:
         tolerances: by the name of the output column.
         margins: the largest of each kind of decision.
         doubts: for the prover, whether each decision or result could be another in some arithmetic.
+        allows_compact: the gadgets for large tables may be used.
+        is_compact: that has made a difference to the circuit. It is public.
         saw_float32: for the prover, whether the plan has met float32 values.
     """
 
@@ -81,6 +84,13 @@ class Leeway:
     margins: dict[Decision, int] = field(default_factory=dict)
     doubts: list[Callable[[Arithmetic], bool]] = field(default_factory=list)
     saw_float32: bool = False
+    allows_compact: bool = False
+    is_compact: bool = False
+
+    def may_be_compact(self) -> bool:
+        """`allows_compact`, for a caller whose part of the circuit depends on it."""
+        self.is_compact = self.allows_compact
+        return self.is_compact
 
     def follow(self, arithmetic: Arithmetic | None) -> None:
         """Makes the prover follow this arithmetic; with None, that of real numbers."""
@@ -93,12 +103,13 @@ class Leeway:
 
     def terms(self) -> FloatTerms | None:
         """What the statement says of it."""
-        if not (self.floating or self.tolerances or self.margins):
+        if not (self.floating or self.tolerances or self.margins or self.is_compact):
             return None
         return FloatTerms(
             floating=self.floating,
             tolerances=tuple(self.tolerances.items()),
             margins=tuple(self.margins.items()),
+            compact=self.is_compact,
         )
 
     def leave_open(self, decision: Decision, exponent: int) -> None:

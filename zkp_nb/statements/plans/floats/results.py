@@ -5,18 +5,30 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from fractions import Fraction
+from functools import cache
 from math import floor
 from typing import Final
 
+import numpy as np
+
 from zkp_nb.errors import StatementFalse
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.floats import reals
-from zkp_nb.statements.plans.floats.decoding import decoded
+from zkp_nb.statements.plans.floats import compact, reals
+from zkp_nb.statements.plans.floats.decoding import codes, decoded, floats_of
 from zkp_nb.statements.plans.floats.emulation import emulated
-from zkp_nb.statements.plans.floats.gadgets import at_least_zero, flag
+from zkp_nb.statements.plans.floats.gadgets import at_least_zero, flag, pick
 from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.floats.reals import error_of
-from zkp_nb.statements.plans.floats.tolerances import TEN, Imprecise, provable, require_small, tolerance
+from zkp_nb.statements.plans.floats.tolerances import (
+    EXPONENTS,
+    LOOSEST,
+    TEN,
+    Imprecise,
+    decade,
+    provable,
+    require_small,
+    tolerance,
+)
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO
 from zkp_nb.statements.plans.values import Addend, Value, as_number
@@ -42,10 +54,31 @@ def is_approximate(target: Rows, value: Value, committed: Value, column: SourceC
     return leeway.floating
 
 
+def is_compact_copy(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
+    """Whether a float on the output's rows is compared with a rounded column without being decoded."""
+    if value.kind != "float64" or not column.type.rounded:
+        return False
+    unit = committed.unit
+    return compact.is_chosen(target, lambda: compact.can_compare(floats_of(target, codes(value)), unit, unit))
+
+
 def require_near(
     target: Rows, value: Value, committed: Value, column: SourceColumn, addends: Sequence[Addend]
 ) -> None:
-    """Requires the column to be within a tolerance of a real without a divisor. Their nulls are the same."""
+    """Requires the column to be within a tolerance of a value. Their nulls are the same.
+
+    Args:
+        value: a real without a divisor, or a float for which `is_compact_copy` holds.
+    """
+    if value.kind == "float64":
+        compact.require_within(target, value, reals.real(target, committed), committed.unit)
+        return
+    if (
+        committed.kind == "float64"
+        and error_of(value)
+        and _is_compactly_near(target, value, committed, column)
+    ):
+        return
     if committed.kind == "float64":
         shown, head = decoded(target, committed)
     else:
@@ -72,6 +105,28 @@ def require_near(
             raise _false(column)
         require_small(target, excess, TEN**exponent)
         leeway_of(target.circuit).tolerances[column.name] = exponent
+
+
+def _is_compactly_near(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
+    """Compares a float column by the gadget for large tables, if the prover chooses that."""
+    floats = cache(lambda: floats_of(target, codes(committed)))
+
+    def usual() -> int:
+        return decade(Fraction(float(np.abs(floats()).max()))) - DIGITS
+
+    def fits() -> bool:
+        if not np.isfinite(floats()).all() or 2 * error_of(value) > TEN ** usual():
+            return False
+        leeway.note(floats())
+        return not leeway.saw_float32 and compact.can_compare(floats(), value.unit, TEN ** usual())
+
+    leeway = leeway_of(target.circuit)
+    if not compact.is_chosen(target, fits):
+        return False
+    exponent = leeway.tolerances[column.name] = pick(target, *EXPONENTS, usual)
+    target.zero(value.infinite)
+    compact.require_within(target, committed, value, TEN**exponent, TEN ** (exponent + LOOSEST))
+    return True
 
 
 def _is_exact(target: Rows, excess: Value, shown: Value) -> bool:
