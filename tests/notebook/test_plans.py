@@ -6,6 +6,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementFalse
+from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import tracker
 
 SHOP = """
@@ -65,6 +66,24 @@ def test_a_cell_value_in_the_text_of_a_query_stays_private(shop):
     assert receipt.exact
     assert "out: constants" in receipt.sentence
     assert b"Lindqvist" not in receipt.to_bytes()
+
+
+@pytest.mark.parametrize(
+    ("query", "is_exact"),
+    [
+        ("SELECT price + 1 AS p FROM sales WHERE price > 8 LIMIT 2", False),
+        ("SELECT p FROM (SELECT price + 1 AS p, 0 AS k FROM sales) ORDER BY k LIMIT 2", False),
+        ("SELECT price, row_number() OVER (PARTITION BY shop) AS n FROM sales", False),
+        ("SELECT shop FROM sales GROUP BY shop ORDER BY count(*) DESC LIMIT 1", True),
+        ("SELECT sum(price) AS total FROM sales LIMIT 1", True),
+        ("SELECT shop FROM sales EXCEPT ALL SELECT id FROM shops", True),
+    ],
+)
+def test_rows_without_an_order_are_the_provers_choice(shop, query, is_exact):
+    shop.run(f"out = duckdb.sql({query!r}).df()")
+    with session.project().dry_run() as dry:
+        frames = {name: shop.shell.user_ns[name] for name in ("sales", "shops") if name in query}
+        assert dry.prove(shop.shell.user_ns["out"], [zkp.query(query, **frames)]).exact == is_exact
 
 
 def test_an_empty_result(shop):

@@ -44,6 +44,39 @@ def sorts_by_values(plan: Plan, schemas: Schemas) -> bool:
     return bool(sort and first and columns_of(first) and not _read(_traced(sort, schemas)[1], first))
 
 
+def goes_by_any_order(plan: Plan, schemas: Schemas) -> bool:
+    """Whether it limits or numbers rows by keys that are all constant, so that any of the rows may come first."""
+
+    def is_open(rows: Plan, partition: Iterable[Expr], keys: Iterable[op.SortKey]) -> bool:
+        if not all(_is_constant(rows, each.expr) for each in keys):
+            return False
+        known = _determined(partition)
+        are_equal = known.issuperset(names_of(rows, schemas))
+        return not (are_equal or _is_key(rows, known, schemas, iter(range(_MAX_STEPS))))
+
+    for each in op.operators_of(plan):
+        if isinstance(each, op.Sort) and (each.limit or each.offset) and is_open(each.input, (), each.keys):
+            return True
+        for measure in each.measures if isinstance(each, op.Window) else ():
+            is_ordered = measure.function in ("row_number", "lag") or measure.frame != (None, None)
+            if (
+                is_ordered
+                and isinstance(each, op.Window)
+                and is_open(each.input, each.partition, measure.order)
+            ):
+                return True
+    return False
+
+
+def _is_constant(plan: Plan, *exprs: Expr) -> bool:
+    """Whether expressions over its rows are computed from literals alone."""
+    if not (names := columns_of(*exprs)):
+        return True
+    if isinstance(plan, op.Project):
+        return _is_constant(plan.input, *(each.expr for each in plan.columns if each.name in names))
+    return isinstance(plan, op.Filter | op.Sort) and _is_constant(plan.input, *exprs)
+
+
 def _determined(exprs: Iterable[Expr]) -> set[str]:
     """The columns whose values follow from those of the expressions."""
     found: set[str] = set()

@@ -127,6 +127,8 @@ class Chain:
                 yield f"That {output} has no duplicates is not proven."
             elif parameters["subset"] is not None and len(parameters["subset"]) < len(columns):
                 yield f"Which row of {source} was kept for each key is not proven: the prover could pick it."
+        if kind == "plan" and self._goes_by_any_order(step):
+            yield f"{output} limits or numbers rows that have no order: the prover could pick which come first."
         if unordered := self._unordered(step):
             yield (
                 f"{output} depends on the row order of {self._called(unordered)}, which is not proven: "
@@ -173,6 +175,16 @@ class Chain:
         if keys and sorts_by_values(plan, schemas):
             return content, []  # as after a `sorted` fact: only ties are left open
         return content, order if has_total_order(plan, schemas, keys) else None
+
+    def _goes_by_any_order(self, step: Document) -> bool:
+        from zkp_nb.plan.operators import tables_of
+        from zkp_nb.plan.positions import goes_by_any_order
+
+        plan = dict(parse(step))["plan"]
+        tables = zip(tables_of(plan), step["inputs"], strict=True)
+        return goes_by_any_order(
+            plan, {name: [it.name for it in self._records[at].columns] for name, at in tables}
+        )
 
     def _rows(self, tables: Sequence[str]) -> int:
         return self._records[tables[0]].n_rows
