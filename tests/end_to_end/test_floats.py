@@ -9,7 +9,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.errors import StatementError
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.statements.plans.floats import compact
 
 _RANDOM = np.random.default_rng(38)
 PEOPLE = pd.DataFrame(
@@ -72,6 +73,65 @@ def test_every_fact_takes_floats(local, claim, expected):
 def test_a_column_without_a_decimal_copy_is_refused(local, extreme, message):
     with pytest.raises(StatementError, match=message), local.dry_run() as dry:
         dry.prove(pd.DataFrame({"x": [extreme, extreme / 3]}), [zkp.mean("x")])
+
+
+def test_an_explicit_formula_takes_floats(local):
+    out = PEOPLE.assign(load=PEOPLE.bmi * PEOPLE.risk - 2.5)
+    with local.dry_run() as dry:
+        dry.commit(PEOPLE, "people")
+        assert (
+            "load to within 1e-8"
+            in dry.prove(out, [zkp.derive(load="bmi * risk - 2.5")], parents=PEOPLE).sentence
+        )
+        with pytest.raises(StatementFalse):
+            dry.prove(out, [zkp.derive(load="bmi * risk - 2.5000001")], parents=PEOPLE)
+        with pytest.raises(StatementFalse):
+            dry.prove(out.assign(arm="a"), [zkp.derive(load="bmi * risk - 2.5")], parents=PEOPLE)
+
+
+@pytest.mark.parametrize("kind", ["regression", "two classes", "three classes", "margin", "tree"])
+def test_predictions_from_floats(local, kind):
+    pytest.importorskip("sklearn")
+    from sklearn import compose, impute, linear_model, pipeline, preprocessing, tree
+
+    numbers = pipeline.make_pipeline(impute.SimpleImputer(), preprocessing.StandardScaler())
+    steps = compose.make_column_transformer(
+        (numbers, ["bmi", "risk"]), (preprocessing.OneHotEncoder(), ["arm"])
+    )
+    last, y = linear_model.LogisticRegression(), (PEOPLE.risk > 0.5).astype(int)
+    if kind == "regression":
+        last, y = linear_model.Ridge(), PEOPLE.dose
+    elif kind == "tree":
+        last = tree.DecisionTreeClassifier(min_samples_leaf=10)
+    elif kind == "three classes":
+        steps, y = compose.make_column_transformer(("passthrough", ["risk"])), (PEOPLE.risk * 3).astype(int)
+    model, method = pipeline.make_pipeline(steps, last).fit(PEOPLE, y), "predict"
+    method = "decision_function" if kind == "margin" else method
+    out, claim = (
+        PEOPLE.assign(guess=getattr(model, method)(PEOPLE)),
+        zkp.predicted("guess", model, method=method),
+    )
+    with local.dry_run() as dry:
+        dry.commit(PEOPLE, "people")
+        assert dry.prove(out, [claim], parents=PEOPLE).exact
+        with pytest.raises(StatementFalse):
+            dry.prove(out.assign(guess=out.guess.to_numpy()[::-1]), [claim], parents=PEOPLE)
+
+
+def test_a_policy_says_what_rounding_of_floats_it_accepts(local, monkeypatch):
+    monkeypatch.setattr(compact, "LARGE", 1)
+    receipt = local.prove(PEOPLE, [zkp.mean("bmi")], name="people")
+    assert zkp.verify(receipt, verifier="reference").ok
+
+    def finding(least, **rounding):
+        claim = {"tables": ["people"], "columns": ["bmi"], "results": {"mean": {"min": least}}, **rounding}
+        return zkp.audit(receipt, {"allow": {"untrusted_setup": True}, "claims": [claim]}).findings[-1]
+
+    assert finding(20, rounding=1e-10).ok
+    assert not finding(30, rounding=1e-10).ok
+    for refused in (finding(20), finding(20, rounding=1e-11)):
+        assert not refused.ok
+        assert "set rounding = 1e-10" in refused.detail
 
 
 def test_a_plan_states_its_tolerance_to_both_verifiers(local):

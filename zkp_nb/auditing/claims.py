@@ -54,6 +54,17 @@ def check_claim(
         return
     edges = [*trace.order.facts, *trace.order.changes]
     fitting = [found for each in edges if each.proven and (found := _match(rule, tables, each, trace))]
+    # The prover picks how coarse a copy is, so the policy has to say what it accepts.
+    coarse = list[Decimal]()
+    for copy, unit in _copies(tables[0], trace):
+        about = [copy, *tables[1:]]
+        facts = [
+            found for each in trace.order.facts if each.proven and (found := _match(rule, about, each, trace))
+        ]
+        if rule.rounding is not None and unit <= rule.rounding:
+            fitting += facts
+        elif facts:
+            coarse.append(unit)
     matches = [
         each
         for each in fitting
@@ -62,13 +73,31 @@ def check_claim(
     if fitting and not matches:
         yield Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")
     elif missing := _missing(rule, matches):
-        yield Finding("claim", False, f"{title}No receipt proves {_wanted(rule, missing, tables, trace)}.")
+        hint = (
+            f" A receipt states such a fact of a copy whose floats are rounded to {max(coarse):e}. "
+            f"To accept that, set rounding = {max(coarse):e}."
+            if coarse
+            else ""
+        )
+        wanted = _wanted(rule, missing, tables, trace)
+        yield Finding("claim", False, f"{title}No receipt proves {wanted}.{hint}")
     elif not rule.results:
         yield Finding("claim", True, title + _shortened(matches[0].edge.sentence))
     else:
         for metric, threshold in rule.results.items():
             ok, detail = _check_threshold(rule, metric, threshold, matches, trace)
             yield Finding("threshold", ok, title + detail)
+
+
+def _copies(table: str, trace: Trace) -> Iterator[tuple[str, Decimal]]:
+    """The proven copies of a table that have its floats as decimals, each with the unit that they are rounded to."""
+    for edge in trace.order.changes:
+        if edge.kind == "plan" and edge.proven and edge.statement and edge.inputs == (table,):
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.statements.plans.fixed_point import rounding_of
+
+            if unit := rounding_of(edge.statement, trace.records[table]):
+                yield edge.outputs[0], unit
 
 
 def _match(rule: ClaimRule, tables: Sequence[str], edge: ProvenanceEdge, trace: Trace) -> _Match | None:

@@ -128,6 +128,12 @@ def _limit(value: object) -> Decimal | date:
     return number
 
 
+def _unit(value: object) -> Decimal:
+    if isinstance(value, date) or not isinstance(unit := _limit(value), Decimal) or unit <= 0:
+        raise ValueError("must be a positive number such as 1e-9.")
+    return unit
+
+
 def _expected(value: object) -> Decimal | date | str | bool:
     return value if isinstance(value, (str, bool)) else _limit(value)
 
@@ -237,6 +243,7 @@ class ClaimRule(_Section):
     group: dict[str, Any] = Field(default_factory=dict)
     parameters: dict[str, Any] = Field(default_factory=dict)
     results: dict[str, Threshold] = Field(default_factory=dict)
+    rounding: Annotated[Decimal, PlainValidator(_unit)] | None = None
 
     @model_validator(mode="after")
     def _says_something(self) -> Self:

@@ -35,6 +35,7 @@ class Claim:
         publishes: a model that it discloses, as text.
         model: a copy of that model, and its method; its predictions may be proven from then on.
         others: frames beside the parents whose columns the frame may have: it is committed in their types.
+        of_floats: its statement as a plan, for an explicit claim that calculates with a float64 column.
     """
 
     text: str
@@ -50,6 +51,7 @@ class Claim:
     publishes: str = ""
     model: tuple[object, Any] | None = None
     others: tuple[object, ...] = ()
+    of_floats: State | None = None
 
     def state(self, subject: BoundTable) -> Statement:
         """The statement, with its results computed from the data.

@@ -11,9 +11,10 @@ from collections.abc import Container, Iterator, Mapping, Sequence, Set
 from itertools import groupby
 from typing import TYPE_CHECKING, Any, Final
 
-from zkp_nb.errors import StatementFalse
+from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.statements.expressions.number_format import unit_text
+from zkp_nb.statements.programs.sources import FloatColumn
 from zkp_nb.statements.statement import Records, Statement, listed, name_of, names_of, quoted
 from zkp_nb.table import ColumnType
 
@@ -131,6 +132,12 @@ def stated(claim: Claim, subject: BoundTable) -> Statement:
                 note = f"`{each.name}` was committed with {_listed(columns)}, and claims are about those numbers."
                 error.why = f"{error.why} {note}".strip()
                 break
+        raise
+    except StatementError as error:
+        changed = (each for each in subject.table.columns if each.name in claim.changes)
+        has_floats = isinstance(error, FloatColumn) or any(each.type.kind == "float64" for each in changed)
+        if claim.of_floats and has_floats:
+            return claim.of_floats(subject)
         raise
 
 

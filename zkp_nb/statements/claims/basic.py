@@ -453,7 +453,8 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
     Args:
         column, formula: one column and its formula, for a name that is not a Python identifier.
         formulas: for each column, a string such as `"price * quantity - 2.5"` or an expression built with `col`. A bare
-            column name is a rename. Columns not mentioned must equal the parent's.
+            column name is a rename. Columns not mentioned must equal the parent's. What is calculated from floats
+            is proven within a tolerance that the receipt states.
 
     Examples:
         >>> df = pd.DataFrame({"price": [10, 20], "units": [3, 1]})
@@ -474,7 +475,14 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
     if len(read) == 1:
         ((name, only),) = read.items()
         makes = lambda table: derived.calculate(source_of(table), name, only)  # noqa: E731
-    return Claim(text, state, formulas=read, changes=tuple(read), makes=makes)
+
+    def as_plan(parent: BoundTable, child: BoundTable) -> Statement:
+        # Imported on first use: most claims need no plan.
+        from zkp_nb.statements.claims.float_columns import of_formula, state_columns
+
+        return state_columns(parent, child, {name: of_formula(each) for name, each in read.items()})
+
+    return Claim(text, state, formulas=read, changes=tuple(read), makes=makes, of_floats=of_a_parent(as_plan))
 
 
 def select() -> Claim:

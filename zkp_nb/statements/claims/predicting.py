@@ -16,6 +16,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.claim import Claim, one_by_one
 from zkp_nb.statements.claims.data_dependent import made_of, stated_of
+from zkp_nb.statements.claims.estimators import held_by, parts_of
 from zkp_nb.statements.claims.model_steps import Method, steps_of
 from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.inference.columnsteps import digests, with_columns
@@ -30,7 +31,8 @@ def predicted(column: str, model: object, *, method: Method = "predict") -> Clai
     """Claims that a column holds the predictions of a scikit-learn model. The receipt discloses the model.
 
     Args:
-        column: the predictions. Floats are committed rounded, usually to seven digits, and the statement says so.
+        column: the predictions. Floats are committed rounded, usually to seven digits, or else proven within a
+            tolerance. The statement says which.
         model: a decision tree, a small forest or boosting model, or a linear model, optionally in a pipeline after
             scalers, an imputer or a one-hot encoder. Each leaf must have been fitted to at least ten rows.
         method: "predict"; or, for a binary classifier, "decision_function" or (trees only) "predict_proba", of which
@@ -51,9 +53,25 @@ def predicted(column: str, model: object, *, method: Method = "predict") -> Clai
         statement = _stated(parent, subject, column, steps)
         return conjunction([*before, statement])
 
+    def as_plan(subject: BoundTable) -> Statement:
+        # Imported on first use: most claims need no plan.
+        from zkp_nb.statements.claims.float_columns import of_linear_model, state_columns
+
+        exprs = {column: of_linear_model(copy, method)}
+        *before, parent = _without_column(subject, column)
+        return conjunction([*before, state_columns(parent, subject, exprs)])
+
+    copy, is_linear = deepcopy(model), "coef_" in held_by(parts_of(model)[0])
     text = f"predicted({column!r}, <{type(model).__name__}>, method={method!r})"
     publishes = "\n".join(map(repr, steps_of("", model, method)))
-    return Claim(text, state, changes=(column,), publishes=publishes, model=(deepcopy(model), method))
+    return Claim(
+        text,
+        state,
+        changes=(column,),
+        publishes=publishes,
+        model=(copy, method),
+        of_floats=as_plan if is_linear else None,
+    )
 
 
 def predictions(claims: Sequence[Claim], subject: BoundTable) -> list[Claim]:
