@@ -2,10 +2,14 @@
 
 use crate::{PIECE, WIDE};
 use rayon::prelude::*;
+use rustc_hash::FxHashMap;
 use sha2::{Digest, Sha256};
 
 /// The digest's bytes 8 to 30, big-endian, are the tail.
 const TAIL: std::ops::Range<usize> = 8..31;
+
+/// Distinct values of a piece whose digests are kept. Looking one up takes a twentieth of the time of hashing it.
+const REMEMBERED: usize = 1 << 12;
 
 /// The two cells of each value.
 pub struct Hashes {
@@ -59,14 +63,20 @@ pub fn hash_values(
         .zip(tails.par_chunks_mut(PIECE * WIDE))
         .enumerate();
     let done = pieces.map(|(piece, (heads, tails))| {
+        let mut digests = FxHashMap::default();
         let cells = heads.iter_mut().zip(tails.chunks_exact_mut(WIDE));
         for (at, (head, tail)) in (piece * PIECE..).zip(cells) {
             if null.is_some_and(|null| null[at]) {
                 continue;
             }
-            let mut state = tagged.clone();
-            state.update(offsets.value(data, at)?);
-            let digest = state.finalize();
+            let value = offsets.value(data, at)?;
+            let digest = digests.get(value).copied().unwrap_or_else(|| {
+                let digest = tagged.clone().chain_update(value).finalize();
+                if digests.len() < REMEMBERED {
+                    digests.insert(value, digest);
+                }
+                digest
+            });
             *head = digest[..TAIL.start]
                 .iter()
                 .fold(0, |head, byte| head << 8 | u64::from(*byte));
@@ -103,6 +113,18 @@ mod tests {
         assert_eq!(tail, digest[8..31]);
         assert_eq!((hashes.heads[1], &hashes.tails[32..64]), (0, &[0; 32][..]));
         assert_eq!(large.heads, [hashes.heads[0], hashes.heads[2]]);
+    }
+
+    #[test]
+    fn repeated_values_have_the_cells_of_their_first_row() {
+        let (rows, distinct) = (3 * REMEMBERED, REMEMBERED + 5);
+        let values = (0..rows).map(|row| ((row % distinct) as u16).to_be_bytes());
+        let data: Vec<u8> = values.flatten().collect();
+        let offsets: Vec<i32> = (0..=rows as i32).map(|row| 2 * row).collect();
+        let hashes = hash_values(b"", &data, Offsets::Small(&offsets), None).unwrap();
+        for (head, value) in hashes.heads.iter().zip(data.chunks(2)) {
+            assert_eq!(head.to_be_bytes(), Sha256::digest(value)[..8]);
+        }
     }
 
     #[test]

@@ -1,11 +1,11 @@
 //! Columns, stored in the narrowest type that holds their cells.
 
 use crate::error::{argument, Result};
-use ark_ff::{AdditiveGroup, BigInt, Field};
+use ark_ff::{AdditiveGroup, BigInt, Field, PrimeField};
 use rayon::prelude::*;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
-use zkp_kernels::{Fr, G1Affine, Scalars};
+use zkp_kernels::{Fr, G1Affine, G1Projective, Scalars};
 
 /// Cells by row.
 #[derive(Clone, PartialEq)]
@@ -95,15 +95,16 @@ impl Cells {
         }
     }
 
-    /// Whether all are below `2^7` in absolute value.
-    pub fn are_narrow(&self) -> bool {
-        match self {
-            Cells::I64(v) => v.iter().all(|x| x.unsigned_abs() < 128),
-            Cells::U64(v) => v.iter().all(|x| *x < 128),
-            Cells::U16(v) => v.iter().all(|x| *x < 128),
-            Cells::Bool(_) => true,
-            Cells::Field(_) => false,
-        }
+    /// Bits of the largest absolute value; for field elements, those of the field.
+    pub fn bits(&self) -> u32 {
+        let all = match self {
+            Cells::I64(v) => v.iter().fold(0, |all, x| all | x.unsigned_abs()),
+            Cells::U64(v) => v.iter().fold(0, |all, x| all | x),
+            Cells::U16(v) => v.iter().fold(0, |all, x| all | x).into(),
+            Cells::Bool(_) => 1,
+            Cells::Field(_) => return Fr::MODULUS_BIT_SIZE,
+        };
+        u64::BITS - all.leading_zeros()
     }
 
     /// The cells at some positions of lanes of `data` rows, transposed to position-major order. The last lane is
@@ -144,6 +145,8 @@ impl Cells {
 pub struct Column {
     pub cells: Cells,
     depth_sums: Mutex<Vec<(GridId, Arc<DepthSums>)>>,
+    /// Its commitment without blinding, which is as secret as the cells.
+    sum: Mutex<Option<(GridId, G1Projective)>>,
 }
 
 /// Setup and depth.
@@ -163,12 +166,26 @@ impl Column {
         Ok(Column {
             cells,
             depth_sums: Mutex::default(),
+            sum: Mutex::default(),
         })
     }
 
     /// Number of rows.
     pub fn rows(&self) -> usize {
         self.cells.len()
+    }
+
+    /// The unblinded commitment on a grid of the column's own depth, if it is known.
+    pub(crate) fn known_sum(&self, srs_id: &[u8; 32], depth: usize) -> Option<G1Projective> {
+        let known = *self.sum.lock().unwrap_or_else(PoisonError::into_inner);
+        known
+            .filter(|(id, _)| *id == (*srs_id, depth))
+            .map(|(_, sum)| sum)
+    }
+
+    /// Keeps it for other tables that have this column, which then only need their own blinding.
+    pub(crate) fn keep_sum(&self, srs_id: &[u8; 32], depth: usize, sum: G1Projective) {
+        *self.sum.lock().unwrap_or_else(PoisonError::into_inner) = Some(((*srs_id, depth), sum));
     }
 
     /// The depth sums on a grid of the column's own depth, if they are known.

@@ -1,7 +1,7 @@
 //! Commitments (specification: argument, section 3).
 
 use crate::column::{Cells, Column, DepthSums};
-use crate::dictionary::Dictionary;
+use crate::dictionary::{groups, Dictionary, Group};
 use crate::domain::{BLINDING, LANES};
 use crate::encoding::g1_to_bytes;
 use crate::error::{argument, Error, Result};
@@ -13,7 +13,7 @@ use ark_ff::AdditiveGroup;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
-use zkp_kernels::{msm_bases, msm_rows, msm_with_progress, Fr, G1Projective, Rows, Scalars};
+use zkp_kernels::{msm_bases, msm_rows, msm_with_progress, Bases, Fr, G1Projective, Rows, Scalars};
 
 /// Maximum number of terms per MSM. Longer ones need fewer additions, but are slower because of worse locality.
 pub(crate) const PIECE: usize = 1 << 20;
@@ -130,32 +130,41 @@ fn range_of(scalars: Scalars<'_>, range: Range<usize>) -> Scalars<'_> {
     }
 }
 
-/// The unblinded commitments of columns whose cells one [`Dictionary`] determines.
+/// The unblinded commitments of the columns of a group, in its order.
+///
+/// The bases of equal rows are summed once. What remains is a shorter table of the distinct rows, whose columns are
+/// grouped again.
+fn commit_group(bases: &Bases, columns: &[&Cells], group: &Group) -> Vec<G1Projective> {
+    let dictionary = &group.dictionary;
+    let joined = bases.joined(&[(0, &dictionary.codes)], dictionary.len());
+    let values = group.columns.iter().map(|k| dictionary.values(columns[*k]));
+    let values: Vec<Cells> = values.collect();
+    let values: Vec<&Cells> = values.iter().collect();
+    let mut sums = vec![None; values.len()];
+    for group in groups(&values) {
+        let found = commit_group(&joined, &values, &group);
+        (group.columns.iter().zip(found)).for_each(|(k, sum)| sums[*k] = Some(sum));
+    }
+    let plain = |cells: &Cells| msm_bases(&joined, 0..cells.len(), cells.scalars());
+    let sums = sums.into_iter().zip(values);
+    sums.map(|(sum, cells)| sum.unwrap_or_else(|| plain(cells)))
+        .collect()
+}
+
+/// Fills in the missing unblinded commitments of the columns that have few distinct values.
 fn commit_repeated(
     task: &Task,
     grid: &Grid,
     columns: &[&Column],
     sums: &mut [Option<G1Projective>],
 ) -> Result<()> {
-    for i in 0..columns.len() {
-        if sums[i].is_some() {
-            continue;
-        }
-        let Cells::Field(cells) = &columns[i].cells else {
-            continue;
-        };
-        let Some(dictionary) = Dictionary::of(cells) else {
-            continue;
-        };
-        let joined = (grid.bases).joined(&[(0, &dictionary.codes)], dictionary.len());
-        for (column, sum) in columns.iter().zip(&mut *sums) {
-            if sum.is_some() {
-                continue;
-            }
-            if let Some(values) = dictionary.values(&column.cells) {
-                *sum = Some(msm_bases(&joined, 0..dictionary.len(), values.scalars()));
-                task.step(column.rows() as u64 * units(&values.scalars()))?;
-            }
+    let missing = columns.iter().zip(sums).filter(|(_, sum)| sum.is_none());
+    let (cells, mut sums): (Vec<&Cells>, Vec<_>) = missing.map(|(c, sum)| (&c.cells, sum)).unzip();
+    for group in groups(&cells) {
+        let found = commit_group(&grid.bases, &cells, &group);
+        for (k, sum) in group.columns.iter().zip(found) {
+            *sums[*k] = Some(sum);
+            task.step(cells[*k].len() as u64 * units(&cells[*k].scalars()))?;
         }
     }
     Ok(())
@@ -191,22 +200,28 @@ pub fn commit(
         return argument(format!("{rows} rows do not fit into depth {depth}"));
     }
     let grid = srs.grid(depth, lanes, task)?;
-    let narrow: Vec<bool> = columns.iter().map(|c| c.cells.are_narrow()).collect();
-    let work = |(c, narrow): (&&Column, &bool)| {
-        c.rows() as u64 * units(&c.cells.scalars()) * if *narrow { 2 } else { 1 }
-    };
-    task.expect(columns.iter().zip(&narrow).map(work).sum());
-    let mut sums = vec![None; columns.len()];
+    let known = columns.iter().map(|c| c.known_sum(srs.id(), depth));
+    let mut sums: Vec<Option<G1Projective>> = known.collect();
+    let missing = columns.iter().zip(&sums).filter(|(_, sum)| sum.is_none());
+    task.expect(
+        missing
+            .map(|(c, _)| c.rows() as u64 * units(&c.cells.scalars()))
+            .sum(),
+    );
     commit_repeated(task, &grid, columns, &mut sums)?;
     let mut points = Vec::with_capacity(columns.len());
-    for (((column, label), sum), narrow) in columns.iter().zip(labels).zip(sums).zip(narrow) {
+    for ((column, label), sum) in columns.iter().zip(labels).zip(sums) {
         let blinding: Fr = commitment_blinding(seed, srs.id(), depth, label);
         let sum = match sum {
             Some(sum) => sum,
             // Their depth sums cost little more than one MSM, and halve the work of the first proof of a fact.
-            None if narrow => depth_sums(task, srs.id(), &grid, column)?.iter().sum(),
+            None if column.cells.bits() < 8 => {
+                task.expect(column.rows() as u64 * units(&column.cells.scalars()));
+                depth_sums(task, srs.id(), &grid, column)?.iter().sum()
+            }
             None => commit_cells(task, &grid, depth, &column.cells)?,
         };
+        column.keep_sum(srs.id(), depth, sum);
         points.push(sum + grid.commit_blinding(&[blinding]));
     }
     Ok(G1Projective::normalize_batch(&points)
@@ -220,7 +235,7 @@ mod tests {
     use super::*;
     use ark_ec::AffineRepr;
     use ark_ff::UniformRand;
-    use zkp_kernels::{Bases, G1Affine};
+    use zkp_kernels::G1Affine;
 
     #[test]
     fn columns_of_few_different_cells_have_the_same_sums() {
@@ -241,6 +256,9 @@ mod tests {
             Cells::Field((0..rows).map(|i| values[i * i % 5]).collect()),
             Cells::Field((0..rows).map(|_| Fr::rand(&mut rng)).collect()),
             Cells::Field(vec![Fr::ZERO; rows]),
+            Cells::I64((0..rows as i64).map(|i| i % 211 - 100).collect()),
+            Cells::Bool((0..rows).map(|i| u8::from(i % 3 == 0)).collect()),
+            Cells::U16((0..rows - 1).map(|i| (i % 3) as u16).collect()),
         ];
         let columns = cells.map(|cells| Column::new(cells).unwrap());
         let columns: Vec<&Column> = columns.iter().collect();
@@ -248,7 +266,7 @@ mod tests {
         let mut sums = vec![None; columns.len()];
         commit_repeated(&task, &grid, &columns, &mut sums).unwrap();
         let known: Vec<bool> = sums.iter().map(Option::is_some).collect();
-        assert_eq!(known, [false, true, true, false, true]);
+        assert_eq!(known, [false, true, true, false, true, true, true, false]);
         for (column, sum) in columns.iter().zip(sums) {
             let plain = commit_cells(&task, &grid, 8, &column.cells).unwrap();
             assert_eq!(sum.unwrap_or(plain), plain);

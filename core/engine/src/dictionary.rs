@@ -1,19 +1,27 @@
 //! Dictionary encoding for committing to low-cardinality columns (specification: argument, section 3).
 //!
 //! Summing the bases of equal cells first costs one addition per row, instead of one per row and MSM window. Only the
-//! distinct values then need full-size scalars.
+//! distinct values then need full-size scalars. Several columns share that addition if their rows have few distinct
+//! combinations.
 
 use crate::column::Cells;
 use ark_ff::AdditiveGroup;
+use rayon::prelude::*;
 use rustc_hash::FxHashMap;
+use std::cmp::Reverse;
+use std::hash::Hash;
 use zkp_kernels::Fr;
 
 /// Number of rows that are sampled before the full scan.
 const SAMPLE: usize = 1 << 14;
 /// Minimum average number of occurrences of a value.
 const REPEATED: usize = 4;
+/// The same for values of one or two MSM windows, and for combinations: there is only one addition per row to save.
+const SHARED: usize = 16;
+/// Columns shorter than this are not worth grouping.
+const FEWEST: usize = 64;
 
-/// A dictionary-encoded column.
+/// A dictionary-encoded column, or combination of columns.
 pub(crate) struct Dictionary {
     /// For each row, the index of its value plus one, or 0 if the value is zero.
     pub codes: Vec<u32>,
@@ -21,37 +29,159 @@ pub(crate) struct Dictionary {
     first: Vec<u32>,
 }
 
+/// Columns whose cells one dictionary determines.
+pub(crate) struct Group {
+    pub dictionary: Dictionary,
+    /// Their indices.
+    pub columns: Vec<usize>,
+}
+
+/// Partitions the low-cardinality columns into few groups, by first-fit decreasing. Other columns are in none.
+pub(crate) fn groups(columns: &[&Cells]) -> Vec<Group> {
+    // The tail of a hash follows its head, and is checked faster than it is encoded.
+    let follows = |k: usize| k > 0 && matches!(columns[k], Cells::Field(_));
+    let encode = |k: usize| (!follows(k)).then(|| Dictionary::of_cells(columns[k]))?;
+    let encoded: Vec<_> = (0..columns.len()).into_par_iter().map(encode).collect();
+    let mut single: Vec<Group> = Vec::new();
+    for (k, dictionary) in encoded.into_iter().enumerate() {
+        let determines = |group: &&mut Group| group.dictionary.determines(columns[k]);
+        if !follows(k) {
+            single.extend(dictionary.map(|d| Group::of(d, k)));
+        } else if let Some(group) = single.last_mut().filter(determines) {
+            group.columns.push(k);
+        } else {
+            single.extend(Dictionary::of_cells(columns[k]).map(|d| Group::of(d, k)));
+        }
+    }
+    single.sort_by_key(|group| Reverse(group.dictionary.len()));
+    let mut groups: Vec<Group> = Vec::new();
+    for next in single {
+        let with =
+            |(at, group): (usize, &Group)| Some((at, group.dictionary.with(&next.dictionary)?));
+        match groups.iter().enumerate().find_map(with) {
+            Some((at, dictionary)) => {
+                groups[at].dictionary = dictionary;
+                groups[at].columns.extend(next.columns);
+            }
+            None => groups.push(next),
+        }
+    }
+    // Alone, a column of one window costs one addition per row as it is.
+    groups.retain(|group| group.columns.len() > 1 || columns[group.columns[0]].bits() > 16);
+    groups
+}
+
+impl Group {
+    fn of(dictionary: Dictionary, column: usize) -> Self {
+        Group {
+            dictionary,
+            columns: vec![column],
+        }
+    }
+}
+
 impl Dictionary {
     /// `None` unless most values are repeated.
     pub fn of(cells: &[Fr]) -> Option<Self> {
-        if cells.len() > REPEATED * SAMPLE {
-            // Of n / k cells that occur equally often, k s^2 / 2n among s are repeated ones.
-            let repeated = REPEATED * SAMPLE * SAMPLE / (2 * cells.len());
-            Self::within(&cells[..SAMPLE], SAMPLE - repeated)?;
-        }
-        Self::within(cells, cells.len() / REPEATED)
+        Self::repeated(
+            cells,
+            |cell| (*cell != Fr::ZERO).then_some(cell.0 .0),
+            REPEATED,
+        )
     }
 
-    /// `None` if there are more than `most` distinct values.
-    fn within(cells: &[Fr], most: usize) -> Option<Self> {
-        let mut numbers: FxHashMap<[u64; 4], u32> = FxHashMap::default();
-        let mut codes = Vec::with_capacity(cells.len());
+    /// The same for cells of any type.
+    fn of_cells(cells: &Cells) -> Option<Self> {
+        match cells {
+            _ if cells.len() < FEWEST => None,
+            Cells::I64(v) => Self::of_integers(v, |x| x as u64, cells.bits()),
+            Cells::U64(v) => Self::of_integers(v, |x| x, cells.bits()),
+            Cells::U16(v) => Self::of_integers(v, u64::from, cells.bits()),
+            Cells::Bool(v) => Self::of_integers(v, u64::from, cells.bits()),
+            Cells::Field(v) => Self::of(v),
+        }
+    }
+
+    /// The same for integers whose absolute values have that many bits.
+    fn of_integers<T: Copy>(cells: &[T], word: impl Fn(T) -> u64, bits: u32) -> Option<Self> {
+        let key = |cell: &T| Some(word(*cell)).filter(|word| *word != 0);
+        if bits > 16 {
+            return Self::repeated(cells, key, if bits > 32 { REPEATED } else { SHARED });
+        }
+        // One more bit tells the signs apart.
+        let size = 2 << bits;
+        let keys = cells
+            .iter()
+            .map(|cell| Some(key(cell)? as usize & (size - 1)));
+        Self::indexed(keys, size)
+    }
+
+    /// `None` unless a value occurs that `often` on average. The `key` of zero is `None`.
+    fn repeated<T, K: Eq + Hash>(
+        cells: &[T],
+        key: impl Fn(&T) -> Option<K> + Copy,
+        often: usize,
+    ) -> Option<Self> {
+        let within = |cells: &[T], most: usize| {
+            let mut numbers: FxHashMap<K, u32> = FxHashMap::default();
+            Self::numbered(cells.iter().map(key), most, |key, next| {
+                *numbers.entry(key).or_insert(next)
+            })
+        };
+        if cells.len() > often * SAMPLE {
+            // Of n / k cells that occur equally often, k s^2 / 2n among s are repeated ones.
+            let repeated = often * SAMPLE * SAMPLE / (2 * cells.len());
+            within(&cells[..SAMPLE], SAMPLE - repeated)?;
+        }
+        within(cells, cells.len() / often)
+    }
+
+    /// `None` if there are more than `most` distinct keys. `code` returns the code of a key, which is its second
+    /// argument if the key is new.
+    fn numbered<K>(
+        keys: impl ExactSizeIterator<Item = Option<K>>,
+        most: usize,
+        mut code: impl FnMut(K, u32) -> u32,
+    ) -> Option<Self> {
+        let mut codes = Vec::with_capacity(keys.len());
         let mut first = Vec::new();
-        for (row, cell) in cells.iter().enumerate() {
-            if *cell == Fr::ZERO {
-                codes.push(0);
-                continue;
-            }
-            let code = *numbers.entry(cell.0 .0).or_insert_with(|| {
+        for (row, key) in keys.enumerate() {
+            let next = first.len() as u32 + 1;
+            let code = key.map_or(0, |key| code(key, next));
+            if code == next {
+                if first.len() == most {
+                    return None;
+                }
                 first.push(row as u32);
-                first.len() as u32
-            });
-            if first.len() > most {
-                return None;
             }
             codes.push(code);
         }
         Some(Dictionary { codes, first })
+    }
+
+    /// The dictionary of the pairs of values. `None` if they are many.
+    fn with(&self, other: &Self) -> Option<Self> {
+        let (rows, width) = (self.codes.len(), other.len() + 1);
+        // Correlated columns have fewer pairs than this.
+        let possible = (self.len() + 1).checked_mul(width)?;
+        if other.codes.len() != rows || possible > rows / REPEATED {
+            return None;
+        }
+        let pair =
+            |(a, b): (&u32, &u32)| Some(*a as usize * width + *b as usize).filter(|p| *p != 0);
+        let pairs = self.codes.iter().zip(&other.codes).map(pair);
+        Self::indexed(pairs, possible)
+    }
+
+    /// The dictionary of keys below `size`, found without hashing. `None` if they are many.
+    fn indexed(keys: impl ExactSizeIterator<Item = Option<usize>>, size: usize) -> Option<Self> {
+        let (most, mut numbers) = (keys.len() / SHARED, vec![0; size]);
+        Self::numbered(keys, most, |key, next| {
+            if numbers[key] == 0 {
+                numbers[key] = next;
+            }
+            numbers[key]
+        })
     }
 
     /// The number of distinct non-zero values.
@@ -60,29 +190,32 @@ impl Dictionary {
     }
 
     /// The distinct values.
-    pub fn different(&self, cells: &[Fr]) -> Vec<Fr> {
+    pub fn different<T: Copy>(&self, cells: &[T]) -> Vec<T> {
         self.first.iter().map(|row| cells[*row as usize]).collect()
     }
 
-    /// The value of another column for each code. `None` if rows with the same code differ in that column.
-    pub fn values(&self, cells: &Cells) -> Option<Cells> {
-        fn values<T: Copy + Default + PartialEq>(of: &Dictionary, cells: &[T]) -> Option<Vec<T>> {
-            let first = of.first.iter().map(|row| cells.get(*row as usize).copied());
-            let first = first.collect::<Option<Vec<T>>>()?;
-            let alike = |(code, cell): (&u32, &T)| match *code {
-                0 => *cell == T::default(),
-                code => *cell == first[code as usize - 1],
-            };
-            let same = cells.len() == of.codes.len() && of.codes.iter().zip(cells).all(alike);
-            same.then_some(first)
-        }
+    /// The value for each code of a column that it determines.
+    pub fn values(&self, cells: &Cells) -> Cells {
         match cells {
-            Cells::I64(v) => values(self, v).map(Cells::I64),
-            Cells::U64(v) => values(self, v).map(Cells::U64),
-            Cells::Field(v) => values(self, v).map(Cells::Field),
-            // Two bytes a row cost one addition as they are.
-            Cells::U16(_) | Cells::Bool(_) => None,
+            Cells::I64(v) => Cells::I64(self.different(v)),
+            Cells::U64(v) => Cells::U64(self.different(v)),
+            Cells::U16(v) => Cells::U16(self.different(v)),
+            Cells::Bool(v) => Cells::Bool(self.different(v)),
+            Cells::Field(v) => Cells::Field(self.different(v)),
         }
+    }
+
+    /// Whether rows with the same code have the same field element, which is zero for code 0.
+    fn determines(&self, cells: &Cells) -> bool {
+        let Cells::Field(cells) = cells else {
+            return false;
+        };
+        if cells.len() != self.codes.len() {
+            return false;
+        }
+        let values = [vec![Fr::ZERO], self.different(cells)].concat();
+        let mut rows = self.codes.iter().zip(cells);
+        rows.all(|(code, cell)| *cell == values[*code as usize])
     }
 }
 
@@ -104,13 +237,33 @@ mod tests {
             [values[2], values[0], values[1]]
         );
         let heads = Cells::U64(rows.iter().map(|k| *k as u64 + 7).collect());
-        assert!(matches!(dictionary.values(&heads), Some(Cells::U64(v)) if v == [9, 7, 8]));
-        let mut other: Vec<u64> = rows.iter().map(|k| *k as u64).collect();
-        other[39] += 1;
-        assert!(dictionary
-            .values(&Cells::U64(other[..39].to_vec()))
-            .is_none());
-        assert!(dictionary.values(&Cells::U64(other)).is_none());
+        assert!(matches!(dictionary.values(&heads), Cells::U64(v) if v == [9, 7, 8]));
+        let mut other: Vec<Fr> = rows.iter().map(|k| Fr::from(*k as u64)).collect();
+        assert!(dictionary.determines(&Cells::Field(other.clone())));
+        other[39] += Fr::from(1);
+        assert!(!dictionary.determines(&Cells::Field(other[..39].to_vec())));
+        assert!(!dictionary.determines(&Cells::Field(other)));
+    }
+
+    #[test]
+    fn columns_share_a_group_while_their_combinations_are_few() {
+        let rows = 4096;
+        let column = |f: fn(u64) -> u64| Cells::U64((0..rows).map(f).collect());
+        let cells = [
+            column(|i| i),
+            column(|i| i % 7),
+            column(|i| (i % 101) << 40),
+            Cells::Field((0..rows).map(|i| -Fr::from(i % 101)).collect()),
+            column(|i| i % 11),
+            column(|i| i % 2),
+            column(|i| i % 199),
+        ];
+        let found = groups(&cells.each_ref());
+        let found: Vec<_> = found
+            .iter()
+            .map(|g| (g.dictionary.len(), &g.columns[..]))
+            .collect();
+        assert_eq!(found, [(201, &[2, 3, 5][..]), (76, &[4, 1][..])]);
     }
 
     #[test]
@@ -121,9 +274,9 @@ mod tests {
             (dictionary.len(), &dictionary.codes[..4]),
             (3, &[0, 1, 2, 3][..])
         );
-        let of = |zero: u64| Cells::U64((0..40).map(|i| [zero, 5, 6, 7][i % 4]).collect());
-        assert!(matches!(dictionary.values(&of(0)), Some(Cells::U64(v)) if v == [5, 6, 7]));
-        assert!(dictionary.values(&of(1)).is_none());
+        let of = |zero: u64| Cells::Field((0..40).map(|i| [zero, 5, 6, 7][i % 4].into()).collect());
+        assert!(dictionary.determines(&of(0)));
+        assert!(!dictionary.determines(&of(1)));
     }
 
     #[test]
