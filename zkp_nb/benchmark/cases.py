@@ -12,14 +12,13 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 import pandas as pd
 
+from zkp_nb.benchmark.tables import SEED
 from zkp_nb.statements import claims as zkp
 from zkp_nb.statements import col
 from zkp_nb.statements.rows.sampling import sample_rows
 
 if TYPE_CHECKING:
     from zkp_nb.statements import Claim
-
-SEED: Final = 20130704
 
 
 @dataclass(frozen=True)
@@ -47,26 +46,6 @@ def numbers(rows: int) -> pd.DataFrame:
             "amount": draw.integers(-(2**31), 2**31, rows),
             "age": draw.integers(0, 100, rows),
             "key": draw.permutation(rows),
-        }
-    )
-
-
-def mixed(rows: int) -> pd.DataFrame:
-    """Ten columns of ten kinds."""
-    draw = np.random.default_rng(SEED)
-    when = pd.Timestamp("2013-01-01") + pd.to_timedelta(draw.integers(0, 31_536_000, rows), unit="s")
-    return pd.DataFrame(
-        {
-            "int64": draw.integers(-(2**62), 2**62, rows),
-            "int32": draw.integers(0, 2**31, rows).astype(np.int32),
-            "int8": draw.integers(-128, 128, rows).astype(np.int8),
-            "bool": draw.random(rows) < 0.5,
-            "price": draw.integers(0, 10**6, rows) / 100,
-            "float": draw.normal(size=rows),
-            "time": when,
-            "text": draw.integers(0, rows, rows).astype(str),
-            "category": pd.Categorical(draw.choice(list("abcde"), rows)),
-            "nulls": np.where(draw.random(rows) < 0.1, np.nan, draw.integers(0, 1000, rows)),
         }
     )
 

@@ -28,7 +28,8 @@ from typing import Final
 import click
 
 from zkp_nb import _core
-from zkp_nb.benchmark.cases import CASES, ON_REQUEST, Case, mixed, numbers
+from zkp_nb.benchmark.cases import CASES, ON_REQUEST, Case, numbers
+from zkp_nb.benchmark.tables import mixed
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.notebook.views.words import seconds

@@ -119,6 +119,13 @@ def demo(out: Path | None) -> int:
     "--statement", "only", multiple=True, metavar="NAME", help="Measure only this statement. May be repeated."
 )
 @click.option(
+    "--workload",
+    "workloads",
+    multiple=True,
+    metavar="NAME",
+    help="Measure a whole task instead of statements: tpch, mixed, wide, notebook or all. May be repeated.",
+)
+@click.option(
     "--kernels",
     metavar="PATH",
     help="The backend: ifma, avx512, avx2 or portable. Default: the fastest supported one.",
@@ -131,13 +138,25 @@ def demo(out: Path | None) -> int:
     help="Runs per measurement. The fastest is reported.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per line.")
-def bench(rows: Sequence[int], only: Sequence[str], kernels: str | None, runs: int, as_json: bool) -> int:
-    """Measure time, proof size and memory for each statement.
+def bench(
+    rows: Sequence[int],
+    only: Sequence[str],
+    workloads: Sequence[str],
+    kernels: str | None,
+    runs: int,
+    as_json: bool,
+) -> int:
+    """Measure time, proof size and memory for each statement, or the time of whole workloads.
 
     Each measurement runs in a separate process, so that its peak memory is not affected by the others.
     """
+    from zkp_nb.benchmark.end_to_end import run_workloads
     from zkp_nb.benchmark.measure import run_bench
 
+    if workloads and only:
+        raise click.UsageError("Give either --workload or --statement.")
+    if workloads:
+        return run_workloads(rows, workloads, as_json, kernels, runs)
     return run_bench(rows, only, as_json, kernels, runs)
 
 
