@@ -22,6 +22,7 @@ from zkp_nb.project.step import Step
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import claims
 from zkp_nb.statements.exactness import unordered
+from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
 from zkp_nb.verification.verdict import made_by
 
@@ -37,6 +38,7 @@ class Job:
 
     Attributes:
         files: what the cell read from files: the code of each call, and its frame's layout and version.
+        table: the frame's cells. While they live, reading the frame again only compares it with them.
     """
 
     version: Version
@@ -46,6 +48,7 @@ class Job:
     parents: Mapping[VariableAt, Version]
     code: FromCode | None = None
     files: Sequence[tuple[str, Layout, Version]] = ()
+    table: Table | None = None
 
 
 class Worker:

@@ -34,7 +34,7 @@ from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.progress import Progress
 from zkp_nb.project.parent_resolution import Tracked
 from zkp_nb.statements.naming import printable
-from zkp_nb.table import from_frame
+from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
 
 
@@ -100,6 +100,8 @@ class Tracker:
         self._values: dict[str, frozenset[Version]] = {}
         self._versions: dict[bytes, Version] = {}
         self._held: dict[int, Held] = {}
+        # What was read since the last look. A job keeps its table, so that the worker finds the columns in the cache.
+        self._tables: dict[bytes, Table] = {}
         self._exposed: set[Span] = set()
         self._bare = False  # some code writes to memory directly, so that nothing is known without a look
         self._troubles: dict[str, str] = {}
@@ -154,7 +156,8 @@ class Tracker:
     def version_of(self, frame: object) -> Version | str:
         """The content of a variable's frame, or why it is not followed."""
         # A receipt depends on the answer, so the frame is read whatever `Held` says.
-        digest, trouble = _digest(frame)
+        digest, trouble = self._digest(frame)
+        self._tables.clear()
         look = self._held.get(id(frame))
         if look is not None and look.digest != digest:
             del self._held[id(frame)]
@@ -240,6 +243,7 @@ class Tracker:
             self._take_others(look, made, digests)
             if shown is not None:
                 self._take_shown(look, getattr(result, "result", None), *shown)
+        self._tables.clear()
 
     def _touched(self, digests: Mapping[str, bytes | None]) -> list[str]:
         """Variables that hold the same object with content that was never seen."""
@@ -277,6 +281,7 @@ class Tracker:
         values = (look.before | look.now).items()
         self._values = {name: each - look.placeholders for name, each in values if name in user_ns}
         self._seen = {name: seen for name, seen in self._seen.items() if name in frames}
+        self._tables.clear()
         return look
 
     def _take_others(self, look: _Look, made: Mapping[str, Made], digests: Collection[str]) -> None:
@@ -300,7 +305,7 @@ class Tracker:
         last: LastExpression | None = None,
     ) -> None:
         """A result that nothing else depends on. It is logged only if it is proven exactly."""
-        digest, sources = _digest(frame)[0], sources - look.placeholders
+        digest, sources = self._digest(frame)[0], sources - look.placeholders
         if digest is not None and sources and digest not in self._versions:
             version = self._versions[digest] = Version(
                 name if last or session.is_written_name(name) else "data", digest
@@ -351,7 +356,7 @@ class Tracker:
             each: look.read_as[each] for each in sorted(sources & look.placeholders, key=lambda it: it.name)
         }
         for each, read in files.items():
-            each.digest = each.digest or _digest(read.frame)[0] or b""
+            each.digest = each.digest or self._digest(read.frame)[0] or b""
         if any(each.digest == digest for each in files) or (files and digest in self._versions):
             return _NONE
         for each, read in files.items():
@@ -384,7 +389,14 @@ class Tracker:
         held = {variable: parent for parent in sources for variable in parent.variables}
 
         version.frame, at = copy_of(as_frame(frame)), session.at_this_moment(name)
-        job = Job(version, at, version.frame, session.written_for(None if last else name, held), held)
+        job = Job(
+            version,
+            at,
+            version.frame,
+            session.written_for(None if last else name, held),
+            held,
+            table=self._tables.get(version.digest),
+        )
         if not sources:
             return job
         files = [
@@ -409,7 +421,7 @@ class Tracker:
         for name, frame in self._frames().items():
             look = held.get(id(frame)) or self._held.get(id(frame))
             if look is None or self._bare or not look.same(frame, exposed):
-                look = Held(frame, *_digest(frame))
+                look = Held(frame, *self._digest(frame))
             held[id(frame)] = look
             found[name] = look.digest
             self._troubles.pop(name, None)
@@ -427,16 +439,16 @@ class Tracker:
         for listener in list(self.listeners):
             listener()
 
-
-def _digest(frame: object) -> tuple[bytes | None, str]:
-    """The digest of a frame's content, and what stands in the way of one."""
-    try:
-        table = from_frame(frame)
-        return table.digest, ""
-    except ZkpError as error:
-        return None, f"not tracked. {error.what} {error.todo}".strip()
-    except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
-        return None, f"not tracked ({type(error).__name__})."
+    def _digest(self, frame: object) -> tuple[bytes | None, str]:
+        """The digest of a frame's content, and what stands in the way of one."""
+        try:
+            table = from_frame(frame)
+            self._tables[table.digest] = table
+            return table.digest, ""
+        except ZkpError as error:
+            return None, f"not tracked. {error.what} {error.todo}".strip()
+        except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
+            return None, f"not tracked ({type(error).__name__})."
 
 
 def _says_more(made: Made | None, sources: Collection[Version], version: Version) -> bool:
