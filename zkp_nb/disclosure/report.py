@@ -131,7 +131,10 @@ class Disclosure:
             tables=tuple(_table(names[each], record) for each, record in records.items()),
             steps=(*(part.kind for part in parts), *("asserted" for _ in asserted)),
             constants=tuple(constants.values()),
-            results=tuple(_result(part, names) for part in parts if part.result_fields),
+            results=(
+                *(_result(part, names) for part in parts if part.result_fields),
+                *(bound for part in parts for bound in _bounds(part, records, names)),
+            ),
             code=tuple(each.code for each in asserted if each.code),
             reasons=tuple(each.reason for each in asserted if each.reason),
             withheld=notes.withheld,
@@ -185,6 +188,20 @@ def _table(name: str, record: DatasetRecord) -> DisclosedTable:
         for each in record.columns
     )
     return DisclosedTable(name, record.n_rows, columns, record.made_for_a_proof)
+
+
+def _bounds(
+    statement: Statement, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> Iterator[DisclosedResult]:
+    """What the near columns of a filter tell about their cells."""
+    for name in getattr(statement, "near", ()):
+        from zkp_nb.statements.gadgets.near import width_of  # loaded with the filter already
+
+        (dataset,) = statement.inputs
+        types = (ColumnType.from_json(each.type) for each in records[dataset].columns if each.name == name)
+        for width in filter(None, map(width_of, types)):
+            sentence = f"No cell of {quoted(name)} in {fenced(names[dataset])} is beyond ±2^{width - 1}."
+            yield DisclosedResult(statement.kind, sentence, {"near": name, "bits": width - 1})
 
 
 def _result(statement: Statement, names: Mapping[str, str]) -> DisclosedResult:

@@ -63,10 +63,9 @@ class Recorder:
 
     def prove(self, statement: Statement, progress: Progress | None) -> Receipt:
         """The receipt of a statement: of its entry if the ledger has one, or else of a new proof."""
-        document = statement.document()
-        outputs = document["outputs"] or document["inputs"]
+        outputs = statement.outputs or statement.inputs
         for logged in self._ledger.find(outputs[0]):
-            if isinstance(logged.entry, ProofEntry) and logged.entry.statement == document:
+            if isinstance(logged.entry, ProofEntry) and statement.says_the_same(logged.entry.statement):
                 receipt = self.receipt(logged.index)
                 if not assumes_types(receipt.file):  # an entry of format version 1 may, and is proven again
                     return receipt

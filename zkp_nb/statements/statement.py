@@ -145,6 +145,8 @@ class Statement(DocumentModel):
     kind: ClassVar[str]
     result_fields: ClassVar[frozenset[str]] = frozenset()
     """Fields that are results; the others are parameters."""
+    circuit_fields: ClassVar[frozenset[str]] = frozenset()
+    """Optional parameters that choose how it is proven, and change nothing about what it says."""
     strength: ClassVar[int] = 100
     """The lower, the more a statement says about how a table came to be."""
     shape: ClassVar[tuple[int, int, int] | None] = (1, 0, 0)
@@ -199,6 +201,17 @@ class Statement(DocumentModel):
             "parameters": {name: value for name, value in fields.items() if name not in self.result_fields},
             "results": {name: value for name, value in fields.items() if name in self.result_fields},
         }
+
+    def says_the_same(self, document: Mapping[str, Any]) -> bool:
+        """Whether a document is its own, apart from the `circuit_fields`."""
+
+        def claim(of: Mapping[str, Any]) -> dict[str, Any]:
+            parameters = of.get("parameters")
+            if not isinstance(parameters, Mapping):
+                return dict(of)
+            return {**of, "parameters": {k: v for k, v in parameters.items() if k not in self.circuit_fields}}
+
+        return claim(document) == claim(self.document())
 
     def canonical(self) -> bytes:
         """RFC 8785 bytes of the document: what a proof's transcript absorbs."""

@@ -19,7 +19,8 @@ from .. import model
 from ..forging import claimed
 from ..frames import Case, committed, edited
 
-FAR = 2**62
+FAR = 2**48
+EDGE = FAR // 2
 DAY = dt.date(2020, 1, 1)
 
 
@@ -39,11 +40,13 @@ def filtered(values, predicate, keep, **declared):
 @pytest.mark.parametrize(
     ("values", "predicate", "keep", "columns"),
     [
-        ([5 - FAR, 4, 5, 4 + FAR], "x >= 5", [2, 3], ("x",)),
-        ([9 - FAR, 5, 9, 4 + FAR], "x >= 5 and x < 9", [1], ("x",)),
+        ([-EDGE, 4, 5, EDGE - 1], "x >= 5", [2, 3], ("x",)),
+        ([-EDGE, 5, 9, EDGE - 1], "x >= 5 and x < 9", [1], ("x",)),
         ([1, 5, 9, 20], "x < 5 or x >= 9 and x < 15", [0, 2], ("x",)),
         (pd.array([None, 4, 5], "Int64"), "x < 5", [1], ("x",)),
         ([DAY, DAY + dt.timedelta(9)], "x > '2020-01-02'", [1], ("x",)),
+        ([-EDGE, EDGE - 1], f"x >= {EDGE - 1}", [1], ("x",)),
+        (pd.to_datetime(["1700-01-01", "2200-01-01"]), "x > '2020-01-02'", [1], ("x",)),
         ([1, 5, 9, 20], "x >= 5 and y < 3 and z >= 2", [2], ("x", "y", "z")),
     ],
 )
@@ -57,11 +60,11 @@ def test_near_columns_need_no_type_proof(values, predicate, keep, columns):
 @pytest.mark.parametrize(
     ("values", "predicate", "declared"),
     [
-        ([4 - FAR, 5], "x >= 5", {}),
-        ([4, 5 + FAR], "x >= 5", {}),
+        ([-EDGE - 1, 5], "x >= 5", {}),
+        ([4, EDGE], "x >= 5", {}),
         ([FAR, FAR + 1], f"x >= {FAR + 1}", {}),
         ([1 / 3, 17 / 3], "x >= 5", {}),
-        ([4, 5], "x >= 5", {"widths": {"x": 16}}),
+        ([4, 5], "x >= 5", {"widths": {"x": 32}}),
         ([4, 5], "x >= 5", {"widths": {"x": "uint64"}}),
     ],
 )
@@ -109,10 +112,26 @@ def violations_with_limbs(case, parent, distance):
     limbs.append(distance >> bits * len(labels))
     for label, limb in zip(labels, limbs[1:], strict=True):
         aux[label][0] = limb
-    for limb in (*limbs, limbs[-1] << -62 % bits):
+    for limb in (*limbs, *([limbs[-1] << -48 % bits] if 48 % bits else [])):
         counts[0] -= 1
         counts[limb % len(counts)] += 1
     return model.check(program, case.tables, [*aux.values()])
+
+
+def test_separate_type_proofs_can_be_chosen_and_are_not_proven_again(project, monkeypatch):
+    frame = pd.DataFrame({"age": [17, 40, 65]})
+
+    def prove():
+        return project.prove(frame[frame.age >= 18], [zkp.filter("age >= 18")], parents=frame)
+
+    monkeypatch.setenv("ZKP_NB_TYPE_PROOFS", "apart")
+    with pytest.raises(StatementError, match="auto or separate"):
+        prove()
+    monkeypatch.setenv("ZKP_NB_TYPE_PROOFS", "separate")
+    first = prove()
+    assert (first.file.version, len(first.file.entry.type_proofs)) == (2, 1)
+    monkeypatch.delenv("ZKP_NB_TYPE_PROOFS")
+    assert prove().index == first.index
 
 
 def test_the_receipt_has_version_4_and_no_type_proof(project):
@@ -123,6 +142,9 @@ def test_the_receipt_has_version_4_and_no_type_proof(project):
     verdict = zkp.verify(receipt.to_bytes(), verifier="both")
     assert verdict.ok
     assert not verdict.assumptions
+    assert [each.sentence for each in receipt.disclosed.results] == [
+        "No cell of age in `data` is beyond ±2^47."
+    ]
     older = file.entry.model_copy(update={"version": 1})
     with pytest.raises(ProofRejected, match="format version"):
         verify_entry(older, file.records(), project._prover.verification_key(), project.ledger_id)

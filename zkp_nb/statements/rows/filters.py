@@ -43,12 +43,13 @@ class Filter(RowsStatement):
     Attributes:
         predicate: its constants in the form of their columns' types.
         witnesses: none, or one table of bits: a column for each question of the predicate that needs one.
-        near: the columns whose comparisons also prove their types, since all their cells are near the thresholds.
+        near: the columns whose comparisons also prove their types; see `gadgets.near`.
     """
 
     kind: ClassVar[str] = "filter"
     strength: ClassVar[int] = 30
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    circuit_fields: ClassVar[frozenset[str]] = frozenset({"near"})
 
     predicate: Predicate
     near: tuple[Name, ...] = Field(default=(), max_length=MAX_TERMS, exclude_if=lambda names: not names)
