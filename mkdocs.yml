@@ -83,6 +83,7 @@ nav:
       - Claims: reference/claims.md
       - Supported operations: reference/operations.md
       - Tables and types: tables.md
+      - Large tables: large-tables.md
       - Reading files: files.md
       - Python API: reference/python.md
       - Command line: command-line.md
@@ -107,6 +108,7 @@ nav:
       - specification/windows.md
       - specification/joins.md
       - specification/plans.md
+      - specification/partitions.md
       - specification/floats.md
       - specification/strings.md
       - specification/type-safety.md

@@ -46,6 +46,7 @@ RULES: dict[str, dict[str, int]] = {
         "soundness/test_limbs_of_every_width.py": 8,
         "soundness/test_type_proofs.py": 4,
         "soundness/test_statements_forgeries.py::test_no_value_makes": 4,
+        "partitions/test_claims.py": 3,
         "statements/facts/": 6,
         "statements/": 3,
         "verifiers/test_pairing.py::test_products_are_those_of_py_ecc": NONE,

@@ -58,7 +58,7 @@ def table_depth(n_rows: int) -> int:
     raise SetupError(
         f"A table of {n_rows:,} rows is larger than the largest grid.",
         why=f"A setup of this version holds {MAX_ROWS:,} rows.",
-        todo="Commit it in parts.",
+        todo='Commit it in partitions: zkp.of(frame, memory="8GB").commit().',
     )
 
 

@@ -274,7 +274,6 @@ def test_interrupted_proving_writes_nothing(project: Project, people: pd.DataFra
         pd.DataFrame([[1, 2]], columns=["x", "x"]),
         pd.DataFrame({None: [1]}),
         pd.DataFrame({"x": [{1}, {2}]}),
-        pl.LazyFrame({"x": [1]}),
         42,
     ],
 )

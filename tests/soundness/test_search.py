@@ -104,7 +104,9 @@ def test_every_kind_is_searched() -> None:
         *(target_of(name, "narrow") for name in EXAMPLES),
         Target(PLANS["filter"]),
     ]
-    assert {each.statement.kind for each in targets} == set(MODULE_OF)
+    # These hold only together, so tests/partitions/test_forgeries.py attacks them.
+    partitioned = {"partitioned", "rows-checksum", "totals-checksum"}
+    assert {each.statement.kind for each in targets} == set(MODULE_OF) - partitioned
 
 
 @pytest.mark.parametrize(

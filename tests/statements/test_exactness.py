@@ -39,7 +39,8 @@ def test_every_kind_of_step_is_classified() -> None:
     facts = {
         kind for kind, cls in kinds().items() if issubclass(cls, Fact) or (cls.shape and not cls.shape[2])
     }
-    assert kinds().keys() - facts - {"all", "class-balance"} == ORDER_OF.keys()
+    no_steps = {"all", "class-balance", "partitioned", "rows-checksum", "totals-checksum"}
+    assert kinds().keys() - facts - no_steps == ORDER_OF.keys()
 
 
 @pytest.mark.parametrize(

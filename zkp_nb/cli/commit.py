@@ -10,7 +10,7 @@ import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say
-from zkp_nb.cli.reading import FileOptions, file_options
+from zkp_nb.cli.reading import FileOptions, Limits, file_options, limit_options
 from zkp_nb.errors import StatementError, TableError
 
 if TYPE_CHECKING:
@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     help="Declare a numeric column as 8, 16, 32 or 64 bits wide. May be repeated.",
 )
 @file_options
+@limit_options
 @project_option
 @quiet_option
 def commit(
@@ -43,6 +44,7 @@ def commit(
     scales: Sequence[str],
     widths: Sequence[str],
     reading: FileOptions,
+    limits: Limits,
     folder: Path,
     quiet: bool,
 ) -> None:
@@ -55,11 +57,13 @@ def commit(
     from zkp_nb.table import ColumnType
 
     digits, bits = read_scales(scales), read_widths(widths)
-    table = reading.read(file)
+    table = reading.source(file, (), limits, folder)
     with progress_bar(quiet) as progress:
         dataset = open_project(folder).commit(
             table, name or table_name(file), scales=digits, widths=bits, progress=progress
         )
+    if dataset.record.partitions and dataset.omitted:
+        say(f"Note on {file.name}: {dataset.omitted}", err=True)
     print_receipt(dataset.receipt)
     columns = dataset.record.columns
     width = min(max(len(column.name) for column in columns), 40)
@@ -91,7 +95,7 @@ def open_(file: Path, out: Path | None, reading: FileOptions, folder: Path, quie
     project = open_project(folder)
     with progress_bar(quiet) as progress:
         try:
-            table = reading.read(file)
+            table = reading.source(file, (), Limits(None, None), folder)
             if project.dataset(table) is None:
                 raise StatementError(
                     f"The table in {file.name!r} is not committed in this project.",

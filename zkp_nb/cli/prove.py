@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,7 +12,7 @@ import click
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
-from zkp_nb.cli.reading import FileOptions, file_options
+from zkp_nb.cli.reading import FileOptions, Limits, file_options, limit_options
 from zkp_nb.errors import StatementError
 
 if TYPE_CHECKING:
@@ -42,6 +43,7 @@ if TYPE_CHECKING:
     help="The receipt's path. Default: CHILD_FILE's name with .zkp, in the working directory.",
 )
 @file_options
+@limit_options
 @click.option(
     "--dry-run", is_flag=True, help="Show what the receipt would disclose. Nothing is logged or saved."
 )
@@ -55,6 +57,7 @@ def prove(
     out: Path | None,
     dry_run: bool,
     reading: FileOptions,
+    limits: Limits,
     folder: Path,
     quiet: bool,
 ) -> None:
@@ -66,6 +69,7 @@ def prove(
     from zkp_nb.notebook.code.claimtext import read_claim
     from zkp_nb.progress import progress_bar
     from zkp_nb.statements import claims as catalogue
+    from zkp_nb.table.exports import is_streamed
 
     claims = [read_claim(each) for each in wanted]
     if where is not None:
@@ -75,12 +79,14 @@ def prove(
             "Several tables are named, but a claim is about one table.",
             todo="Leave out the claims to prove a split, or prove them one file at a time.",
         )
-    first, *others = [reading.read(each, [*children, *parents]) for each in children]
+    read = partial(reading.source, among=[*children, *parents], limits=limits, folder=folder)
+    first, *others = map(read, children)
     opened = open_project(folder)
     with opened.dry_run() if dry_run else nullcontext(opened) as project, progress_bar(quiet) as progress:
+        # A partitioned parent is left to the proof, which finds it again without reading it.
         sources = [
-            project.commit(reading.read(parent, [*children, *parents]), table_name(parent), progress=progress)
-            for parent in parents
+            table if is_streamed(table) else project.commit(table, table_name(path), progress=progress)
+            for path, table in zip(parents, map(read, parents), strict=True)
         ]
         if others:
             rest = [
@@ -89,7 +95,11 @@ def prove(
             ]
             claims = [catalogue.split(*rest)]
         receipt = project.prove(
-            first, claims, name=table_name(children[0]), parents=sources, progress=progress
+            first,
+            claims,
+            name=None if is_streamed(first) else table_name(children[0]),
+            parents=sources,
+            progress=progress,
         )
     if dry_run:
         tell("Dry run, nothing was logged.", f"The receipt would disclose:\n{receipt.disclosed}")

@@ -6,7 +6,7 @@ import functools
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 
 import click
 
@@ -86,6 +86,48 @@ class FileOptions:
         for note in (*reading.omitted, *reading.notes):
             say(f"Note on {reading.file.name}: {note}", err=True)
         return table
+
+    def source(self, path: Path, among: Sequence[Path], limits: Limits, folder: Path) -> object:
+        """A `Stream` if the file is to be partitioned in the project in that folder; otherwise its table."""
+        from zkp_nb.project.partitions.datasets import was_partitioned
+        from zkp_nb.table.files import is_parquet
+        from zkp_nb.table.streams import Files, Stream
+
+        file = self.file(path, among)
+        stream = Stream(file, *limits)
+        if is_parquet(file) and (
+            (files := Files.of(stream, file)).is_large or was_partitioned(folder, files)
+        ):
+            return stream
+        return self.read(path, among)
+
+
+class Limits(NamedTuple):
+    """The options that size partitions; see `Stream`."""
+
+    memory: str | None
+    partition_rows: int | None
+
+
+def limit_options(command: Callable[..., T]) -> Callable[..., T]:
+    """Adds the options that size partitions to a command, which gets them as one argument, `limits: Limits`."""
+
+    @functools.wraps(command)
+    def bundled(memory: str | None, partition_rows: int | None, **arguments: Any) -> T:
+        return command(limits=Limits(memory, partition_rows), **arguments)
+
+    rows = click.option(
+        "--partition-rows",
+        type=int,
+        metavar="N",
+        help="Rows per partition, in place of what --memory allows.",
+    )
+    memory = click.option(
+        "--memory",
+        metavar="SIZE",
+        help="A budget such as 8GB. Parquet that exceeds it is read in partitions.",
+    )
+    return memory(rows(bundled))
 
 
 def file_options(command: Callable[..., T]) -> Callable[..., T]:

@@ -319,8 +319,11 @@ class Ledger:
                     inclusion = Inclusion.of(place, self._inclusion(reader, place, head))
                     datasets.append(NamedDataset(record=record, inclusion=inclusion))
             setup = None if verification_key is None else base64.b64encode(verification_key).decode()
+            records = (
+                [entry.record] if isinstance(entry, DatasetEntry) else [each.record for each in datasets]
+            )
             receipt = ReceiptFile(
-                version=max(each.version for each in (entry, *steps.values())),
+                version=max(each.version for each in (entry, *steps.values(), *records)),
                 entry=entry,
                 steps=tuple(
                     ProvenStep(

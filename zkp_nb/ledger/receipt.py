@@ -29,6 +29,7 @@ from zkp_nb.ledger.records import (
     DatasetRecord,
     Document,
     Entry,
+    PartProof,
     ProofEntry,
     canonical_json,
     canonical_object,
@@ -116,7 +117,7 @@ class ReceiptFile(Document):
     """The content of a receipt file.
 
     Attributes:
-        version: the highest version of its entries; at least 3 if it has signatures or stamps.
+        version: the highest version of its entries and records; at least 3 if it has signatures or stamps.
         entry: what was logged.
         steps: the steps that produced the entry's intermediate tables, in order.
         datasets: records of exactly the datasets that the statements of steps and entry name; none for a dataset entry.
@@ -164,7 +165,7 @@ class ReceiptFile(Document):
 
     def _lowest_version(self) -> int:
         endorsed = _ENDORSED if self.signatures or self.stamps else 1
-        return max(endorsed, *(entry.version for entry in self.entries))
+        return max(endorsed, *(each.version for each in (*self.entries, *self._own_records())))
 
     @classmethod
     def parse(cls, data: bytes) -> ReceiptFile:
@@ -234,7 +235,11 @@ class ReceiptFile(Document):
         records = [dataset.record for dataset in self.datasets]
         if isinstance(self.entry, DatasetEntry):
             records.append(self.entry.record)
-        return all(each.model_fields_set == type(each).model_fields.keys() for each in (self.entry, *records))
+        nested = {"parts", "partitions"}  # What has them takes the slow way.
+        return all(
+            each.model_fields_set == type(each).model_fields.keys() - nested
+            for each in (self.entry, *records)
+        )
 
     @property
     def entries(self) -> tuple[DatasetEntry | ProofEntry | AssertedEntry, ...]:
@@ -244,14 +249,16 @@ class ReceiptFile(Document):
     @property
     def proofs(self) -> tuple[bytes, ...]:
         """The proofs of all entries' statements, without their type proofs."""
-        proven = (entry for entry in self.entries if isinstance(entry, ProofEntry))
-        return tuple(proof for entry in proven for proof in entry.proof_bytes())
+        return tuple(proof for each in self._proven() for proof in each.proof_bytes())
+
+    def _proven(self) -> list[ProofEntry | PartProof]:
+        entries = (entry for entry in self.entries if isinstance(entry, ProofEntry))
+        return [each for entry in entries for each in (*entry.parts, entry)]
 
     @property
     def type_proofs(self) -> tuple[bytes, ...]:
         """The proofs of column types that the entries carry, each once."""
-        proven = (entry for entry in self.entries if isinstance(entry, ProofEntry))
-        carried = (each for entry in proven for each in entry.type_proofs)
+        carried = (each for entry in self._proven() for each in entry.type_proofs)
         return tuple(dict.fromkeys(proof for each in carried for proof in each.proof_bytes()))
 
     @property

@@ -7,7 +7,7 @@ statement names; what it claims is left to the verifier.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cached_property, lru_cache
 from typing import Annotated, Any, Final, Literal, Self, TypeAlias
@@ -68,7 +68,7 @@ class ColumnRecord(Document):
         name: the column's name in the frame.
         type: its logical type, as the table layer writes it; opaque here.
         nullable: whether a null companion is committed with it.
-        commitments: part label to the commitment, 32 bytes in hexadecimal.
+        commitments: part label to the commitment, 32 bytes in hexadecimal; empty in a partitioned dataset.
     """
 
     name: str
@@ -79,7 +79,7 @@ class ColumnRecord(Document):
     @field_validator("commitments")
     @classmethod
     def _canonical_parts(cls, value: dict[str, str]) -> dict[str, str]:
-        if not value or not set(value) <= set(COMMITMENT_PARTS):
+        if not set(value) <= set(COMMITMENT_PARTS):
             allowed = ", ".join(COMMITMENT_PARTS)
             raise LedgerError(f"The labels of a column's commitments must be among {allowed}.")
         return {part: check_hex32(value[part], "A commitment") for part in COMMITMENT_PARTS if part in value}
@@ -89,7 +89,7 @@ class DatasetRecord(Document):
     """A committed table, as everybody may see it.
 
     Attributes:
-        version: 1.
+        version: 4 if it is partitioned, otherwise 1.
         name: what the owner calls it, 1 to 200 characters.
         n_rows: number of rows.
         depth: depth A of its grid, a power of two from 4.
@@ -97,9 +97,10 @@ class DatasetRecord(Document):
         columns: in frame order.
         created: RFC 3339 time, UTC, whole seconds.
         labels: free-form labels from the owner.
+        partitions: the tables that hold its rows, in order; empty if it is one table.
     """
 
-    version: Literal[1] = 1
+    version: Literal[1, 4] = 1
     name: str
     n_rows: Annotated[int, Field(ge=0, le=2**53 - 1)]
     depth: Annotated[int, Field(ge=4, le=2**32)]
@@ -107,6 +108,45 @@ class DatasetRecord(Document):
     columns: tuple[ColumnRecord, ...]
     created: str
     labels: dict[str, str] = Field(default_factory=dict)
+    partitions: tuple[DatasetRecord, ...] = Field(default=(), exclude_if=lambda partitions: not partitions)
+
+    @classmethod
+    def of_partitions(cls, name: str, partitions: Sequence[DatasetRecord]) -> DatasetRecord:
+        """The record of the dataset that these partitions make up."""
+        return cls(
+            version=4,
+            name=name,
+            n_rows=sum(each.n_rows for each in partitions),
+            depth=partitions[0].depth,
+            srs_id=partitions[0].srs_id,
+            columns=partitions[0]._schema,
+            created=max(each.created for each in partitions),
+            partitions=tuple(partitions),
+        )
+
+    @property
+    def _schema(self) -> tuple[ColumnRecord, ...]:
+        return tuple(each.model_copy(update={"commitments": {}}) for each in self.columns)
+
+    @model_validator(mode="after")
+    def _committed(self) -> Self:
+        if not self.partitions:
+            if self.version != 1 or not all(each.commitments for each in self.columns):
+                raise LedgerError(
+                    "A dataset without partitions has version 1, and commitments for each column."
+                )
+        elif (
+            (self.version, self.labels, self.depth) != (4, {}, self.partitions[0].depth)
+            or self.n_rows != sum(each.n_rows for each in self.partitions)
+            or any(
+                each.partitions
+                or not each.n_rows
+                or (each.srs_id, each._schema) != (self.srs_id, self.columns)
+                for each in self.partitions
+            )
+        ):
+            raise LedgerError("The partitions of a dataset do not have its rows, its columns and its setup.")
+        return self
 
     @field_validator("name", mode="before")
     @classmethod
@@ -307,20 +347,35 @@ class TypeProof(Proven):
     """A proof that some columns of one table hold values of their types."""
 
 
+class PartProof(Proven):
+    """One part of a proof about a partitioned dataset.
+
+    Attributes:
+        records: of its own witness tables, which are not in the log.
+    """
+
+    type_proofs: tuple[TypeProof, ...]
+    records: tuple[DatasetRecord, ...]
+
+
 class ProofEntry(_Claim, Proven):
     """A statement with its proofs, as the log holds it.
 
     Attributes:
         prover: name and version of the software that made them.
         type_proofs: of the columns whose types the statement relies on; not in version 1.
+        parts: of a statement about partitioned datasets; only in version 4.
     """
 
     kind: Literal["proof"] = "proof"
     prover: str
     type_proofs: tuple[TypeProof, ...] = Field(default=(), exclude_if=lambda proofs: not proofs)
+    parts: tuple[PartProof, ...] = Field(default=(), exclude_if=lambda parts: not parts)
 
     @model_validator(mode="after")
     def _versioned(self) -> Self:
+        if self.parts and self.version != 4:
+            raise LedgerError("A proof entry with parts has version 4.")
         # Version 4 depends on the statement, so the verifier checks it.
         if self.version != 4 and (self.version == 2) != bool(self.type_proofs):
             raise LedgerError(
@@ -336,12 +391,12 @@ class ProofEntry(_Claim, Proven):
         return value
 
     def leaf(self, canonical: bytes | None = None) -> bytes:
-        """The leaf: the entry itself, or its hash where only its type proofs or those of a plan make it too large."""
+        """The leaf: the entry itself, or its hash where only type proofs, parts or a plan's proofs are too large."""
         leaf = canonical or self.canonical()
         is_plan = self.statement.get("kind") == "plan"
-        if len(leaf) <= MAX_LEAF_BYTES or not (self.type_proofs or is_plan):
+        if len(leaf) <= MAX_LEAF_BYTES or not (self.type_proofs or self.parts or is_plan):
             return super().leaf(leaf)
-        beside = ["type_proofs", *(["proofs", "layouts"] if is_plan else [])]
+        beside = ["type_proofs", "parts", *(["proofs", "layouts"] if is_plan else [])]
         _Claim.leaf(self.model_copy(update=dict.fromkeys(beside, ())))  # the limit holds for the rest
         return HashedProofLeaf(entry_sha256=sha256_hex(leaf)).canonical()
 

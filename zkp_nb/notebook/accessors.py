@@ -269,18 +269,25 @@ def _is_about(receipt: Receipt, dataset: Dataset) -> bool:
     return dataset.id in (made or receipt.file.spoken_of)
 
 
-def of(table: object) -> ZkpAccessor:
+def of(table: object, *, memory: int | str | None = None, partition_rows: int | None = None) -> ZkpAccessor:
     """Returns the `df.zkp` accessor for a table that is not a pandas or polars frame.
 
     Args:
-        table: a Hugging Face or pyarrow dataset, an Arrow table, a DuckDB relation, or any object that exports Arrow.
+        table: the path of a file or of a Parquet folder, a polars LazyFrame, a DuckDB relation, a Hugging Face or
+            pyarrow dataset, any object that exports Arrow, or a partitioned dataset. See docs/large-tables.md.
+        memory: a budget such as "8GB"; by default `$ZKP_NB_MEMORY`. Parquet and queries that exceed it are partitioned.
+        partition_rows: the size of partitions, in place of what the budget allows.
 
     Examples:
         >>> import pyarrow as pa
         >>> zkp.of(pa.table({"age": [17, 40, 65]})).commit("loans").n_rows
         3
     """
-    return ZkpAccessor(table)
+    if memory is None and partition_rows is None:
+        return ZkpAccessor(table)
+    from zkp_nb.table.streams import Stream
+
+    return ZkpAccessor(Stream(table, memory, partition_rows))
 
 
 def register_accessors() -> None:

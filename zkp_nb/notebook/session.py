@@ -14,6 +14,7 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import replace
 from functools import lru_cache, partial
+from os import PathLike
 from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING, Final, Literal
@@ -425,6 +426,8 @@ def variable_of(frame: object) -> str | None:
 
     Of several one that no loop gave it: `for each in (train, test)` has better names for both.
     """
+    if isinstance(frame, (str, PathLike)):  # a file is named after itself
+        return None
     # What cells showed has another number in `Out` each time that the notebook runs.
     held = {
         name: value for name, value in list(variables().items()) if name != "Out" and not name.startswith("_")

@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overload
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
 
 import numpy as np
 import numpy.typing as npt
@@ -41,6 +41,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import CommittedTables, VariableAt
 from zkp_nb.project.dry_run import DryProver, throwaway
 from zkp_nb.project.parent_resolution import Parentage
+from zkp_nb.project.partitions.routing import Streams
 from zkp_nb.project.recorder import Recorder
 from zkp_nb.project.step import Step
 from zkp_nb.project.workspace import Workspace
@@ -54,6 +55,7 @@ from zkp_nb.table.cells import float_values
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
+from zkp_nb.vault.vault import FILE_NAME as _VAULT
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.trust import Origin, origin_of
 from zkp_nb.verification.verdict import (
@@ -68,8 +70,6 @@ from zkp_nb.verification.verdict import (
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.project.derivations import Derivation
-
-_VAULT: Final = "vault.sqlite"
 
 
 @dataclass(frozen=True)
@@ -155,6 +155,7 @@ class Project:
         self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
         self.parentage = Parentage(self._tables, self._ledger)
         self.published = set[str]()
+        self._streams = Streams(folder, self._vault, self._prover)
         self.workspace = self._workspace()
 
     def _workspace(self, models: Sequence[Claim] = ()) -> Workspace:
@@ -168,6 +169,7 @@ class Project:
             lambda frame: self.variable_of(frame),
             lambda variable: self.written_of(variable),
             self.published,
+            self._streams,
             models,
         )
 
@@ -272,7 +274,7 @@ class Project:
             >>> project.log()
             []
         """
-        for part in (self._prover, self._ledger, self._vault, self._logs, self.endorser):
+        for part in (self._streams, self._prover, self._ledger, self._vault, self._logs, self.endorser):
             part.close()
 
     # -- committing ---------------------------------------------------------------------------
@@ -290,7 +292,8 @@ class Project:
         """Commits a frame, logs its record and returns the dataset. Content is never committed twice.
 
         Args:
-            frame: a pandas or polars DataFrame, or an Arrow table.
+            frame: a pandas or polars DataFrame, an Arrow table, a path, a LazyFrame or a DuckDB relation. Parquet
+                and queries that exceed one grid or the memory budget are committed in partitions.
             name: the public name; by default the variable that holds the frame, or else "data", "data 2" and so on. A
                 name that other content has gets a version: "loans, version 2".
             scales: decimal places of numeric columns. Floats are rounded to them, so that sums and means can be proven.
@@ -312,10 +315,16 @@ class Project:
             'loans, version 2'
         """
         self._tables.make_room()
-        dataset = self._recorder.dataset(
-            *self.workspace.commit(frame, name, scales, widths, progress, written)
-        )
-        return replace(dataset, omitted=omitted_index(frame))
+        with self._streams.reading_once():
+            if self._streams.is_large(frame):
+                large = self._streams.partitioned(self.workspace, frame, name, progress, (scales, widths))
+                return replace(
+                    self._recorder.dataset(large.record, large.seconds), omitted=" ".join(large.omitted)
+                )
+            committed = self.workspace.commit(frame, name, scales, widths, progress, written)
+            return replace(
+                self._recorder.dataset(*committed), omitted=omitted_index(self._streams.rows(frame))
+            )
 
     def dataset(self, frame: object) -> Dataset | None:
         """Returns the committed dataset with this frame's content, or None.
@@ -330,7 +339,7 @@ class Project:
             >>> project.commit(df, "loans").id == project.dataset(df).id
             True
         """
-        record = self._tables.find(frame, self.variable_of(frame))
+        record = self._tables.find(self._streams.rows(frame), self.variable_of(frame))
         return None if record is None else self._recorder.dataset(record)
 
     def opening(self, frame: object, progress: Progress | None = None) -> Opening:
@@ -347,9 +356,9 @@ class Project:
             >>> zkp.verify(receipt, table=df, opening=project.opening(df)).ok
             True
         """
-        if isinstance(frame, Dataset):
+        if isinstance(frame, Dataset) and not frame.record.partitions:
             dataset_id = self.workspace.resolve(frame)
-        elif record := self._tables.find(frame, self.variable_of(frame)):
+        elif record := self._tables.find(self._streams.rows(frame), self.variable_of(frame)):
             dataset_id = record.id
         else:
             raise StatementError(
@@ -527,8 +536,14 @@ class Project:
                     todo='Call one, as in prove(zkp.mean("price")) or prove(zkp.filter("price > 5")).',
                 )
         self._tables.make_room()
-        step = Step(self.workspace, frame, name, parents, claims, hints, written, progress)
-        return step.claimed() if claims else step.derived(derivation, chosen, code)
+        with self._streams.reading_once():
+            named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
+            if any(
+                map(self._streams.is_large, [frame, *named, *(it for each in claims for it in each.others)])
+            ):
+                return self._streams.prove(self.workspace, frame, claims, name, named, progress)
+            step = Step(self.workspace, frame, name, parents, claims, hints, written, progress)
+            return step.claimed() if claims else step.derived(derivation, chosen, code)
 
     @contextmanager
     def dry_run(self) -> Iterator[Project]:
@@ -551,6 +566,7 @@ class Project:
             dry._gate, dry.published = self._gate.copy(vault, dry._tables.all_bound), {*self.published}
             dry._recorder = self._recorder.dry(ledger, dry._prover, dry._tables, dry._gate)
             dry.parentage = self.parentage.among(dry._tables)
+            dry._streams = self._streams.copy(vault, dry._prover)
             dry.workspace = dry._workspace(self.workspace.models)
             records = [DatasetEntry(record=self._tables[each].record) for each in self._tables]
             ledger.extend(records, verifier=dry._recorder.verify)
@@ -570,7 +586,9 @@ class Project:
             >>> [each.status for each in project.history(loans)]
             ['committed']
         """
-        ids = [frame.id] if isinstance(frame, Dataset) else self._tables.datasets_of(frame)
+        ids = (
+            [frame.id] if isinstance(frame, Dataset) else self._tables.datasets_of(self._streams.rows(frame))
+        )
         if not ids:
             raise StatementError(
                 "This frame is not committed, so it has no history.", todo="Commit it first."

@@ -53,12 +53,12 @@ class Recorder:
         self._endorser = endorser
         self._logs = logs
         self._types = TypeProver(prover, ledger.find)
-        self._dry = False
+        self.is_dry = False
 
     def dry(self, ledger: Ledger, prover: Prover, tables: CommittedTables, gate: Gate) -> Recorder:
         """The recorder of a dry run, which neither verifies nor signs."""
         other = Recorder(ledger, prover, tables, gate, self._endorser, self._logs)
-        other._dry = True
+        other.is_dry = True
         return other
 
     def prove(self, statement: Statement, progress: Progress | None) -> Receipt:
@@ -80,7 +80,7 @@ class Recorder:
         task = Task(statement, self._ledger.id, tables)
         self._tables.check_receipt_size(tables)
         started = time.perf_counter()
-        type_proofs = () if self._dry else self._types.proofs_for(task, progress)
+        type_proofs = () if self.is_dry else self._types.proofs_for(task, progress)
         proofs = self._prover.prove(task, progress)
         proven = time.perf_counter()
         entry = ProofEntry(
@@ -102,14 +102,14 @@ class Recorder:
             self._tables.check_receipt_size(chain(*last.named().values()), last)
         self._gate.admit(entries)
         extend = partial(self._ledger.extend, entries, verifier=self.verify)
-        *_, index = extend() if self._dry else self._endorser.signing(entries, extend)
-        if not self._dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
+        *_, index = extend() if self.is_dry else self._endorser.signing(entries, extend)
+        if not self.is_dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
             self._logs.observe(self._ledger)
         return index
 
     def verify(self, entry: ProofEntry, records: Mapping[str, DatasetRecord]) -> None:
         """Checks an entry before the ledger takes it."""
-        if not self._dry:
+        if not self.is_dry:
             verify_entry(entry, records, self._prover.verification_key(), self._ledger.id)
 
     def dataset(self, record: DatasetRecord, seconds: float | None = None) -> Dataset:
@@ -123,7 +123,7 @@ class Recorder:
         file = self._ledger.receipt(index)
         if file.verification_key is None and len(file.setups) == 1 and (key := self.key_of(*file.setups)):
             file = file.with_key(key)
-        if not self._dry:
+        if not self.is_dry:
             file = self._endorser.attach(file)
         return Receipt.of(file, Timings(**seconds), self._gate.notes(file))
 

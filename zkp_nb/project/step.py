@@ -20,6 +20,7 @@ from zkp_nb.errors import (
 )
 from zkp_nb.ledger.records import AssertedEntry, ProofEntry
 from zkp_nb.progress import Progress
+from zkp_nb.project.partitions.routing import file_name
 from zkp_nb.project.workspace import tried
 from zkp_nb.receipt import Receipt
 from zkp_nb.statements import BoundTable, Claim, Statement, conjunction
@@ -56,12 +57,13 @@ class Step:
     ) -> None:
         self._workspace, self._tables, self._gate = workspace, workspace.tables, workspace.gate
         self._recorder = workspace.recorder
-        self._name, self._claims, self._hints, self._progress = name, claims, [*hints], progress
-        self._variable, self._frame = workspace.variable_of(frame), at_hand(frame)
+        self._claims, self._hints, self._progress = claims, [*hints], progress
+        self._variable, self._frame = workspace.variable_of(frame), at_hand(workspace.streams.rows(frame))
         self._named = [*map(workspace.resolve, parents if isinstance(parents, (list, tuple)) else [parents])]
         said = self._named or workspace.parentage.said(self._variable)
         beside = [workspace.resolve(other) for claim in claims for other in claim.others]
         self._content = self._tables.read(self._frame, sources=[*said, *beside], variable=self._variable)
+        self._name = name or (None if self._content.known else file_name(frame))
         self._said = [each for each in said if self._tables[each].table.n_rows]
         self._parents = tuple(map(self._tables.bound, self._said))
         if written is None:

@@ -16,6 +16,7 @@ from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import CommittedTables, Content, VariableAt
 from zkp_nb.project.parent_resolution import Parentage
+from zkp_nb.project.partitions.routing import Streams, file_name
 from zkp_nb.project.recorder import Recorder
 from zkp_nb.receipt import Dataset
 from zkp_nb.statements import BoundTable, Claim, Statement, path
@@ -44,6 +45,7 @@ class Workspace:
     variable_of: Callable[[object], VariableAt | None]
     written_of: Callable[[VariableAt], Written]
     published: set[str]
+    streams: Streams
     models: Sequence[Claim] = ()
 
     def commit(
@@ -58,7 +60,8 @@ class Workspace:
         """Commits a frame unless it is known; see `CommittedTables.commit`."""
         variable = self.variable_of(frame)
         sources = self.parentage.said(variable)
-        content = self.tables.read(frame, scales, widths, sources, variable)
+        content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
+        name = name or (None if content.known else file_name(frame))
         content = self.screened(content, sources, written or self.written(variable))
         return self.tables.commit(content, name, variable, progress)
 

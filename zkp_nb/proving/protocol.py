@@ -29,7 +29,7 @@ class Task:
     context: str
     """Ledger id that the proof is bound to."""
     tables: Mapping[str, CommittedTable]
-    """Every dataset that the statement names, by id."""
+    """Every dataset that the statement names, by id; for the kind `partitioned`, only its tables of checksums."""
 
     @property
     def records(self) -> dict[str, DatasetRecord]:

@@ -52,7 +52,7 @@ class TypeProver:
                 proofs=tuple(base64.b64encode(each).decode() for each in proofs),
                 layouts=statement.layouts(own.records),
             )
-            self._remember(proof, records)
+            self.remember(proof, records)
             reused.append(proof)
         return tuple(reused)
 
@@ -72,9 +72,10 @@ class TypeProver:
         for logged in self._history(dataset):
             for proof in logged.entry.type_proofs if isinstance(logged.entry, ProofEntry) else ():
                 if proof.statement.get("inputs") == [dataset]:
-                    self._remember(proof, records)
+                    self.remember(proof, records)
 
-    def _remember(self, proof: TypeProof, records: Records) -> None:
+    def remember(self, proof: TypeProof, records: Records) -> None:
+        """Makes a type proof available for reuse."""
         statement = type_statement(proof)
         known = self._known.setdefault(statement.inputs[0], {})
         known.setdefault(statement.canonical(), (statement.covered(records), proof))

@@ -36,6 +36,7 @@ class Claim:
         model: a copy of that model, and its method; its predictions may be proven from then on.
         others: frames beside the parents whose columns the frame may have: it is committed in their types.
         of_floats: its statement as a plan, for an explicit claim that calculates with a float64 column.
+        sql: the text of a query, and the names that it gives to `others`.
     """
 
     text: str
@@ -52,6 +53,7 @@ class Claim:
     model: tuple[object, Any] | None = None
     others: tuple[object, ...] = ()
     of_floats: State | None = None
+    sql: tuple[str, tuple[str, ...]] | None = None
 
     def state(self, subject: BoundTable) -> Statement:
         """The statement, with its results computed from the data.

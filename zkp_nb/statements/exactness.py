@@ -49,7 +49,9 @@ ORDER_OF: Final = {kind: order for order, kinds in _KINDS.items() for kind in ki
 
 
 def parts_of(document: Document) -> Sequence[Document]:
-    """The claims of a conjunction; of any other statement, itself."""
+    """The claims of a conjunction or of a statement about partitions; of any other statement, itself."""
+    if document["kind"] == "partitioned":
+        return [each["claim"] for each in document["parameters"]["claims"]]
     return document["parameters"]["claims"] if document["kind"] == "all" else [document]
 
 

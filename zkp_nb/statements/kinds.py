@@ -8,6 +8,8 @@ from typing import Final
 _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "conjunctions": ("all",),
     "plans.statement": ("plan",),
+    "partitions.statement": ("partitioned",),
+    "partitions.parts": ("rows-checksum", "totals-checksum"),
     "columns.binning": ("cut",),
     "columns.case_when": ("choice",),
     "columns.codes": ("codes",),

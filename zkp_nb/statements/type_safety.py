@@ -13,7 +13,7 @@ from math import prod
 from typing import NamedTuple
 
 from zkp_nb.errors import StatementError
-from zkp_nb.ledger.records import Layout, ProofEntry, TypeProof
+from zkp_nb.ledger.records import Layout, PartProof, ProofEntry, TypeProof
 from zkp_nb.statements.facts.types import MAX_COLUMNS, ColumnTypes
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import ColumnUse, Properties, Property, required
@@ -67,7 +67,7 @@ def type_statement(proof: TypeProof, about: Statement | None = None) -> ColumnTy
     return statement
 
 
-def coverage(entry: ProofEntry, statement: Statement, records: Records) -> Coverage:
+def coverage(entry: ProofEntry | PartProof, statement: Statement, records: Records) -> Coverage:
     """What an entry assumes and proves of column types, provided that its proofs verify."""
     proven = statement.type_usage(records, entry.layouts).proven
     for proof in entry.type_proofs:

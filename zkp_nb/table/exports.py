@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from typing import Any, Final
 
@@ -18,6 +19,16 @@ def is_of(obj: object, library: str, *names: str) -> bool:
     """Whether it is an instance of such a class of a library that the user has imported."""
     classes = (getattr(sys.modules.get(library), name, None) for name in names)
     return any(isinstance(cls, type) and isinstance(obj, cls) for cls in classes)
+
+
+def is_streamed(obj: object) -> bool:
+    """Whether its rows are read in batches if they are many: a path, a lazy query, or either in a `Stream`."""
+    return (
+        isinstance(obj, (str, os.PathLike))
+        or is_of(obj, "zkp_nb.table.streams", "Stream")
+        or is_of(obj, "polars", "LazyFrame")
+        or is_of(obj, "duckdb", "DuckDBPyRelation")
+    )
 
 
 def exports_table(obj: object) -> bool:

@@ -6,7 +6,8 @@ import lzma
 import os
 import zipfile
 import zlib
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -53,19 +54,8 @@ def read(reading: Reading) -> pa.Table:
     from zkp_nb.table.readers.columnar import check_row_count
 
     file = reading.file
-    if not os.path.exists(file):
-        raise TableError(f"There is no file {file.name!r} at that place.", todo="Check the path.")
-    try:
+    with reading_errors(file):
         table = _by_format(reading)
-    except PermissionError:
-        raise TableError(f"There is no permission to read {file.name!r}.", todo="Check its owner.") from None
-    except (pa.ArrowException, *_DAMAGED, *_BADLY_PACKED) as error:
-        # What the libraries say may quote the file.
-        raise TableError(
-            f"The file {file.name!r} cannot be read as {'Parquet' if os.path.isdir(file) else _suffix(file)}.",
-            why=f"The reader reports {type(error).__name__}.",
-            todo="Check that the file is complete and has the format that its suffix says.",
-        ) from None
     check_row_count(file.name, table.num_rows)
     for name in file.types:
         if name not in table.column_names:
@@ -76,6 +66,29 @@ def read(reading: Reading) -> pa.Table:
                 todo=f"To declare it for one file only, write {several}." if file.flag_prefix else "",
             )
     return table
+
+
+@contextmanager
+def reading_errors(file: DataFile) -> Iterator[None]:
+    """Turns the errors of reading a file into ours."""
+    if not os.path.exists(file):
+        raise TableError(f"There is no file {file.name!r} at that place.", todo="Check the path.")
+    try:
+        yield
+    except PermissionError:
+        raise TableError(f"There is no permission to read {file.name!r}.", todo="Check its owner.") from None
+    except (pa.ArrowException, *_DAMAGED, *_BADLY_PACKED) as error:
+        # What the libraries say may quote the file.
+        raise TableError(
+            f"The file {file.name!r} cannot be read as {'Parquet' if os.path.isdir(file) else _suffix(file)}.",
+            why=f"The reader reports {type(error).__name__}.",
+            todo="Check that the file is complete and has the format that its suffix says.",
+        ) from None
+
+
+def is_parquet(file: DataFile) -> bool:
+    """Whether it is read as a Parquet file or a folder of them."""
+    return os.path.isdir(file) or _suffix(file) in ("parquet", "pq")
 
 
 def _suffix(file: DataFile) -> str:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from typing import Any, Final
 
 import numpy as np
@@ -121,6 +122,19 @@ def with_pandas_index(table: pa.Table) -> pa.Table:
     names = level_names([name for name, _ in levels], {field.name for field, _ in columns})
     columns += [(field.with_name(name), data) for name, (_, (field, data)) in zip(names, levels, strict=True)]
     return pa.table([data for _, data in columns], schema=pa.schema([field for field, _ in columns]))
+
+
+def with_index_of_rows(table: pa.Table, rows: range, size: int) -> pa.Table:
+    """Some rows of a table of that size, with each RangeIndex in the metadata cut to them."""
+    metadata = _metadata(table)
+    levels = metadata.get("index_columns")
+    for level in levels if isinstance(levels, list) else ():
+        with suppress(KeyError, TypeError, ValueError, OverflowError):
+            if len(numbers := range(level["start"], level["stop"], level["step"])) == size:
+                level["start"], level["stop"] = (
+                    numbers.start + numbers.step * at for at in (rows.start, rows.stop)
+                )
+    return table.replace_schema_metadata({b"pandas": json.dumps(metadata).encode()}) if levels else table
 
 
 def _metadata(table: pa.Table) -> dict[str, Any]:

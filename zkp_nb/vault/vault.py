@@ -17,6 +17,9 @@ from zkp_nb.errors import VaultError
 from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
 
+FILE_NAME: Final = "vault.sqlite"
+"""In a project's folder."""
+
 SEED_SIZE: Final = 32
 """Bytes of the seed of a commitment's randomness."""
 

@@ -8,8 +8,9 @@ from typing import Final
 
 from zkp_nb.errors import ProofRejected, SetupError, StatementError
 from zkp_nb.ledger.receipt import ReceiptFile, Written
-from zkp_nb.ledger.records import DatasetRecord, ProofEntry, Proven, TypeProof, canonical_json
+from zkp_nb.ledger.records import DatasetRecord, PartProof, ProofEntry, Proven, TypeProof, canonical_json
 from zkp_nb.srs import srs_id_of
+from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.overflow import check_no_overflow
 from zkp_nb.statements.programs.usage import Properties
 from zkp_nb.statements.sentences import sentence_with_notes
@@ -24,6 +25,7 @@ from zkp_nb.verification.edges import ordered, read
 from zkp_nb.verifiers import Claim, Verifier, verify_all
 
 _MAX_REMEMBERED: Final = 100_000
+_PARTITIONS: Final = "zkp_nb.statements.partitions."
 
 _logged_type_proofs: Final[set[bytes]] = set()
 """Digests of the type proofs that `verify_entry` has accepted: later entries about a table carry the same ones."""
@@ -90,15 +92,62 @@ def _verify_entry(
     srs_id = srs_id_of(verification_key)
     if any(record.srs_id != srs_id for record in records.values()):
         raise SetupError("A dataset was committed under another setup than the verification key at hand.")
+    for part, own, named in _parts(entry, statement, records):
+        _verify_typed(part, own, named, verification_key, context, verifier, verified)
+    assumed = _verify_typed(entry, statement, records, verification_key, context, verifier, verified)
+    return sentence_with_notes(statement, records), assumed
+
+
+def _parts(
+    entry: ProofEntry, statement: Statement, records: Mapping[str, DatasetRecord]
+) -> list[tuple[PartProof, Statement, Mapping[str, DatasetRecord]]]:
+    """The parts of an entry about partitioned datasets, each with its statement and the records that it may name.
+
+    Raises:
+        StatementError: they are not those that prove the entry's statement.
+    """
+    if any(MODULE_OF[each.kind].startswith(_PARTITIONS) for each in statement.parts):
+        raise StatementError("A statement about partitions is not valid in this place.")
+    if statement.kind != "partitioned":
+        if entry.parts:
+            raise StatementError("The entry has parts, and its statement takes none.")
+        return []
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.statements.partitions.statement import Partitioned
+
+    assert isinstance(statement, Partitioned)
+    statements = [parse(each.statement) for each in entry.parts]
+    statement.check_parts(statements, records)
+    known = {**records, **{each.id: each for record in records.values() for each in record.partitions}}
+    found: list[tuple[PartProof, Statement, Mapping[str, DatasetRecord]]] = []
+    for part, own in zip(entry.parts, statements, strict=True):
+        if [each.id for each in part.records] != [each for each in own.witnesses if each not in records]:
+            raise StatementError("A part of the proof does not carry the records of its witness tables.")
+        found.append((part, own, known | {each.id: each for each in part.records}))
+    return found
+
+
+def _verify_typed(
+    entry: ProofEntry | PartProof,
+    statement: Statement,
+    records: Mapping[str, DatasetRecord],
+    verification_key: bytes,
+    context: str,
+    verifier: Verifier,
+    verified: set[bytes],
+) -> Properties:
+    """Checks the proofs of one statement and its type proofs, and returns the column types that it assumes."""
     _verify_proofs(entry, statement, records, verification_key, context, verifier)
+    srs_id = srs_id_of(verification_key) if entry.type_proofs else ""
     for proof in entry.type_proofs:
         about_types = type_statement(proof, statement)
         if (digest := _digest(proof, srs_id, context, verifier)) not in verified:
             _verify_proofs(proof, about_types, records, verification_key, context, verifier)
             verified.add(digest)
     assumed = coverage(entry, statement, records).assumed
+    is_first_version = isinstance(entry, ProofEntry) and entry.version == 1
     # No release wrote a plan without its type proofs, and its intervals are worthless without them.
-    if assumed and (entry.version > 1 or any(each.kind == "plan" for each in statement.parts)):
+    if assumed and (not is_first_version or any(each.kind == "plan" for each in statement.parts)):
         raise ProofRejected(
             "The entry lacks a type proof that its statement needs.",
             why=f"It would assume this: {assumption_text(next(iter(assumed)), records, names_of(records))}",
@@ -107,7 +156,7 @@ def _verify_entry(
         check_results(statement, records)
     else:
         check_no_overflow(statement, records)
-    return sentence_with_notes(statement, records), assumed
+    return assumed
 
 
 def _digest(proof: TypeProof, srs_id: str, context: str, verifier: Verifier) -> bytes:
@@ -132,7 +181,8 @@ def _verify_proofs(
         )
     programs = statement.programs(records, proven.layouts)
     used = {commitment.dataset for program in programs for commitment in program.commitments}
-    if not used.issuperset(statement.witnesses):
+    # The totals of a partitioned statement are the subject of its parts.
+    if not used.issuperset(statement.witnesses) and statement.kind != "partitioned":
         raise StatementError("The statement names a witness table that no proof of it is about.")
     claims = []
     for program, proof in zip(programs, proofs, strict=True):

@@ -124,6 +124,8 @@ class Opening(Document):
 
         if record.id != self.dataset:
             raise ProofRejected(f"The opening is not of {_called(record)}, but of another table.")
+        if record.partitions:
+            raise ProofRejected(f"{_called(record)} is partitioned, and has no opening.")
         # If no proof names the table, its record has not been validated: its depth may be any number.
         Source(record.id, record)
         if isinstance(table, (str, os.PathLike)):

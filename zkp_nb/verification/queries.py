@@ -34,6 +34,8 @@ def confirm_query(
     if not isinstance(document.entry, ProofEntry):
         raise _unconfirmed("The receipt holds no proof.")
     statement = parse(document.entry.statement)
+    if statement.kind == "partitioned" and len(statement.parts) == 1:
+        (statement,) = statement.parts
     if not isinstance(statement, PlanStatement):
         raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
     kinds: dict[str, dict[str, str]] = {}

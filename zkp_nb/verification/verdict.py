@@ -366,7 +366,8 @@ def status_of(entry: AnyEntry) -> Status:
 
 def shape_of(record: DatasetRecord) -> str:
     """How large a table is: `300 rows, 1 column`."""
-    return f"{count_of(record.n_rows, 'row')}, {count_of(len(record.columns), 'column')}"
+    partitions = f" in {count_of(len(record.partitions), 'partition')}" if record.partitions else ""
+    return f"{count_of(record.n_rows, 'row')}{partitions}, {count_of(len(record.columns), 'column')}"
 
 
 def committed_sentence(record: DatasetRecord) -> str:

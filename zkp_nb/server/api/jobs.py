@@ -345,6 +345,8 @@ def _check(node: Node, request: AnyRequest) -> int:
     records = [request.record] if isinstance(request, OpenRequest) else request.records
     if not isinstance(request, OpenRequest):
         named = {each for ids in named_datasets(request.statement).values() for each in ids}
+        if request.statement["kind"] == "partitioned":  # Its own program reads only its tables of checksums.
+            named &= {record.id for record in records}
         if {record.id for record in records} != named or len(records) != len(named):
             raise StatementError("The records are not those of the datasets that the statement names.")
         if len(request.uploads) != len(records):

@@ -139,6 +139,10 @@ class Circuit:
         self.choices.append(chosen)
         return chosen
 
+    def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:
+        """The strategy that the prover takes for a join with a right space of that size."""
+        return cheapest()
+
     def add(self, constraint: Constraint) -> None:
         """Adds a constraint; a repeated one is added once."""
         self.constraints[constraint] = None

@@ -91,7 +91,10 @@ class Equijoin:
         self.build, self.build_key = Keyed(right, [pair[1] for pair in keys]).resolve()
 
     def strategy(self) -> Strategy:
-        """The cheapest one that the data allow, for the prover."""
+        """The one that the prover takes."""
+        return Strategy(self.build.circuit.join_strategy(self.build.count, self._cheapest))
+
+    def _cheapest(self) -> Strategy:
         if self.is_aligned:
             return Strategy.MATCH
         if not is_unique(self.build, self.build_key):

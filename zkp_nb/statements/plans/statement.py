@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Annotated, ClassVar, Final, Literal, NamedTuple, Self
+from typing import Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self
 from weakref import WeakKeyDictionary, ref
 
 from pydantic import Field, model_validator
@@ -153,6 +153,15 @@ class PlanStatement(Statement):
         return circuit
 
 
+def stated_of_tables(plan: Plan, sources: Mapping[str, Source], output: Source) -> dict[str, Any]:
+    """The fields of a statement that follow from the records of the tables that the plan reads, and of its output."""
+    return {
+        "has_rowid": _has_rowid(sources.values()),
+        "rounded": _rounded(output),
+        "renamed": _renamed(plan, sources, output),
+    }
+
+
 def _rounded(output: Source) -> tuple[tuple[str, int], ...]:
     return tuple((each.name, each.type.scale or 0) for each in output.columns if each.type.rounded)
 
@@ -263,9 +272,7 @@ def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable)
         narrow=found.narrow,
         choices=found.choices,
         ordered_by=found.ordered_by,
-        has_rowid=_has_rowid(tables[each].source for each in tables_of(plan)),
-        rounded=_rounded(output.source),
-        renamed=_renamed(plan, {name: each.source for name, each in tables.items()}, output.source),
+        **stated_of_tables(plan, {name: tables[name].source for name in tables_of(plan)}, output.source),
         floats=found.floats,
     )
     return witnesses.committed(statement, *tables.values())

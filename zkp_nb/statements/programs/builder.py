@@ -91,6 +91,10 @@ class Builder(Draft):
             record = self._records.get(dataset)
             if record is None:
                 raise StatementError(f"The record of dataset {dataset[:12]} is missing.")
+            if record.partitions:
+                raise StatementError(
+                    f"`{record.name}` is partitioned, and this statement is about one table."
+                )
             if any(each.record.srs_id != record.srs_id for each in self._known.values()):
                 raise StatementError(
                     "The tables are committed under different setups.",
@@ -318,6 +322,13 @@ class Builder(Draft):
         cut = self._publish("mask", Extent(depth, count))
         return self.certified(self._placed(cut, lambda: np.repeat((True, False), (count, rows - count))))
 
+    def cell_in_row(self, column: SourceColumn, row: int) -> Expr:
+        """A committed column on one of its rows, and 0 on all other cells of the grid."""
+        depth = column.source.extent.depth
+        assert 0 <= row < column.source.extent.rows
+        before = self.mask(Extent(depth, row)) if row else self.constant(0)
+        return (self.mask(Extent(depth, row + 1)) - before) * self.column(column)
+
     def below(self, source: Source) -> Expr:
         """1 on the row after the table's last, which every table leaves free; 0 elsewhere."""
         return self._through(source) - self.mask(source.extent)
@@ -350,6 +361,10 @@ class Builder(Draft):
         assert self.is_bit(bit)
         self.check_home(source, bit)
         self._sums[self.mask(source.extent), bit, self.constant(number)] = None
+
+    def cancel(self, expr: Expr) -> None:
+        """Constrains the sum of `expr` over the whole grid to be 0. Each of its terms must have its table's mask."""
+        self._sums[None, expr, self.constant(0)] = None
 
     def in_place(self, left: Side, right: Side) -> None:
         """Constrains both sides to have equal values at each position; they cover the same positions."""

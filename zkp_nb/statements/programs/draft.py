@@ -254,7 +254,7 @@ class Draft:
             constraints.append(helper * denominator - numerator)
             helpers.append(Helper(f"helper/{at}", tuple(group)))
         selected = None
-        if helpers:
+        if helpers or any(mask is None for mask, _, _ in self._sums):
             selected = self.mask(Extent(self.depth, (self.depth - BLINDING) * self.lanes))
         sums = [(mask or selected, expr, value) for mask, expr, value in self._sums]
         if groups:

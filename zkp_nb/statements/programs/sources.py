@@ -140,7 +140,8 @@ class Source:
         self.record = record
         self.table = table
         self.extent = Extent(record.depth, record.n_rows)
-        if record.n_rows > MAX_ROWS or record.depth != table_depth(record.n_rows):
+        grids = record.partitions or (record,)
+        if any(each.n_rows > MAX_ROWS or each.depth != table_depth(each.n_rows) for each in grids):
             # The same commitment read at two depths would be two tables.
             raise StatementError(f"The record of `{record.name}` names a depth that is not that of its rows.")
         if not record.columns:
@@ -152,7 +153,7 @@ class Source:
         self._by_name = {column.name: column for column in self.columns}
         for column in self.columns:
             labels = {*column.parts, *(("null",) if column.nullable else ())}
-            if set(record.columns[column.number].commitments) != labels:
+            if any(set(each.columns[column.number].commitments) != labels for each in grids):
                 raise StatementError(
                     f"Column {column.name!r} of `{record.name}` is not committed in the parts its type has."
                 )

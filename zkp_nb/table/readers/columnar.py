@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 from urllib.parse import unquote
 
 import numpy as np
@@ -17,7 +17,7 @@ import pyarrow.parquet as pq
 from zkp_nb.errors import TableError
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table.extensions import with_interval_strings
-from zkp_nb.table.index import omitted_index, with_pandas_index
+from zkp_nb.table.index import omitted_index, with_index_of_rows, with_pandas_index
 from zkp_nb.table.readers.fields import Fields, typed_columns
 from zkp_nb.table.readers.options import Reading
 
@@ -35,15 +35,15 @@ def check_row_count(name: str, rows: int) -> None:
         raise TableError(
             f"{name!r} has {rows:,} rows.",
             why=f"A table can have at most {MAX_ROWS:,}.",
-            todo="Split it, and commit the parts one by one.",
+            todo="Write it as Parquet and commit that file by its path, which partitions it.",
         )
 
 
 def read_parquet(reading: Reading) -> pa.Table:
     """The table in a Parquet file. Its size is checked in the footer, before any row is read."""
-    path = Path(reading.file)
-    check_row_count(reading.file.name, pq.read_metadata(path).num_rows)
-    return _declared(reading, _indexed(reading, _parquet_rows(reading, path)))
+    (rows,) = parquet_ranges(reading)
+    check_row_count(reading.file.name, rows.size)
+    return _declared(reading, _indexed(reading, _parquet_rows(reading, rows)))
 
 
 def read_arrow(reading: Reading) -> pa.Table:
@@ -69,31 +69,70 @@ def read_folder(reading: Reading) -> pa.Table:
     Raises:
         TableError: the folder holds something else, or its files do not fit together.
     """
-    root, name = Path(reading.file), reading.file.name
-    paths = _parts(root, name)
-    check_row_count(name, sum(pq.read_metadata(path).num_rows for path in paths))
-    parts = [_parquet_rows(reading, path) for path in paths]
-    keys = [
+    ranges = parquet_ranges(reading)
+    check_row_count(reading.file.name, sum(len(each.rows) for each in ranges))
+    return read_ranges(reading, ranges)
+
+
+class RowRange(NamedTuple):
+    """Consecutive rows of one Parquet file.
+
+    Attributes:
+        size: the number of rows in the file.
+        keys: one row, with the columns that the file's folders give.
+    """
+
+    path: Path
+    rows: range
+    size: int
+    keys: pa.Table
+
+
+def parquet_ranges(reading: Reading) -> list[RowRange]:
+    """All rows of a Parquet file, or of each file in a folder. Only the footers are read."""
+    root = Path(reading.file)
+    paths = _parts(root, reading.file.name) if root.is_dir() else [root]
+    named = [
         {unquote(key): unquote(value) for key, value in re.findall("([^/=]+)=([^/]*)/", relative)}
         for relative in (path.relative_to(root).as_posix() for path in paths)
     ]
-    if len({frozenset(part.column_names) for part in parts}) > 1:
+    footers = map(pq.read_metadata, paths)
+    sizes, names = zip(*((it.num_rows, it.schema.to_arrow_schema().names) for it in footers), strict=True)
+    if len({*map(frozenset, names)}) > 1:
         reading.notes.append("Some files of the folder lack columns that others have; these are null there.")
+    stored, columns = {name for each in names for name in each}, {}
+    for key in dict.fromkeys(key for each in named for key in each if key not in stored):
+        values = [each.get(key, _HIVE_NULL) for each in named]
+        text = pa.array([None if each == _HIVE_NULL else each for each in values], pa.large_string())
+        is_number = all(re.fullmatch(rf"-?\d+(?:\.\d+)?|true|false|{_HIVE_NULL}", each) for each in values)
+        fields = Fields(key, text, range(1, len(values) + 1), "number" if is_number else "string")
+        columns[key] = typed_columns(reading, [fields], "")[0]
+    keys = pa.table(columns)
+    return [
+        RowRange(path, range(size), size, keys.take([at]) if columns else keys)
+        for at, (path, size) in enumerate(zip(paths, sizes, strict=True))
+    ]
+
+
+def read_ranges(reading: Reading, ranges: Sequence[RowRange]) -> pa.Table:
+    """The rows of some ranges, as one table.
+
+    Raises:
+        TableError: their files do not fit together.
+    """
+    parts = [_parquet_rows(reading, each) for each in ranges]
     try:
         table = pa.concat_tables([_indexed(reading, part) for part in parts], promote_options="permissive")
     except (pa.ArrowInvalid, pa.ArrowTypeError):
         raise TableError(
-            f"The files in the folder {name!r} are not parts of one table.",
+            f"The files in the folder {reading.file.name!r} are not parts of one table.",
             why="A column has different types in them.",
             todo="Commit them one by one.",
         ) from None
-    part_of_row = np.repeat(np.arange(len(parts)), [part.num_rows for part in parts])
-    for key in dict.fromkeys(key for each in keys for key in each if key not in table.column_names):
-        values = [each.get(key, _HIVE_NULL) for each in keys]
-        text = pa.array([None if each == _HIVE_NULL else each for each in values], pa.large_string())
-        is_number = all(re.fullmatch(rf"-?\d+(?:\.\d+)?|true|false|{_HIVE_NULL}", each) for each in values)
-        fields = Fields(key, text, range(1, len(values) + 1), "number" if is_number else "string")
-        table = table.append_column(key, typed_columns(reading, [fields], "")[0].take(part_of_row))
+    keys = pa.concat_tables([each.keys for each in ranges])
+    for key in (each for each in keys.column_names if each not in table.column_names):
+        part_of_row = np.repeat(np.arange(len(parts)), [part.num_rows for part in parts])
+        table = table.append_column(key, keys[key].take(part_of_row))
     return _declared(reading, table, parts[0].column_names)
 
 
@@ -128,10 +167,12 @@ def _parts(root: Path, name: str) -> list[Path]:
     return paths
 
 
-def _parquet_rows(reading: Reading, path: Path) -> pa.Table:
+def _parquet_rows(reading: Reading, wanted: RowRange) -> pa.Table:
+    path = wanted.path
+
     def read(unit: str, columns: list[str] | None = None) -> pa.Table:
         with pq.ParquetFile(path, coerce_int96_timestamp_unit=unit, page_checksum_verification=True) as file:
-            return file.read(columns)
+            return file.read(columns) if len(wanted.rows) == wanted.size else _some(file, wanted, columns)
 
     try:
         # Spark and Hive write INT96 timestamps, which overflow nanoseconds after the year 2262.
@@ -161,6 +202,23 @@ def _parquet_rows(reading: Reading, path: Path) -> pa.Table:
                     f"Left out: the nanoseconds of column {field.name!r}, whose dates are too far apart for them."
                 )
     return table
+
+
+def _some(file: pq.ParquetFile, wanted: RowRange, columns: list[str] | None) -> pa.Table:
+    """Some rows of a file. A row group may be larger than memory, so it is read in batches."""
+    rows, batches, start = wanted.rows, [], 0
+    for group in range(file.num_row_groups):
+        end = start + file.metadata.row_group(group).num_rows
+        for batch in file.iter_batches(row_groups=[group], columns=columns) if end > rows.start else ():
+            if start >= rows.stop:
+                break
+            skipped = max(rows.start - start, 0)
+            if skipped < len(batch):
+                batches.append(batch.slice(skipped, rows.stop - start - skipped))
+            start += len(batch)
+        if (start := end) >= rows.stop:
+            break
+    return with_index_of_rows(pa.Table.from_batches(batches), rows, wanted.size)
 
 
 def _indexed(reading: Reading, table: pa.Table) -> pa.Table:

@@ -1,0 +1,201 @@
+"""Entries that were put together from honest proofs, and provers that lie about partial results."""
+
+from __future__ import annotations
+
+import random
+
+import numpy as np
+import pyarrow as pa
+import pytest
+
+import zkp_nb as zkp
+from zkp_nb.errors import LedgerError, ProofRejected, StatementError, StatementFalse
+from zkp_nb.ledger.records import DatasetRecord, ProofEntry
+from zkp_nb.project.partitions import proofs
+from zkp_nb.project.partitions.totals import Extreme, Totals, merged
+from zkp_nb.proving import LocalProver
+from zkp_nb.statements import parse
+from zkp_nb.statements.conjunctions import Conjunction
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.table.cells import FIELD_MODULUS
+from zkp_nb.verification.entries import verify_entry
+
+UNSATISFIED = "does not hold for these cells"
+"""What the engine says of a witness that breaks a constraint."""
+
+
+@pytest.fixture(scope="module")
+def receipts(shared):
+    project, sales = shared
+    return [project.prove(sales, [zkp.sum(name)]) for name in ("units", "shop")]
+
+
+def check(receipt, verifier="native", **changes):
+    entry = ProofEntry(**{**dict(receipt.file.entry), **changes})
+    return verify_entry(
+        entry, receipt.file.records(), LocalProver().verification_key(), receipt.ledger_id, verifier
+    )
+
+
+@pytest.mark.parametrize(
+    "order", [(), (0, 1, 3), (0, 1, 2), (0, 1, 1, 3), (1, 0, 2, 3), (0, 1, 2, 3, 3)], ids=str
+)
+def test_each_partition_occurs_once_and_in_its_place(receipts, order):
+    parts = receipts[0].file.entry.parts
+    assert check(receipts[0], parts=parts) == receipts[0].sentence
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(receipts[0], parts=tuple(parts[at] for at in order))
+
+
+@pytest.mark.parametrize("verifier", ["native", "reference"])
+def test_the_proof_of_one_partition_is_not_that_of_another(receipts, verifier):
+    first, second, *others = receipts[0].file.entry.parts
+    with pytest.raises(ProofRejected):
+        check(
+            receipts[0], verifier, parts=(first.model_copy(update={"proofs": second.proofs}), second, *others)
+        )
+
+
+def test_a_part_of_another_claim_is_refused(receipts):
+    ours, theirs = (each.file.entry.parts for each in receipts)
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(receipts[0], parts=(ours[0], theirs[1], *ours[2:]))
+
+
+def test_a_part_needs_its_type_proofs(receipts):
+    first, *others = receipts[0].file.entry.parts
+    with pytest.raises(ProofRejected, match="lacks a type proof"):
+        check(receipts[0], parts=(first.model_copy(update={"type_proofs": ()}), *others))
+
+
+def test_another_result_is_refused(receipts):
+    statement = parse(receipts[0].file.entry.statement).document()
+    statement["parameters"]["claims"][0]["claim"]["results"]["columns"][0]["sum"] = "1"
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(receipts[0], statement=statement)
+
+
+def test_nothing_but_a_whole_proof_speaks_of_partitions(receipts):
+    entry = receipts[0].file.entry
+    whole, part = parse(entry.statement), entry.parts[0]
+    both = Conjunction(inputs=whole.inputs, witnesses=whole.witnesses, claims=(entry.statement,) * 2)
+    for statement in (both.document(), part.statement):
+        with pytest.raises(StatementError, match="not valid in this place"):
+            check(receipts[0], statement=statement, parts=())
+    with pytest.raises(StatementError, match="is partitioned"):
+        check(receipts[0], statement=whole.parts[0].document(), parts=(), version=1)
+
+
+def test_a_record_has_exactly_its_partitions(shared):
+    record = shared[1].record
+    first, second, third = record.partitions
+    other = second.model_copy(update={"columns": second.columns[::-1]})
+    for partitions in ((first, second), (first, other, third), (record,), ()):
+        with pytest.raises(LedgerError, match="partitions"):
+            DatasetRecord.model_validate_json(
+                record.model_copy(update={"partitions": partitions}).canonical()
+            )
+
+
+@pytest.fixture
+def lying(monkeypatch):
+    """Makes the prover change its totals, and skip its own checks, so that only the constraints are in its way."""
+
+    def unchecked(method):
+        def call(rows, term):
+            before, rows.circuit.proving = rows.circuit.proving, False
+            try:
+                return method(rows, term)
+            finally:
+                rows.circuit.proving = before
+
+        return call
+
+    monkeypatch.setattr(Rows, "zero", unchecked(Rows.zero))
+    monkeypatch.setattr(Rows, "nonnegative", unchecked(Rows.nonnegative))
+    return lambda lie: monkeypatch.setattr(proofs, "merged", lie)
+
+
+def plus(totals, number):
+    return totals._replace(measures=[totals.measures[0], totals.measures[1] + number, *totals.measures[2:]])
+
+
+@pytest.mark.parametrize(
+    "lie",
+    [
+        lambda partials: merged([plus(partials[0], 1), *partials[1:]]),
+        lambda partials: merged([plus(partials[0], 1), plus(partials[1], -1), partials[2]]),
+        lambda partials: (plus(merged(partials)[0], 1), partials),
+    ],
+    ids=["a wrong partial", "wrong partials with the right sum", "a wrong total"],
+)
+def test_a_wrong_sum_has_no_proof(shared, lying, lie):
+    project, sales = shared
+    lying(lie)
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        project.prove(sales, [zkp.sum("bonus")])
+
+
+@pytest.mark.parametrize(
+    ("shops", "sizes"),
+    [([1, 2, 3, 4, 5], [8, 7, 7, 3, 0]), ([1, 2, 3, 4, 4], [8, 7, 7, 2, 1])],
+    ids=["empty", "split"],
+)
+def test_an_invented_group_has_no_proof(shared, lying, shops, sizes):
+    """Both have the right checksum."""
+    project, sales = shared
+    zeros = np.zeros(5, np.int64)
+    lying(lambda partials: (Totals([np.array(shops), zeros, zeros], [np.array(sizes)]), partials))
+    claim = zkp.query("SELECT shop, COUNT(*) AS n FROM sales GROUP BY shop")
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        project.prove(pa.table({"shop": shops, "n": sizes}), [claim], parents=sales)
+
+
+@pytest.mark.parametrize("value", [0, 2], ids=["never attained", "exceeded"])
+def test_a_wrong_minimum_has_no_proof(shared, lying, value):
+    project, sales = shared
+    hits = {0: [0, 0, 0], 2: [3, 4, 0]}[value]
+
+    def lie(partials):
+        claimed = [
+            each._replace(
+                measures=[
+                    each.measures[0],
+                    Extreme(True, np.array([value]), np.array([own]), each.measures[0]),
+                ]
+            )
+            for each, own in zip(partials, hits, strict=True)
+        ]
+        return merged(claimed)
+
+    lying(lie)
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        project.prove(sales, [zkp.minimum("shop")])
+
+
+def test_no_witness_reaches_a_denominator_outside_the_live_rows(shared):
+    """A witness is chosen after the challenges. With it a denominator could be 0, and its helper anything."""
+    project, sales = shared
+    sql = "SELECT units * shop AS product FROM sales WHERE shop = 4"
+    receipt = project.prove(pa.table({"product": [20, -32, 116]}), [zkp.query(sql)], parents=sales)
+    part = receipt.file.entry.parts[2]
+    records = receipt.file.records() | {each.id: each for each in (*sales.record.partitions, *part.records)}
+    (below,) = (
+        denominator
+        for program in parse(part.statement).programs(records, part.layouts)
+        for helper in program.helpers
+        for _, denominator in helper.fractions
+        if denominator.committed
+    )
+
+    def value(expr, cells):
+        if expr.args:
+            a, b = (value(each, cells) for each in expr.args)
+            return {"+": a + b, "-": a - b, "*": a * b}[expr.kind] % FIELD_MODULUS
+        return expr.value if expr.kind == "c" else cells[expr]
+
+    def is_fixed_by(zero):
+        draws = ({**{it: random.getrandbits(200) for it in below.leaves}, zero: 0} for _ in range(2))
+        return len({value(below, each) for each in draws}) == 1
+
+    assert sorted(each.kind for each in below.leaves if is_fixed_by(each)) == ["op", "op", "pub"]

@@ -1,0 +1,1 @@
+"""Committing and proving datasets that exceed one grid or the memory budget (docs/large-tables.md)."""

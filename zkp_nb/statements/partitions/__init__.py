@@ -1,0 +1,1 @@
+"""Claims about partitioned datasets (docs/specification/partitions.md)."""

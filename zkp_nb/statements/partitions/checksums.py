@@ -1,0 +1,80 @@
+"""The checksum of a relation: the sum over its rows of amount / (gamma + key), modulo r.
+
+Checksums of disjoint parts add up, and two relations have the same one only if every key has the same totals in both.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from hashlib import sha512
+from typing import Final, NamedTuple, TypeAlias
+
+import numpy as np
+
+from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.terms import Form, Term, Wire
+from zkp_nb.table.cells import FIELD_MODULUS
+
+Cells: TypeAlias = "Integers | int"
+"""One integer for each row, or one for all."""
+
+_BLOCK: Final = 16_384
+
+
+class Challenges(NamedTuple):
+    """`alpha` folds keys and `delta` folds amounts."""
+
+    alpha: int
+    gamma: int
+    delta: int
+
+    @classmethod
+    def of(cls, seed: str) -> Challenges:
+        """The challenges of a seed, which is 32 bytes in hexadecimal."""
+        digests = (sha512(bytes.fromhex(seed) + name.encode()).digest() for name in cls._fields)
+        return cls(*(int.from_bytes(each, "big") % FIELD_MODULUS for each in digests))
+
+
+def folded(terms: Sequence[Term], challenge: int, constant: int = 0) -> Form:
+    """`constant` plus the sum of challenge^k terms[k], modulo r. The terms are linear."""
+    wires: dict[Wire, int] = {}
+    for at, term in enumerate(terms):
+        assert not term.products
+        power = pow(challenge, at, FIELD_MODULUS)
+        constant += power * term.linear[1]
+        for wire, factor in term.linear[0]:
+            wires[wire] = (wires.get(wire, 0) + power * factor) % FIELD_MODULUS
+    return tuple(wires.items()), constant % FIELD_MODULUS
+
+
+def checksum(rows: int, key: Sequence[Cells], amounts: Sequence[Cells], challenges: Challenges) -> int:
+    """The checksum of that many rows, for the prover."""
+    total = 0
+    for start in range(0, rows, _BLOCK):
+        block = slice(start, min(start + _BLOCK, rows))
+        above = _folded(amounts, challenges.delta, 0, block)
+        total += _sum(above, _folded(key, challenges.alpha, challenges.gamma, block))
+    return total % FIELD_MODULUS
+
+
+def _folded(columns: Sequence[Cells], challenge: int, constant: int, block: slice) -> Integers:
+    powers = [pow(challenge, at, FIELD_MODULUS) for at in range(len(columns))]
+    constant += sum(power * it for power, it in zip(powers, columns, strict=True) if isinstance(it, int))
+    total = np.full(block.stop - block.start, constant % FIELD_MODULUS, object)
+    for power, cells in zip(powers, columns, strict=True):
+        if not isinstance(cells, int):
+            total += cells[block].astype(object) * power
+    return total
+
+
+def _sum(above: Integers, below: Integers) -> int:
+    """Adds fractions in pairs, so that one inversion is enough."""
+    is_reduced = True
+    while len(below) > 1:
+        if len(below) % 2:
+            above, below = np.append(above, 0), np.append(below, 1)
+        above, below = above[::2] * below[1::2] + above[1::2] * below[::2], below[::2] * below[1::2]
+        is_reduced = not is_reduced
+        if is_reduced:  # A reduction costs more than it saves in the next product.
+            above, below = above % FIELD_MODULUS, below % FIELD_MODULUS
+    return int(above[0]) * pow(int(below[0]), -1, FIELD_MODULUS)
