@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import NamedTuple, TypeAlias
 
 import numpy as np
@@ -81,11 +82,28 @@ class Balance:
     right: tuple[Side, ...]
     copies: tuple[Copy, ...] = ()
 
-    @property
+    @cached_property
     def tallied(self) -> list[Side]:
         """The sides that a program sums. The verifier sums the others, which are public."""
         sides = [*self.left, *self.right]
         return [each for each in sides if not each.is_public] or sides
+
+    @cached_property
+    def split(self) -> tuple[list[tuple[Side, bool]], list[Entry]]:
+        """The tallied sides, each with whether it is on the left, and the others as fractions on the right.
+
+        It is cached because a public table has thousands of sides, and packing compiles a balance many times.
+        """
+        own, tallied, entries = {*map(id, self.tallied)}, list[tuple[Side, bool]](), list[Entry]()
+        for sides, left in ((self.left, True), (self.right, False)):
+            for side in sides:
+                if id(side) in own:
+                    tallied.append((side, left))
+                else:
+                    factor = side.rows * side.weight.linear[1] * (-1 if left else 1)
+                    amounts = tuple(factor * each.linear[1] for each in side.amounts)
+                    entries.append((amounts, tuple(each.linear[1] for each in side.key)))
+        return tallied, entries
 
 
 Constraint: TypeAlias = Zero | Nonnegative | IsZero | Balance
@@ -162,17 +180,11 @@ class Compiler:
                 builder.require(source, weight * (expr * inverse + bit - 1))
 
     def _balance(self, balance: Balance) -> None:
-        family, tallied, entries = self._builder.family(), {*balance.tallied}, list[Entry]()
-        for sides, left in ((balance.left, True), (balance.right, False)):
-            for side in sides:
-                if side not in tallied:
-                    factor = side.rows * side.weight.linear[1] * (-1 if left else 1)
-                    amounts = tuple(factor * each.linear[1] for each in side.amounts)
-                    entries.append((amounts, tuple(each.linear[1] for each in side.key)))
-                    continue
-                key = self._folded(side.key, family.alpha)
-                amount = self._folded(side.amounts, self._builder.challenge("plan/delta"))
-                family.tally(self._source(side.rows), key, self._term(side.weight) * amount, left=left)
+        family, (tallied, entries) = self._builder.family(), balance.split
+        for side, left in tallied:
+            key = self._folded(side.key, family.alpha)
+            amount = self._folded(side.amounts, self._builder.challenge("plan/delta"))
+            family.tally(self._source(side.rows), key, self._term(side.weight) * amount, left=left)
         family.listed(entries, self._builder.challenge("plan/delta"))
 
     def _source(self, rows: int) -> Source:

@@ -12,7 +12,7 @@ import numpy as np
 from zkp_nb.errors import StatementFalse
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.circuit import Circuit, Space
-from zkp_nb.statements.plans.constraints import Side
+from zkp_nb.statements.plans.constraints import Balance, Side
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
@@ -87,7 +87,8 @@ def constants(circuit: Circuit, table: Sequence[Sequence[int]]) -> tuple[Rows, l
     def make() -> tuple[Rows, list[Term]]:
         rows = Rows(circuit.space(len(listed)))
         columns = [column(rows, cells) for cells in zip(*listed, strict=True)]
-        circuit.balance([rows.side(columns)], [Side(1, ONE, tuple(map(lift, each))) for each in listed])
+        lifted = cache(lift)
+        circuit.add(Balance((rows.side(columns),), tuple(Side(1, ONE, (*map(lifted, it),)) for it in listed)))
         return rows, columns
 
     return circuit.once(("constants", listed), make)
