@@ -42,11 +42,13 @@ class Frames:
     parent: pd.DataFrame | None
     others: Sequence[pd.DataFrame]
     narrow: bool
+    packed: bool = False
 
-    def widths(self, frame: pd.DataFrame) -> dict[str, str]:
+    def widths(self, frame: pd.DataFrame) -> dict[str, str | int]:
         """The widths to declare when one of the frames is committed."""
         numbers = frame.select_dtypes("number").drop(columns="score", errors="ignore") if self.narrow else {}
-        return {name: _width(column) for name, column in numbers.items()}
+        strings = [name for name, column in frame.items() if self.packed and _has_strings(column)]
+        return {name: _width(column) for name, column in numbers.items()} | dict.fromkeys(strings, 40)
 
 
 @dataclass(frozen=True)
@@ -92,6 +94,10 @@ def _typed(frame: pd.DataFrame) -> pd.DataFrame:
         if column.dtype.kind in "iuf" and (column.dropna() % 1 == 0).all():
             frame[name] = column.astype("Int64")
     return frame
+
+
+def _has_strings(column: pd.Series) -> bool:
+    return any(isinstance(each, str) for each in column)
 
 
 def _width(column: pd.Series) -> str:

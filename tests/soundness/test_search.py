@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import random
+from dataclasses import replace
 from decimal import Decimal
 
 import numpy as np
@@ -43,6 +44,7 @@ TYPED = {
     "float64": ([-np.inf, -1 / 3, 0.0, 1e-300, np.pi, np.inf], {}),
     "timestamp": (list(pd.to_datetime(["1900-01-01", "2031-07-04"])), {}),
     "string": (["CA", "", "NY"], {}),
+    "packed": (["CA", "", "NY" * 20], {"widths": {"x": 40}}),
 }
 """Values of each branch of a type proof, and what is declared of them."""
 
@@ -80,6 +82,12 @@ def test_no_statement_is_forged(
     assert_no_forgery(target_of(name, variant), f"{name}/{variant}")
 
 
+@pytest.mark.parametrize("name", [name for name, each in EXAMPLES.items() if "state" in each.columns])
+def test_no_statement_about_packed_strings_is_forged(name: str) -> None:
+    frames = replace(EXAMPLES[name].frames("nullable"), packed=True)
+    assert_no_forgery(Target(frames), f"{name}/packed")
+
+
 @pytest.mark.parametrize("name", PLANS)
 def test_no_plan_is_forged(name: str) -> None:
     assert_no_forgery(Target(PLANS[name]), f"plan/{name}")
@@ -87,7 +95,7 @@ def test_no_plan_is_forged(name: str) -> None:
 
 @pytest.mark.parametrize(
     ("name", "nullable"),
-    [(name, each) for name in TYPED for each in (False, True) if each or name != "string"],
+    [(name, each) for name in TYPED for each in (False, True) if each or name not in ("string", "packed")],
 )
 def test_no_type_proof_is_forged(name: str, nullable: bool) -> None:
     assert_no_forgery(TypeTarget(typed_table(name, nullable=nullable)), f"{name}/{nullable}")

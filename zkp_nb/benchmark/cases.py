@@ -5,7 +5,7 @@ A new statement adds one entry to `CASES`, under the name of its claim; a test c
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
@@ -30,12 +30,14 @@ class Case:
         claims: proven together.
         others: further frames that they name.
         parent: where the child comes from; None for `numbers`.
+        widths: declared for the parent.
     """
 
     child: pd.DataFrame
     claims: Sequence[Claim]
     others: Sequence[pd.DataFrame] = ()
     parent: pd.DataFrame | None = None
+    widths: Mapping[str, int] | None = None
 
 
 def numbers(rows: int) -> pd.DataFrame:
@@ -322,13 +324,13 @@ def _timed(frame: pd.DataFrame) -> pd.DataFrame:
     return frame.drop(columns="age").assign(when=pd.to_datetime(frame.amount.abs(), unit="s"))
 
 
-def _like(frame: pd.DataFrame) -> Case:
+def _like(frame: pd.DataFrame, *, packed: bool = True) -> Case:
     """Counts the matches among distinct strings of 40 bytes."""
     letters = np.random.default_rng(SEED).integers(97, 123, (len(frame), 40), np.uint8)
     strings = pd.DataFrame({"s": letters.view("S40").ravel().astype(str)})
     count = pd.DataFrame({"n": [strings.s.str.contains("x").sum()]})
     claim = zkp.query("SELECT COUNT(*) AS n FROM t WHERE s LIKE '%x%'", t=strings)
-    return Case(count, [claim], parent=strings)
+    return Case(count, [claim], parent=strings, widths={"s": 40} if packed else None)
 
 
 def _float_mean(frame: pd.DataFrame) -> Case:
@@ -350,8 +352,9 @@ ON_REQUEST: Final[dict[str, Callable[[pd.DataFrame], Case]]] = {
     "mean:float": _float_mean,
     "query:log": _logarithm,
     "query:like": _like,
+    "query:like-hashed": lambda frame: _like(frame, packed=False),
 }
-"""Measured only if they are named. `query:like` takes minutes at 100,000 rows, and cannot have a million."""
+"""Measured only if they are named. `query:like-hashed` takes minutes at 100,000 rows, and cannot have a million."""
 
 
 def _gaps(frame: pd.DataFrame) -> pd.DataFrame:

@@ -189,7 +189,7 @@ def measure_in(project: Project, prover: TimingProver, name: str, rows: int) -> 
     parent = frame if case.parent is None else case.parent
     base = _peak_memory()
     started = time.perf_counter()
-    source = project.commit(parent, "data")
+    source = project.commit(parent, "data", widths=case.widths)
     committed = time.perf_counter() - started
     line = Line(
         name, "", _core.kernels(), rows, parent.shape[1], committed, None, None, None, None, 0, 0, base, 0

@@ -31,8 +31,8 @@ if TYPE_CHECKING:
     "--width",
     "widths",
     multiple=True,
-    metavar="COLUMN=BITS",
-    help="Declare a numeric column as 8, 16, 32 or 64 bits wide. May be repeated.",
+    metavar="COLUMN=WIDTH",
+    help="Declare numbers as 8, 16, 32 or 64 bits wide, or pack strings of at most so many bytes. May be repeated.",
 )
 @file_options
 @limit_options

@@ -135,7 +135,7 @@ class Strings:
     def rows_with(self, text: str) -> int:
         """The number of rows that hold a string."""
         try:
-            head, _ = self._type.encode_scalar(text)  # type: ignore[misc]
+            head, *_ = self._type.encode_scalar(text)  # type: ignore[misc]
         except _UNREADABLE:
             return 0
         cell = self._heads.dtype.type(head)

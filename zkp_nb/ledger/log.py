@@ -322,8 +322,9 @@ class Ledger:
             records = (
                 [entry.record] if isinstance(entry, DatasetEntry) else [each.record for each in datasets]
             )
+            versions = [each.version for each in (entry, *steps.values())]
             receipt = ReceiptFile(
-                version=max(each.version for each in (entry, *steps.values(), *records)),
+                version=max(*versions, *(each.receipt_version for each in records)),
                 entry=entry,
                 steps=tuple(
                     ProvenStep(

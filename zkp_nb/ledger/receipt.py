@@ -165,7 +165,8 @@ class ReceiptFile(Document):
 
     def _lowest_version(self) -> int:
         endorsed = _ENDORSED if self.signatures or self.stamps else 1
-        return max(endorsed, *(each.version for each in (*self.entries, *self._own_records())))
+        records = (record.receipt_version for record in self._own_records())
+        return max(endorsed, *records, *(entry.version for entry in self.entries))
 
     @classmethod
     def parse(cls, data: bytes) -> ReceiptFile:

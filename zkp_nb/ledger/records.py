@@ -40,7 +40,7 @@ from zkp_nb.ledger.note import NoteError, decode_base64
 MAX_LEAF_BYTES: Final = 65_535
 """Longest leaf: the length prefix of a leaf in c2sp.org/tlog-tiles has 16 bits."""
 
-COMMITMENT_PARTS: Final = ("value", "head", "tail", "null")
+COMMITMENT_PARTS: Final = ("value", "head", "tail", *(f"word{at}" for at in range(8)), "null")
 """Labels of a column's commitments, in canonical order."""
 
 ROLES: Final = ("inputs", "outputs", "witnesses")
@@ -179,6 +179,11 @@ class DatasetRecord(Document):
     def made_for_a_proof(self) -> bool:
         """Whether it was committed only for a proof, according to its owner."""
         return self.labels == MADE_FOR_A_PROOF
+
+    @property
+    def receipt_version(self) -> Literal[1, 4]:
+        """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
+        return 4 if any("word0" in each.commitments for each in self.columns) else self.version
 
     @cached_property
     def id(self) -> str:

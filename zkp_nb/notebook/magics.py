@@ -91,8 +91,8 @@ class ZkpMagics(Magics):
         "--width",
         action="append",
         default=[],
-        metavar="COLUMN=BITS",
-        help="a column of numbers of so many bits: smaller and faster proofs",
+        metavar="COLUMN=WIDTH",
+        help="numbers of so many bits, or strings of at most so many bytes: smaller and faster proofs",
     )
     @argument("-q", "--quiet", action="store_true", help="no progress bar")
     @line_magic

@@ -64,8 +64,7 @@ def read_table(
     types = [ColumnType.from_json(each["type"]) for each in columns]
     labels: list[tuple[int, Label]] = []
     for number, (kind, each) in enumerate(zip(types, columns, strict=True)):
-        data: tuple[Label, ...] = ("head", "tail") if kind.is_hashed else ("value",)
-        labels += [(number, label) for label in (*data, *(("null",) if each["nullable"] else ()))]
+        labels += [(number, label) for label in (*kind.parts, *(("null",) if each["nullable"] else ()))]
     try:
         cells = _read_cells(file, n_rows, [f"{number}.{label}" for number, label in labels], length)
     except (pa.ArrowException, ValueError, OSError, EOFError):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypeAlias, cast
+from typing import Any, cast
 
 import numpy as np
 import numpy.typing as npt
@@ -12,8 +12,7 @@ import numpy.typing as npt
 from zkp_nb.errors import TableError
 from zkp_nb.table.cells import Cells, hash_scalar
 from zkp_nb.table.types import ColumnType
-
-Label: TypeAlias = Literal["value", "head", "tail", "null"]
+from zkp_nb.table.types import Label as Label
 
 
 @dataclass(frozen=True, eq=False)
@@ -21,8 +20,7 @@ class Part:
     """One vector of cells of a column: what becomes one commitment.
 
     Attributes:
-        label: `value`; or `head` and `tail` of a hashed column; or `null`, the companion of a nullable
-            column.
+        label: one of `ColumnType.parts`, or `null`, the companion of a nullable column.
         cells: C-contiguous and read-only. int64, uint64 or bool of shape (n,), or uint8 of shape (n, 32):
             little-endian field elements, canonical (below r). A null row holds 0 in every part but `null`.
     """
@@ -40,7 +38,7 @@ class Column:
     """A named column: its public type and its cells.
 
     Attributes:
-        parts: `value`, or `head` and `tail`; then `null` if and only if `nullable`.
+        parts: those of its type; then `null` if and only if `nullable`.
         texts: some of those that were seen, all where they are few, as hashes do not tell them. As `Texts` they lead
             to all others. They stay in this process.
         floats: of a rounded column the codes of what was rounded, 0 where null. They stay in this process, too.
@@ -62,9 +60,8 @@ class Column:
         null: Cells | None,
         texts: tuple[str, ...] = (),
     ) -> Column:
-        """A column from its vectors: one, or two of a hashed column; `null` is None where there are none."""
-        labels: tuple[Label, ...] = ("head", "tail") if type_.is_hashed else ("value",)
-        parts = [Part(label, vector) for label, vector in zip(labels, cells, strict=True)]
+        """A column from its vectors, one for each part of the type; `null` is None where there are none."""
+        parts = [Part(label, vector) for label, vector in zip(type_.parts, cells, strict=True)]
         every = (*parts, *([] if null is None else [Part("null", null)]))
         return cls(name, type_, null is not None, every, texts)
 
@@ -83,7 +80,7 @@ class Column:
         found = np.full(len(heads), None, np.object_)
         left = np.ones(len(heads), np.bool_) if null is None else ~null
         for text in self.texts:
-            head, _ = cast("tuple[int, int]", self.type.encode_scalar(text))
+            head, *_ = cast("tuple[int, ...]", self.type.encode_scalar(text))
             here = left & (heads == np.uint64(head))
             found[here] = text
             left &= ~here

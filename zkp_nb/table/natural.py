@@ -27,6 +27,7 @@ from zkp_nb.table.cells import (
 )
 from zkp_nb.table.columns import Column
 from zkp_nb.table.mixed import MIXED, as_mixed
+from zkp_nb.table.repacking import TEXT, as_hashed, as_packed
 from zkp_nb.table.rounding import how_exact, rounded
 from zkp_nb.table.types import MAX_SCALE, UNITS, ColumnType
 
@@ -58,6 +59,8 @@ def natural(column: Column) -> Column:
         case "timestamp" | "duration":
             type_, vector = natural_times(type_, data[0])
             data = (vector,)
+        case "text":
+            type_, data = TEXT, as_hashed(column).data
     if type_ == column.type and (null is None) != column.nullable:
         return column
     return Column.of(column.name, type_, data, null, column.texts)
@@ -118,7 +121,8 @@ def empty(name: str, type_: ColumnType, null: Cells) -> Column:
     """A column of nothing but nulls, of any type."""
     n = len(null)
     if type_.is_hashed:
-        return Column.of(name, type_, (np.zeros(n, np.uint64), np.zeros((n, 32), np.uint8)), null)
+        others = (np.zeros((n, 32), np.uint8) for _ in type_.parts[1:])
+        return Column.of(name, type_, (np.zeros(n, np.uint64), *others), null)
     return Column.of(name, type_, (np.zeros(*_layout(type_, n)),), null)
 
 
@@ -141,7 +145,9 @@ def cast(column: Column, target: ColumnType) -> Column:
     if not len(column.data[0]):
         return no_rows(column.name, target)
     if target == MIXED:
-        return as_mixed(column)
+        return as_mixed(as_hashed(column))
+    if type_.kind == target.kind == "text":
+        return as_packed(column, target) if target.words else as_hashed(column)
     if target.rounded:
         return rounded(column, target)
     if type_.kind == "float64" and target.kind in ("int", "decimal"):

@@ -15,6 +15,7 @@ import numpy as np
 
 from zkp_nb.errors import TableError
 from zkp_nb.table.cells import FIELD_MODULUS, hash_scalar, signed
+from zkp_nb.table.packed import pack_scalar
 from zkp_nb.util.float_codes import code_of, float_of
 
 if TYPE_CHECKING:
@@ -45,7 +46,7 @@ def plain(value: object) -> object:
     return value.item()
 
 
-def encode_hashed(type_: ColumnType, value: object) -> tuple[int, int]:
+def encode_hashed(type_: ColumnType, value: object) -> tuple[int, ...]:
     """(head, tail) of a text or byte string."""
     if type_.kind == "nested":
         raise TableError(
@@ -61,9 +62,15 @@ def encode_hashed(type_: ColumnType, value: object) -> tuple[int, int]:
         )
     if type_.kind in ("text", "mixed") and isinstance(value, str):
         try:
-            return hash_scalar("text", str(value).encode())
+            text = str(value).encode()
         except UnicodeEncodeError:
             raise TableError("The constant holds half of a surrogate pair, which is not text.") from None
+        if type_.length and len(text) > type_.length:
+            raise TableError(
+                f"The constant is longer than the {type_.length} bytes that {type_.describe()} can hold.",
+                todo="Use a shorter constant, or declare a greater width.",
+            )
+        return pack_scalar(text, type_.words) if type_.words else hash_scalar("text", text)
     if type_.kind == "bytes" and isinstance(value, (bytes, bytearray, memoryview)):
         return hash_scalar("bytes", bytes(value))
     raise _mismatch(type_, value)

@@ -11,10 +11,14 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Any, Final
+from typing import Any, Final, Literal, TypeAlias, get_args
 
 from zkp_nb.errors import TableError
 from zkp_nb.table import scalars
+from zkp_nb.table.packed import MAX_LENGTH, WORD, words_for
+
+_Word: TypeAlias = Literal["word0", "word1", "word2", "word3", "word4", "word5", "word6", "word7"]
+Label: TypeAlias = Literal["value", "head", "tail", "null"] | _Word
 
 UNITS: Final = {"s": 1, "ms": 10**3, "us": 10**6, "ns": 10**9}
 
@@ -25,7 +29,7 @@ _FIELDS: Final[Mapping[str, tuple[str, ...]]] = {
     "bool": (),
     "decimal": ("bits", "signed", "scale", "rounded"),
     "float64": (),
-    "text": (),
+    "text": ("length",),
     "bytes": (),
     "nested": (),
     "mixed": (),
@@ -50,6 +54,7 @@ class ColumnType:
         unit: of a `timestamp` or `duration`: `s`, `ms`, `us`, `ns`.
         zone: time zone of a `timestamp` whose cells are UTC; None is a timestamp without zone.
         rounded: True of a `decimal` whose cells are the nearest to floats of more digits; else None.
+        length: the most bytes of a `text` that is packed, a multiple of 31; None if it is committed as a hash.
 
     Raises:
         TableError: the fields do not make a type.
@@ -62,6 +67,7 @@ class ColumnType:
     unit: str | None = None
     zone: str | None = None
     rounded: bool | None = None
+    length: int | None = None
 
     def __post_init__(self) -> None:
         if self.kind not in _FIELDS:
@@ -69,7 +75,7 @@ class ColumnType:
                 f"There is no column type {self.kind!r}.", todo=f"Known are {', '.join(_FIELDS)}."
             )
         used = _FIELDS[self.kind]
-        for field in ("bits", "signed", "scale", "unit", "zone", "rounded"):
+        for field in ("bits", "signed", "scale", "unit", "zone", "rounded", "length"):
             if field not in used and getattr(self, field) is not None:
                 raise TableError(f"A column of type {self.kind} has no {field}.")
         widths = _INT_BITS if self.kind == "int" else _DECIMAL_BITS
@@ -85,6 +91,11 @@ class ColumnType:
             raise TableError("The zone of a timestamp must be the name of a time zone, or absent.")
         if self.rounded not in (None, True):
             raise TableError("The `rounded` field of a decimal must be true or absent.")
+        lengths = range(WORD, MAX_LENGTH + 1, WORD)
+        if self.length is not None and (type(self.length) is not int or self.length not in lengths):
+            raise TableError(
+                f"The length of a text must be a multiple of {WORD} up to {MAX_LENGTH}, or absent."
+            )
 
     # -- the types that occur in practice, by name
 
@@ -102,6 +113,11 @@ class ColumnType:
         return cls("decimal", bits=bits, signed=True, scale=scale, rounded=True)
 
     @classmethod
+    def packed(cls, length: int) -> ColumnType:
+        """Packed strings, with room for at least that many bytes."""
+        return cls("text", length=WORD * words_for(length))
+
+    @classmethod
     def timestamp(cls, unit: str = "us", zone: str | None = None) -> ColumnType:
         return cls("timestamp", unit=unit, zone=zone)
 
@@ -112,7 +128,7 @@ class ColumnType:
     # -- as part of a record
 
     def to_json(self) -> dict[str, Any]:
-        """The type as a JSON object: `kind` and the fields that this kind has (`zone`, `rounded` only if present)."""
+        """The type as a JSON object: `kind` and the fields that this kind has (optional ones only if present)."""
         present = ((name, getattr(self, name)) for name in _FIELDS[self.kind])
         return {"kind": self.kind} | {name: value for name, value in present if value is not None}
 
@@ -188,8 +204,20 @@ class ColumnType:
 
     @property
     def is_hashed(self) -> bool:
-        """The column is committed as two parts of a hash, `head` and `tail`."""
+        """The first part is `head`, a hash of 64 bits. The `tail` of that hash follows, or packed words."""
         return self.kind in ("text", "bytes", "nested", "mixed")
+
+    @property
+    def words(self) -> int:
+        """How many parts hold the bytes of a packed string; 0 for every other type."""
+        return (self.length or 0) // WORD
+
+    @cached_property
+    def parts(self) -> tuple[Label, ...]:
+        """The labels of the parts that hold a value."""
+        if self.words:
+            return ("head", *get_args(_Word)[: self.words])
+        return ("head", "tail") if self.is_hashed else ("value",)
 
     @property
     def wide(self) -> bool:
@@ -212,6 +240,8 @@ class ColumnType:
                 return f"timestamp[{self.unit}{f', {self.zone}' if self.zone else ''}]"
             case "duration":
                 return f"duration[{self.unit}]"
+            case "text" if self.length:
+                return f"text({self.length})"
         return self.kind
 
     def with_bits(self, bits: int, *, signed: bool) -> ColumnType:
@@ -222,9 +252,8 @@ class ColumnType:
 
     # -- constants of statements, and results
 
-    def encode_scalar(self, value: object) -> int | tuple[int, int]:
-        """The cell of a Python constant, as a signed integer within `interval()`; for text and bytes (head,
-        tail).
+    def encode_scalar(self, value: object) -> int | tuple[int, ...]:
+        """The cell of a Python constant, as a signed integer within `interval()`; for text and bytes one per part.
 
         Takes int, float, Decimal, Fraction, str, bytes, bool, date, datetime, timedelta, ISO strings for
         dates and timestamps, and the scalars of numpy and pandas. A float against an int or decimal column

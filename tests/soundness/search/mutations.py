@@ -50,7 +50,7 @@ class Mutations:
         if column.nullable:
             values += [(0,) * (len(old) - 1) + (flag,) for flag in (0, 1)]
         if column.type.is_hashed:
-            values += [(old[0] ^ 1, old[1], 0), (old[0], old[1] ^ 1, 0)]
+            values += [(*old[:part], old[part] ^ 1, *old[part + 1 : -1], 0) for part in range(len(old) - 1)]
         else:
             low, high = column.type.interval()
             near = [signed(old[0]) + step for step in (-1, 1, rng.randint(-40, 40))]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pandas as pd
 
 from tests.compatibility.examples import Frames
@@ -50,4 +52,8 @@ PLANS = {
     "root": _query("SELECT floor(sqrt(y)) AS z FROM u", z=[2, 2]),
     "limit": _query("SELECT y FROM v ORDER BY y DESC LIMIT 2", y=[8, 6]),
     "strings": _query("SELECT replace(s, 'a', 'xy') AS r FROM t WHERE s < 'c'", r=["xy", "b", "xy"]),
+}
+PLANS |= {
+    "packed-test": replace(_query("SELECT k FROM t WHERE s LIKE '%a%' OR s = 'c'", k=[1, 1, _]), packed=True),
+    "packed-strings": replace(PLANS["strings"], packed=True),
 }

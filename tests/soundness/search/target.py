@@ -28,7 +28,7 @@ from .sentences import WEAKER_THAN_CLAIMED
 from .system import Cells, R
 
 Value = tuple[int, ...]
-"""The cells of one row of a column: one or two, and then its null flag."""
+"""The cells of one row of a column: one for each part, and then its null flag."""
 
 
 class Target:
@@ -183,7 +183,7 @@ class Target:
         def narrowed(cell: int, size: int) -> int:
             return cell if cell < 256**size else int.from_bytes(hashlib.sha256(b"%d" % cell).digest()[:size])
 
-        sizes = {"head": 8, "tail": 23}
+        sizes = {"head": 8, "tail": 23, "word0": 31, "word1": 31}
         return {
             key: [narrowed(cell, sizes[key[2]]) for cell in cells[key]] if key[2] in sizes else cells[key]
             for key in self.honest

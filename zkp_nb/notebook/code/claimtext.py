@@ -147,7 +147,7 @@ def read_widths(texts: Sequence[str]) -> dict[str, int]:
     Raises:
         ZkpError: one is not of that form.
     """
-    return dict(_numbers(texts, "width", "column=bits, such as age=8"))
+    return dict(_numbers(texts, "width", "column=bits, such as age=8, or column=bytes for strings"))
 
 
 def _numbers(texts: Sequence[str], what: str, form: str) -> Iterator[tuple[str, int]]:

@@ -195,6 +195,12 @@ def _schema(
 ) -> Schema:
     """One type and nullability for each column, since differences would tell of the partitions' content."""
     names = [*dict.fromkeys(name for each in surveys for name in each.columns)]
+    for name in widths or ():
+        if any(name in each.columns and each.columns[name].type == ColumnType("text") for each in surveys):
+            raise TableError(
+                f"Column {name!r} holds strings, which cannot be packed in a partitioned dataset.",
+                todo="Leave its width out.",
+            )
     nothing = pa.table({name: pa.array([], pa.int64()) for name in names})
     declared, schema = from_frame(nothing, scales=scales, widths=widths).types(), {}
     for name in names:

@@ -36,6 +36,7 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import LIMB_BITS
+from zkp_nb.statements.programs.words import folded
 from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.table.cells import Cells
 
@@ -210,7 +211,7 @@ def _label(builder: Builder, column: SourceColumn, delta: Expr) -> Expr:
 
 def _number(member: Member, delta: Expr) -> Expr:
     if isinstance(member, tuple):
-        return member[0] + delta * member[1]
+        return member[0] + delta * folded(member[1:], delta)
     return delta.graph.lift(member)
 
 

@@ -289,21 +289,22 @@ class _Combined:
     def __init__(self, builder: Builder, column: SourceColumn, delta: Expr, unit: int) -> None:
         self._unit = unit
         # Text and numbers share the slots: head, tail or value, nothing; then null.
-        self._powers = builder.powers(delta, 3)
+        self._powers = builder.powers(delta, max(len(column.parts), 2) + 1)
         terms = [
             (power * unit, column.cell(part)) for power, part in zip(self._powers, column.parts, strict=False)
         ]
         if column.null is not None:
-            terms.append((self._powers[2], column.null))
+            terms.append((self._powers[-1], column.null))
         self.expr = builder.operand(f"{column.source.dataset[:8]}/{column.number}", terms)
 
     def of(self, member: Member | None) -> Expr:
         """The number of a constant, or of null."""
         if member is None:
-            return self._powers[2]
-        parts = parts_of(member)
-        total = self._powers[0] * (parts[0] * self._unit)
-        return total + self._powers[1] * (parts[1] * self._unit) if len(parts) == 2 else total
+            return self._powers[-1]
+        first, *others = (
+            power * (cell * self._unit) for power, cell in zip(self._powers, parts_of(member), strict=False)
+        )
+        return sum(others, first)
 
 
 @register

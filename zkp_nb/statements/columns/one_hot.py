@@ -29,6 +29,7 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
+from zkp_nb.statements.programs.words import folded
 from zkp_nb.statements.statement import (
     DocumentModel,
     Statement,
@@ -159,7 +160,7 @@ def text_value(builder: Builder, column: SourceColumn) -> Expr:
     """All parts of a column as one number, by the challenge `flags/delta` where it is hashed."""
     if not column.type.is_hashed:
         return builder.column(column)
-    powers = builder.powers(builder.challenge("flags/delta"), 2)
+    powers = builder.powers(builder.challenge("flags/delta"), len(column.parts))
     cells = [column.cell(part) for part in column.parts]
     return builder.operand(f"{column.source.dataset[:8]}/text", list(zip(powers, cells, strict=True)))
 
@@ -167,7 +168,8 @@ def text_value(builder: Builder, column: SourceColumn) -> Expr:
 def text_number(builder: Builder, member: Member) -> Expr:
     """A constant in the same form."""
     if isinstance(member, tuple):
-        return builder.constant(member[0]) + builder.challenge("flags/delta") * member[1]
+        delta = builder.challenge("flags/delta")
+        return builder.constant(member[0]) + delta * folded(member[1:], delta)
     return builder.constant(member)
 
 

@@ -46,6 +46,7 @@ from zkp_nb.statements.statement import (
 )
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import hash_scalar
+from zkp_nb.table.repacking import TEXT
 from zkp_nb.table.vectors import Places, places
 
 _READ: Final = ("int", "decimal", "date", "timestamp")
@@ -235,7 +236,7 @@ def made(table: BoundTable, column: Parsed, type_: ColumnType) -> Column:
 
 def became_values(parent: BoundTable, child: BoundTable) -> list[str]:
     """Texts that became numbers, dates or times under the same names."""
-    texts = {each.name for each in parent.table.columns if each.type.kind == "text"}
+    texts = {each.name for each in parent.table.columns if each.type == TEXT}
     return [each.name for each in child.table.columns if each.name in texts and each.type.kind in _READ]
 
 
@@ -250,6 +251,11 @@ def text_column(source: Source, name: str) -> SourceColumn:
         raise StatementError(
             f"Column {name!r} of `{source.record.name}` is {column.type.describe()}, not a string column.",
             todo="Name a column of texts.",
+        )
+    if column.type.words:
+        raise StatementError(
+            f"Column {name!r} of `{source.record.name}` holds packed strings, which this statement cannot read.",
+            todo="Prove the step as a query.",
         )
     return column
 

@@ -22,6 +22,7 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words, inverses, words
+from zkp_nb.statements.programs.words import tail_terms
 from zkp_nb.table.cells import FIELD_MODULUS, Cells
 
 _EXACT: Final = 2.0**62
@@ -85,9 +86,13 @@ class Difference:
         return value
 
     def tails(self, builder: Builder) -> Expr:
-        """The same of the tails of texts or bytes."""
-        tails = [(tuple((number, "tail") for number, _ in monomial), c) for monomial, c in self.terms]
-        return self._sum(builder, "difference/tail", tails)
+        """The same of the parts of texts or bytes that follow the head, as one number."""
+        first, *others = self.columns[0].parts[1:]
+        if not others:
+            tails = [(tuple((number, first) for number, _ in monomial), c) for monomial, c in self.terms]
+            return self._sum(builder, "difference/tail", tails)
+        ours, theirs = (tail_terms(builder, each) for each in self.columns)
+        return builder.operand("difference/tail", [*ours, *((-power, cell) for power, cell in theirs)])
 
     def _sum(self, builder: Builder, label: str, terms: Iterable[tuple[Monomial, int]]) -> Expr:
         """What is linear makes one operand; the rest is added behind it."""
@@ -115,8 +120,8 @@ class Difference:
     def equal(self) -> Mask:
         """Where both sides are equal; anything where a column is null."""
         same: Mask = self.cells().words == 0
-        if self.hashed:
-            ours, theirs = (self._part((column.number, "tail")) for column in self.columns)
+        for part in self.columns[0].parts[1:] if self.hashed else ():
+            ours, theirs = (self._part((column.number, part)) for column in self.columns)
             same &= (ours == theirs).all(axis=1)
         return same
 

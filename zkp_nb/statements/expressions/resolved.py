@@ -38,8 +38,8 @@ MAX_MEMBERS: Final = 12
 
 MAX_TERMS: Final = 200
 
-Member: TypeAlias = int | tuple[int, int]
-"""The cell of a value, or head and tail where it is hashed."""
+Member: TypeAlias = int | tuple[int, ...]
+"""The cell of a value, or one for each part where it is hashed."""
 
 
 def parts_of(member: Member) -> tuple[int, ...]:
@@ -286,11 +286,13 @@ def _among(column: SourceColumn, members: tuple[Member, ...]) -> Mask:
             among: Mask = np.any([(cells == each).all(axis=1) for each in wanted], axis=0)
             return among
         return np.isin(cells, np.array(members, cells.dtype))
-    heads, tails = _cells(column), _cells(column, "tail")
+    heads, *others = (_cells(column, part) for part in column.parts)
     found: Mask = np.zeros(len(heads), np.bool_)
-    for head, tail in members:  # type: ignore[misc]
+    for head, *rest in map(parts_of, members):
         at = np.flatnonzero(heads == np.uint64(head))
-        found[at] |= (tails[at] == wide_from_ints([tail])).all(axis=1)
+        for vector, cell in zip(others, rest, strict=True):
+            at = at[(vector[at] == wide_from_ints([cell])).all(axis=1)]
+        found[at] = True
     return found
 
 

@@ -357,15 +357,15 @@ def state_value_counts(subject: BoundTable, name: str, values: Iterable[object] 
 
 
 def _counted(column: SourceColumn) -> dict[Any, int]:
-    """How often each cell, or (head, tail), occurs among the values that are not null."""
+    """How often each member occurs among the values that are not null."""
     present = present_of(column)
     cells = [vectors.taken(vector, present) for vector in data_of(column).data]
     if column.type.is_hashed:
         first, of, counts = vectors.groups(cells[0])
-        heads, tails = cells[0][first], cells[1][first]
-        if (cells[1] == tails[of]).all():
-            return dict(zip(zip(heads.tolist(), to_ints(tails), strict=True), counts.tolist(), strict=True))
-        return dict(Counter(zip(cells[0].tolist(), to_ints(cells[1]), strict=True)))
+        if all((each == each[first][of]).all() for each in cells[1:]):
+            members = zip(*(to_ints(each[first]) for each in cells), strict=True)
+            return dict(zip(members, counts.tolist(), strict=True))
+        return dict(Counter(zip(*map(to_ints, cells), strict=True)))
     if cells[0].ndim == 2:
         return dict(Counter(to_ints(cells[0])))
     first, _, counts = vectors.groups(words(cells[0]))

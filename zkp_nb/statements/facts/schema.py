@@ -28,6 +28,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import Property
+from zkp_nb.statements.programs.words import folded
 from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
 from zkp_nb.table import ColumnType
 
@@ -198,17 +199,18 @@ class Conforms(Fact):
 
 
 def _told_apart(builder: Builder, column: SourceColumn) -> Expr:
-    """The column as one value: of a hashed one, head and tail by a challenge."""
+    """The column as one value: of a hashed one, its parts by a challenge."""
     if not column.type.is_hashed:
         return builder.column(column)
-    terms = [(builder.constant(1), column.cell("head")), (builder.challenge("delta"), column.cell("tail"))]
+    powers = builder.powers(builder.challenge("delta"), len(column.parts))
+    terms = [(power, column.cell(part)) for power, part in zip(powers, column.parts, strict=True)]
     return builder.operand(f"{column.source.dataset[:8]}/{column.number}", terms)
 
 
 def _told(builder: Builder, member: Member) -> Expr:
     if isinstance(member, int):
         return builder.constant(member)
-    return member[0] + builder.challenge("delta") * member[1]
+    return member[0] + builder.challenge("delta") * folded(member[1:], builder.challenge("delta"))
 
 
 def _groups(column: SourceColumn, allowed: Sequence[object]) -> list[tuple[Member, ...]]:

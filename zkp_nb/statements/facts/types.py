@@ -80,7 +80,9 @@ class ColumnTypes(Statement):
         source, interval = column.source, column.type.interval()
         if interval is None:
             self._flags(name, builder)
-            parts = zip(builder.powers(builder.challenge("delta"), 2), column.parts, strict=True)
+            parts = zip(
+                builder.powers(builder.challenge("delta"), len(column.parts)), column.parts, strict=True
+            )
             whole = builder.operand("hash", [(power, column.cell(part)) for power, part in parts])
             builder.require(source, builder.null(column) * whole)
             column.proven(Property.ZERO_BEHIND_NULLS)

@@ -30,6 +30,7 @@ from zkp_nb.statements.expressions.resolved import (
     columns_of,
     holds,
     interval,
+    parts_of,
 )
 from zkp_nb.statements.gadgets.near import near_width, thresholds_of
 from zkp_nb.statements.programs import witness
@@ -38,6 +39,7 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import Property
+from zkp_nb.statements.programs.words import folded, tail_terms
 from zkp_nb.table.cells import Cells, blocks
 
 _HEAD: Final = 0
@@ -238,7 +240,11 @@ class Bits:
             x, _ = b.value(column)
             return [(x - member, None) for member in atom.members]  # type: ignore[operator]
         head, _ = b.column(column, "head"), b.null(column)
-        return [(head - member[0], b.column(column, "tail") - member[1]) for member in atom.members]  # type: ignore[index]
+        members = [*map(parts_of, atom.members)]
+        if len(column.parts) == 2:
+            return [(head - each[0], b.column(column, column.parts[1]) - each[1]) for each in members]
+        tail = b.operand("words", tail_terms(b, column))
+        return [(head - each[0], tail - folded(each[1:], b.challenge("words"))) for each in members]
 
     def _inverse(self, atom: OneOf | Same) -> Expr:
         """An auxiliary column: the inverse of all differences combined, where it exists."""

@@ -52,6 +52,11 @@ class Slots(NamedTuple):
     def of(cls, value: Value) -> Slots:
         """The terms of a value whose divisor is 1."""
         value = value.cleaned()
+        if value.words:
+            raise Unsupported(
+                "Packed strings cannot be part of a result over partitions.",
+                todo="Commit them without a width.",
+            )
         return cls(value.number.flat(), (value.tail or ZERO).flat(), value.null.flat())
 
 
@@ -87,7 +92,7 @@ def _contribution(rows: Rows, value: Value, function: str) -> Value:
             "Quotients and arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
             todo=ROUND_FLOATS,
         )
-    if function in EXTREMES and value.tail is not None:
+    if function in EXTREMES and value.rest:
         raise Unsupported(f"The {function} of {described(value)} cannot be proven on a partitioned dataset.")
     return replace(summable(rows, value, function).cleaned(), null=ZERO) if function == "sum" else value
 

@@ -171,7 +171,7 @@ def _least(
     divisor = found.divisor
     if divisor.constant is None:
         divisor = (divisor + null).within(1, divisor.high)
-    clean = found.number.constant is None and (found.tail is None or found.tail.constant is None)
+    clean = found.number.constant is None and all(each.constant is None for each in found.rest)
     return replace(found, null=null, divisor=divisor, clean=clean, literal=None)
 
 

@@ -13,9 +13,10 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.floats import functions as floats
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings import functions as strings
+from zkp_nb.statements.plans.strings.encodings import same_encoding
 from zkp_nb.statements.plans.strings.order import as_ranks
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
-from zkp_nb.statements.plans.values import Value, as_number, described, unified
+from zkp_nb.statements.plans.values import Value, as_number, described, packed_literals, unified
 
 Function: TypeAlias = Callable[..., Value]
 
@@ -68,24 +69,28 @@ def _not(_: Rows, value: Value) -> Value:
     return Value("bool", _is_false(value), value.null, clean=True)
 
 
-def _chosen(bit: Term, then: Value, otherwise: Value) -> Value:
-    then, otherwise = unified(then, otherwise)
+def _alike(rows: Rows, a: Value, b: Value) -> list[Value]:
+    return unified(*same_encoding([rows, rows], [a, b]))
+
+
+def _chosen(rows: Rows, bit: Term, then: Value, otherwise: Value) -> Value:
+    then, otherwise = _alike(rows, then, otherwise)
     terms = (select(bit, *pair) for pair in zip(then.terms, otherwise.terms, strict=True))
     return replace(then.of_terms(terms), clean=False, literal=None)
 
 
-def _case(_: Rows, first: Value, *others: Value) -> Value:
+def _case(rows: Rows, first: Value, *others: Value) -> Value:
     if len(others) % 2:
         raise Unsupported("The function 'case' takes conditions and values in pairs, and then a default.")
-    *pairs, found = first, *others
+    *pairs, found = packed_literals([first, *others])
     for at in reversed(range(0, len(pairs), 2)):
-        found = _chosen(is_true(pairs[at]), pairs[at + 1], found)
+        found = _chosen(rows, is_true(pairs[at]), pairs[at + 1], found)
     return found
 
 
-def _coalesce(_: Rows, first: Value, *others: Value) -> Value:
+def _coalesce(rows: Rows, first: Value, *others: Value) -> Value:
     def either(later: Value, value: Value) -> Value:
-        return replace(_chosen(value.present, value, later), null=all_bits([value.null, later.null]))
+        return replace(_chosen(rows, value.present, value, later), null=all_bits([value.null, later.null]))
 
     return reduce(either, reversed((first, *others)))
 
@@ -101,11 +106,11 @@ def difference(rows: Rows, a: Value, b: Value) -> Term:
 
 
 def _equal(rows: Rows, a: Value, b: Value) -> Value:
-    a, b = unified(a, b)
+    a, b = _alike(rows, a, b)
     bit = rows.is_zero(difference(rows, a, b))
-    if a.tail and b.tail:
-        # Different heads prove different values. Equal heads must have equal tails, or there is no proof.
-        rows.where(all_bits([a.present, b.present])).zero(bit * (a.tail - b.tail))
+    # Different heads prove different values. After equal heads the rest must be equal, or there is no proof.
+    for ours, theirs in zip(a.rest, b.rest, strict=True):
+        rows.where(all_bits([a.present, b.present])).zero(bit * (ours - theirs))
     return Value("bool", bit, _null_of(a, b))
 
 
@@ -115,12 +120,12 @@ def _in(rows: Rows, value: Value, *listed: Value) -> Value:
 
 def check_orderable(value: Value) -> None:
     """Refuses hashed values, whose cells are not in their order."""
-    if value.tail:
+    if value.rest:
         raise Unsupported(f"The order of {described(value)} cannot be proven.")
 
 
 def _at_least(rows: Rows, a: Value, b: Value) -> Value:
-    a, b = as_ranks(rows, *unified(a, b))
+    a, b = as_ranks(rows, *_alike(rows, a, b))
     check_orderable(a)
     return Value("bool", rows.is_nonnegative(difference(rows, a, b)), _null_of(a, b))
 

@@ -33,6 +33,7 @@ from zkp_nb.statements.plans.keys import (
 )
 from zkp_nb.statements.plans.relation import Relation, null_unless, union
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.encodings import same_encoding
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, too_large
 from zkp_nb.statements.plans.values import Value, are_inexact, key_of, of_literal, rebuilt, terms_of, unified
 
@@ -76,7 +77,7 @@ class Equijoin:
         for condition in conditions:
             sides = _sides(condition, left.columns, right.columns)
             pair = [left.value(sides[0]), right.value(sides[1])] if sides else []
-            pair = [] if are_inexact(*pair) else unified(*pair)
+            pair = [] if are_inexact(*pair) else unified(*same_encoding([left.rows, right.rows], pair))
             if pair and all(each.divisor == ONE for each in pair):
                 is_null_safe = isinstance(condition, Call) and condition.function == "not_distinct"
                 keys += _null_safe(pair) if is_null_safe else [pair]

@@ -29,7 +29,7 @@ def ascending(rows: Rows, value: Value) -> list[Value] | None:
 
     Where the value is null they must be the same on every row.
     """
-    if value.tail:
+    if value.rest:
         return sort_key(rows, value)
     value = as_key(rows, value, "order").cleaned()
     return [Value("number", value.number, divisor=value.divisor)]

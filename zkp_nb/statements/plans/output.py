@@ -20,6 +20,7 @@ from zkp_nb.statements.plans.functions import difference
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.encodings import same_encoding
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, too_large
 from zkp_nb.statements.plans.values import Value, of_column, rebuilt, terms_of, unified
 from zkp_nb.statements.programs.sources import Source, SourceColumn
@@ -106,6 +107,7 @@ def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_pl
         if not (in_place and is_compact_copy(target, value, shown, column)):
             value = reals.fixed(rows, value)
         return _Tied(column, [value.null], [shown.null], shown, value)
+    value, shown = same_encoding([rows, target], [value, shown])
     try:
         value, shown = unified(replace(value, literal=None), shown)
     except Unsupported as error:
@@ -121,7 +123,7 @@ def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_pl
         return _Tied(column, [value.null], [shown.null], shown, value)
     if max(value.number.size, shown.number.size) >= LIMIT:
         raise too_large()
-    ours, theirs = ([each.null, each.number, each.tail or ZERO] for each in (value, shown))
+    ours, theirs = ([each.null, each.number, *(each.rest or [ZERO])] for each in (value, shown))
     return _Tied(column, ours, theirs, shown)
 
 

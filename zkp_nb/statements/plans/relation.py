@@ -13,7 +13,8 @@ from zkp_nb.statements.plans.calls import evaluate
 from zkp_nb.statements.plans.floats.reals import fixed
 from zkp_nb.statements.plans.functions import is_true
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.terms import ONE, Term, all_bits, select
+from zkp_nb.statements.plans.strings.encodings import same_encoding
+from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, select
 from zkp_nb.statements.plans.values import Value, are_inexact, of_literal, rebuilt, terms_of, unified
 
 
@@ -57,7 +58,7 @@ def null_unless(bit: Term, value: Value) -> Value:
     """The value where the bit is 1, and null elsewhere, whatever its terms hold there."""
     if bit == ONE:
         return value
-    null = Value(value.kind, 0 * ONE, ONE)
+    null = Value(value.kind, ZERO, ONE, words=(ZERO,) * len(value.words))
     terms = (select(bit, *pair) for pair in zip(value.terms, null.terms, strict=True))
     return replace(value.of_terms(terms), literal=None)
 
@@ -68,7 +69,7 @@ def union(first: Relation, second: Relation) -> Relation:
     def paired(a: Value, b: Value) -> list[Value]:
         if are_inexact(a, b):
             a, b = fixed(first.rows, a, 120), fixed(second.rows, b, 120)
-        return unified(a, b)
+        return unified(*same_encoding([first.rows, second.rows], [a, b]))
 
     pairs = {name: paired(value, second.columns[name]) for name, value in first.columns.items()}
     values = [{name: pair[at] for name, pair in pairs.items()} for at in (0, 1)]

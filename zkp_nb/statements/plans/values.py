@@ -17,10 +17,14 @@ from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, Wire, lift
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.table.cells import hash_scalar
+from zkp_nb.table.packed import pack_scalar, words_for
 from zkp_nb.util.float_codes import code_of
 
 DAY: Final = Fraction(86_400)
 EPOCH: Final = datetime(1970, 1, 1)
+
+NOMINAL: Final = 2**184
+"""Stands for the bound of a tail or a packed word. They are only tested for equality, so nothing relies on it."""
 
 _NUMBER: Final = re.compile(r"-?[0-9]{1,60}(\.[0-9]{1,60})?", re.ASCII)
 _TIME: Final = re.compile(
@@ -79,7 +83,8 @@ class Value:
         number: the cell; for a hashed value, its head.
         divisor: positive on every live row, null or not.
         tail: of a hashed value.
-        clean: `number` and `tail` are known to be 0 where the value is null.
+        words: of a packed string, which has no tail.
+        clean: `number` and the `rest` are known to be 0 where the value is null.
         literal: what it was written as, if it is a constant.
         zone: of a zoned time, whose calendar it decides.
         infinite: of the kind `real`, which is a calculated float: 1 or -1 where it is an infinity, and otherwise 0.
@@ -98,6 +103,7 @@ class Value:
     infinite: Term = ZERO
     approximation: Approximation | None = None
     origin: Origin | None = field(default=None, compare=False, repr=False)
+    words: tuple[Term, ...] = ()
 
     @property
     def present(self) -> Term:
@@ -105,13 +111,18 @@ class Value:
         return 1 - self.null
 
     @property
+    def rest(self) -> tuple[Term, ...]:
+        """What follows the head of a hashed or packed value."""
+        return (self.tail,) if self.tail else self.words
+
+    @property
     def terms(self) -> tuple[Term, ...]:
         """All that makes it up."""
-        return self.number, self.null, self.divisor, self.tail or ZERO, self.infinite
+        return self.number, self.null, self.divisor, self.tail or ZERO, self.infinite, *self.words
 
     def of_terms(self, terms: Iterator[Term]) -> Value:
         """The same value, from copies of its terms."""
-        number, null, divisor, tail, infinite = (next(terms) for _ in self.terms)
+        number, null, divisor, tail, infinite, *words = (next(terms) for _ in self.terms)
         return replace(
             self,
             number=number,
@@ -120,6 +131,7 @@ class Value:
             tail=self.tail and tail,
             infinite=infinite,
             origin=None,
+            words=tuple(words),
         )
 
     def cleaned(self) -> Value:
@@ -128,7 +140,10 @@ class Value:
             return self
         tail = self.tail and self.tail * self.present
         number, infinite = self.number * self.present, self.infinite * self.present
-        return replace(self, number=number, tail=tail, infinite=infinite, clean=True, literal=None)
+        words = tuple(each * self.present for each in self.words)
+        return replace(
+            self, number=number, tail=tail, words=words, infinite=infinite, clean=True, literal=None
+        )
 
     def in_unit(self, unit: Fraction) -> Value:
         """The same value in a unit that divides its own."""
@@ -145,8 +160,11 @@ def of_column(column: SourceColumn, space: Space) -> Value:
         return space.term(Wire(column.source.dataset, space.rows, column.number, part), low, high)
 
     null, interval = term("null", 0, 1) if column.nullable else ZERO, type_.interval()
+    if type_.words:
+        words = tuple(term(part, 0, NOMINAL) for part in column.parts[1:])
+        return Value(type_.kind, term("head", 0, 2**64 - 1), null, words=words, clean=True)
     if interval is None:
-        return Value(type_.kind, term("head", 0, 2**64 - 1), null, tail=term("tail", 0, 2**184), clean=True)
+        return Value(type_.kind, term("head", 0, 2**64 - 1), null, tail=term("tail", 0, NOMINAL), clean=True)
     kind = "zoned time" if type_.zone else _KINDS.get(type_.kind, type_.kind)
     unit = DAY if type_.kind == "date" else Fraction(1, column.unit)
     return Value(kind, term("value", *interval), null, unit, clean=True, zone=type_.zone)
@@ -211,12 +229,14 @@ def unified(*values: Value) -> list[Value]:
         Unsupported: their kinds differ.
     """
     kinds = {each.kind for each in values} - {"null"}
-    values = tuple(_converted(each, kinds) for each in values)
+    values = tuple(_converted(each, kinds) for each in packed_literals(values))
     typed = [each for each in values if each.kind != "null"]
     if not typed:
         return [*values]
     if other := next((each for each in typed if each.kind != typed[0].kind), None):
         raise Unsupported(f"The plan compares or combines {described(typed[0])} with {described(other)}.")
+    if words := max(len(each.words) for each in typed):
+        return _with_words(values, words)
     units = [each.unit for each in typed]
     unit = Fraction(gcd(*(each.numerator for each in units)), lcm(*(each.denominator for each in units)))
     null = Value(typed[0].kind, ZERO, ONE, unit, tail=typed[0].tail and ZERO, clean=True)
@@ -225,6 +245,32 @@ def unified(*values: Value) -> list[Value]:
         shared = Approximation(max(each.error for each in known), all(each.unsigned for each in known))
         return [replace(each, approximation=shared) for each in found]
     return found
+
+
+def packed_literals(values: Sequence[Value]) -> list[Value]:
+    """The values, with string literals packed if any of the values is."""
+
+    def packed(value: Value) -> Value:
+        if value.kind != "text" or not value.literal:
+            return value
+        text = value.literal.value.encode()
+        head, *words = map(lift, pack_scalar(text, words_for(len(text))))
+        return Value("text", head, words=tuple(words), literal=value.literal)
+
+    return [*map(packed, values)] if any(each.words for each in values) else [*values]
+
+
+def _with_words(values: Sequence[Value], count: int) -> list[Value]:
+    """Packed strings and nulls, each with that many words."""
+    if any(each.tail for each in values):
+        raise Unsupported("The plan combines packed and hashed strings where it cannot convert them.")
+    null = Value("text", ZERO, ONE, clean=True)
+    return [
+        replace(
+            null if each.kind == "null" else each, words=(*each.words, *[ZERO] * (count - len(each.words)))
+        )
+        for each in values
+    ]
 
 
 def are_inexact(*values: Value) -> bool:
@@ -254,7 +300,7 @@ def key_of(values: Sequence[Value], *, nulls: bool) -> Key:
         raise Unsupported("Quotients and calculated floats cannot be keys here.", todo="Round them first.")
     values = [each.cleaned() for each in values] if nulls else values
     flags = [each.null for each in values if nulls and each.null != ZERO]
-    return Key.of([*(each.number for each in values), *flags], [each.tail for each in values if each.tail])
+    return Key.of([*(each.number for each in values), *flags], [it for each in values for it in each.rest])
 
 
 def terms_of(values: Mapping[Name, Value]) -> list[Term]:

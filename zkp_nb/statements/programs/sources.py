@@ -58,8 +58,8 @@ class SourceColumn:
 
     @property
     def parts(self) -> tuple[str, ...]:
-        """Labels of the parts that hold the value: `value`, or `head` and `tail`."""
-        return ("head", "tail") if self.type.is_hashed else ("value",)
+        """Labels of the parts that hold the value."""
+        return self.type.parts
 
     def cell(self, part: str = "value") -> Cell:
         """The committed vector of that part.
@@ -93,6 +93,8 @@ class SourceColumn:
     @property
     def family(self) -> tuple[str, str | None]:
         """Columns of one family hold values that can be compared cell by cell, once their units agree."""
+        if self.type.words:
+            return self.type.describe(), None
         return ("number" if self.type.kind in ("int", "decimal") else self.type.kind), self.type.zone
 
     def rely(self, part: str = "value") -> None:
@@ -184,6 +186,8 @@ def _how_comparable(first: SourceColumn, other: SourceColumn) -> str:
     floats = [column for column in (first, other) if column.type.kind == "float64"]
     if floats and "number" in (first.family[0], other.family[0]):
         return floats[0].how_exact()
+    if first.type.kind == other.type.kind == "text":
+        return "Commit both with the same width, or prove the step as a query."
     return "Convert one of them in its frame to the type of the other."
 
 

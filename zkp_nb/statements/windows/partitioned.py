@@ -18,7 +18,7 @@ from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.statements.expressions.values import cells_of, data_of, numbers, present_of
-from zkp_nb.statements.gadgets.chains import ChainPayload, Chains
+from zkp_nb.statements.gadgets.chains import SLOTS, ChainPayload, Chains
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, different, present
@@ -151,6 +151,11 @@ class InGroups(Statement):
         ours: SourceColumn,
         alpha: Expr,
     ) -> ChainPayload:
+        if len(ours.parts) + 2 > SLOTS:
+            raise StatementError(
+                f"Column {ours.name!r} is {ours.type.describe()}, which is too wide for this statement.",
+                todo="Prove the step as a query.",
+            )
         value, *_ = powers = builder.powers(alpha, len(ours.parts) + 1)
         null = powers[-1]
         if theirs is None:

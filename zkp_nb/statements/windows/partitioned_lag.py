@@ -90,7 +90,7 @@ class PlaceLag(OneColumn):
         value, taken = builder.fingerprints([[ours], [theirs]], family.alpha)
         null = builder.powers(family.alpha, len(ours.parts) + 1)[-1]
         builder.require(output, builder.negated(there) * (value - null))
-        free = builder.powers(family.alpha, 4)[3]
+        free = builder.powers(family.alpha, max(len(ours.parts), 2) + 2)[-1]
         row = builder.fingerprint(keys, family.alpha)
         (power,) = builder.powers_after(keys[:-1], family.alpha, 1)
         family.left(output, value + free * (row - power * self.periods), there)

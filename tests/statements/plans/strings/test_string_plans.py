@@ -147,13 +147,13 @@ def test_both_verifiers_accept_an_honest_witness(monkeypatch):
 
 
 def test_a_hash_is_opened_to_another_string(monkeypatch):
-    texts_of = memory.Memory.texts_of
+    texts_of = memory.HashedMemory.texts_of
 
     def other(*args):
         texts, places = texts_of(*args)
         return [each.replace(b"b", b"x") for each in texts], places
 
-    monkeypatch.setattr(memory.Memory, "texts_of", other)
+    monkeypatch.setattr(memory.HashedMemory, "texts_of", other)
     assert violated(HAS_X, table(k=[1, 2])) == [Balance]
 
 
@@ -165,10 +165,10 @@ def test_other_bytes_beside_the_true_rounds(word, kinds, monkeypatch):
             for name in {"byte", word}:
                 setattr(self, name, getattr(sha256_trace.Trace(texts), name))
 
-    texts_of = memory.Memory.texts_of
+    texts_of = memory.HashedMemory.texts_of
     monkeypatch.setattr(sha256, "Trace", Forged)
     monkeypatch.setattr(
-        memory.Memory,
+        memory.HashedMemory,
         "texts_of",
         lambda *it: ([e.replace(b"b", b"y") for e in texts_of(*it)[0]], texts_of(*it)[1]),
     )
@@ -192,7 +192,7 @@ def test_a_second_hash_of_one_string_by_other_padding(at, kind, monkeypatch):
     head, rows = int.from_bytes(digest[:8]), table(s=["b"], k=[1])
     rows = edited(committed(rows), "s", "tail", 0, int.from_bytes(digest[8:31]))
     rows = edited(committed(rows), "s", "head", 0, head)
-    monkeypatch.setattr(memory.Memory, "texts_of", lambda *_: ([b"b"], np.zeros(1, np.int64)))
+    monkeypatch.setattr(memory.HashedMemory, "texts_of", lambda *_: ([b"b"], np.zeros(1, np.int64)))
     assert violated(select(T, n=call("length", S)), table(n=[1]), {"t": rows}) == [kind]
 
 
@@ -204,7 +204,7 @@ def test_a_tail_that_is_one_less(monkeypatch):
     def lower_top(space, cells, high=2**63 - 1):
         return column(space, (lambda: cells() - 1) if high == 2**24 - 1 else cells, high)
 
-    monkeypatch.setattr(memory.Memory, "texts_of", lambda *_: ([b"b"], np.zeros(1, np.int64)))
+    monkeypatch.setattr(memory.HashedMemory, "texts_of", lambda *_: ([b"b"], np.zeros(1, np.int64)))
     monkeypatch.setattr(sha256, "column", lower_top)
     assert violated(select(T, n=call("length", S)), table(n=[1]), {"t": rows}) == [Nonnegative]
 

@@ -16,8 +16,10 @@ from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.integers import Places
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings import letters, parsing, programs
+from zkp_nb.statements.plans.strings.acceptors import accepted
+from zkp_nb.statements.plans.strings.encodings import memory_of, same_encoding
 from zkp_nb.statements.plans.strings.machines import too_complex
-from zkp_nb.statements.plans.strings.memory import Memory, Strings
+from zkp_nb.statements.plans.strings.memory import HashedMemory, Strings
 from zkp_nb.statements.plans.strings.runs import Runs, Work, written_strings
 from zkp_nb.statements.plans.strings.transducers import Steps, Transducer
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift
@@ -107,11 +109,11 @@ def _read(
 
     @cache
     def work() -> Work:
-        origins = Memory.of(rows.circuit).addresses(strings.texts())
+        origins = strings.memory.addresses(strings.texts())
         return Work(steps(), origins, np.zeros_like(origins))
 
     ends = strings.address, ZERO
-    return Runs.of(rows.circuit).require(rows, transducer.automaton, ends, bounds, work, strings.places)
+    return Runs.of(strings.memory).require(rows, transducer.automaton, ends, bounds, work, strings.places)
 
 
 def _registers(
@@ -120,7 +122,7 @@ def _registers(
     """The registers for each string, and 0 for null."""
 
     def make() -> list[Term]:
-        strings = Memory.of(rows.circuit).opened(rows, value)
+        strings = memory_of(rows, value).opened(rows, value)
         return [(each * value.present).flat() for each in _read(strings, transducer, bounds, limit)]
 
     return rows.once((transducer.automaton, value.terms), make)
@@ -128,7 +130,9 @@ def _registers(
 
 def _test(name: str, rows: Rows, value: Value, *args: Value) -> Value:
     transducer = _transducer(rows, name, programs.TESTS[name], (str, str), args)
-    (bit,) = _registers(rows, _checked(name, value), transducer, [_BIT])
+    bit = accepted(rows, value, transducer.automaton) if _checked(name, value).words else None
+    if bit is None:
+        (bit,) = _registers(rows, value, transducer, [_BIT])
     return Value("bool", bit, value.null, clean=True)
 
 
@@ -138,7 +142,7 @@ def _length(rows: Rows, value: Value) -> Value:
 
 
 def _rewritten(name: str, rows: Rows, value: Value, *args: Value) -> Value:
-    transducer, memory = _transducer(rows, name, *programs.REWRITES[name], args), Memory.of(rows.circuit)
+    transducer, memory = _transducer(rows, name, *programs.REWRITES[name], args), memory_of(rows, value)
     automaton = transducer.automaton
 
     def make() -> Value:
@@ -148,15 +152,16 @@ def _rewritten(name: str, rows: Rows, value: Value, *args: Value) -> Value:
         result, made = memory.made(strings.rows, results, strings.places)
         work = cache(lambda: Work(steps(), memory.addresses(strings.texts()), memory.addresses(results())))
         bounds, ends = [_BIT] * transducer.registers, (strings.address, made.address)
-        found = Runs.of(rows.circuit).require(strings.rows, automaton, ends, bounds, work, strings.places)
+        found = Runs.of(memory).require(strings.rows, automaton, ends, bounds, work, strings.places)
         return replace(result, null=(1 - all_bits([value.present, *found])).flat())
 
     return rows.once((automaton, _checked(name, value).terms), make)
 
 
 def _concat(rows: Rows, first: Value, *others: Value) -> Value:
-    values = [_checked("concat", each) for each in (first, *others)]
-    null, memory = any_bit(each.null for each in values).flat(), Memory.of(rows.circuit)
+    given = [_checked("concat", each) for each in (first, *others)]
+    values = same_encoding([rows] * len(given), given)
+    null, memory = any_bit(each.null for each in values).flat(), memory_of(rows, *values)
     present = rows.where(1 - null)
     parts = [memory.opened(present, replace(each, null=ZERO)) for each in values]
 
@@ -180,12 +185,12 @@ def _concat(rows: Rows, first: Value, *others: Value) -> Value:
     for at, part in enumerate(parts):
         copy = _compiled(programs.copy, at == len(parts) - 1)
         own, ends = cache(partial(work, at, copy)), (part.address, target)
-        target += Runs.of(rows.circuit).require(present, copy.automaton, ends, [_COUNT], own, made.places)[0]
+        target += Runs.of(memory).require(present, copy.automaton, ends, [_COUNT], own, made.places)[0]
     return replace(result, null=null)
 
 
 def _to_number(rows: Rows, value: Value) -> Value:
-    strings = Memory.of(rows.circuit).opened(rows, _checked("to_number", value))
+    strings = memory_of(rows, value).opened(rows, _checked("to_number", value))
 
     def least_scale() -> int:
         fits = (_compiled(parsing.number, each).run(strings.texts()) is not None for each in _SCALES[:-1])
@@ -215,7 +220,7 @@ def _to_string(rows: Rows, value: Value) -> Value:
         numbers, places = np.unique(present.values(value.number)[present.mask], return_inverse=True)
         return [str(each * unit).encode() for each in numbers.tolist()], places
 
-    result, made = Memory.of(rows.circuit).made(present, lambda: distinct()[0], lambda: distinct()[1])
+    result, made = HashedMemory.of(rows.circuit).made(present, lambda: distinct()[0], lambda: distinct()[1])
     limit = f"Only integers of at most {parsing.DIGITS} digits can be converted to strings."
     _, negative, whole = _read(made, _compiled(parsing.integer), [_BIT, _BIT, _DIGITS], limit)
     present.zero((1 - 2 * negative) * whole * unit.denominator - value.number * unit.numerator)

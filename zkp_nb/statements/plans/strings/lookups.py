@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
@@ -15,6 +15,9 @@ from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, Term
 from zkp_nb.table import ColumnType
+
+Texts: TypeAlias = Callable[[], Sequence[bytes]]
+"""Distinct strings, for the prover."""
 
 
 class Query(NamedTuple):
@@ -45,7 +48,8 @@ def too_many_strings() -> Unsupported:
     """The error for strings that do not fit the witness tables."""
     return Unsupported(
         "The string functions of this step read or make more distinct strings than one proof can hold.",
-        todo="Filter the rows first, or prove one column or one part of the rows at a time.",
+        todo="Filter the rows first, or prove one column or one part of the rows at a time. "
+        "Strings that are committed with a width take less room.",
     )
 
 

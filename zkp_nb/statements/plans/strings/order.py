@@ -15,8 +15,9 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Places
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.encodings import memory_of
 from zkp_nb.statements.plans.strings.lookups import Query, column, look_up_all, padded, rounded_size
-from zkp_nb.statements.plans.strings.memory import MAX_BLOCKS, Memory, Strings, on_live_rows
+from zkp_nb.statements.plans.strings.memory import MAX_BLOCKS, Strings, on_live_rows
 from zkp_nb.statements.plans.strings.runs import Runs, Work
 from zkp_nb.statements.plans.strings.transducers import Automaton, Steps, Transition
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term
@@ -56,7 +57,7 @@ def sort_key(rows: Rows, value: Value) -> list[Value] | None:
     """The rank of each string, or None if the prover chooses not to prove their order, as it does beyond its budget."""
 
     def can(present: Rows) -> bool:
-        memory, blocks = Memory.of(rows.circuit), Budget.of(rows.circuit).blocks
+        memory, blocks = memory_of(rows, value), Budget.of(rows.circuit).blocks
         try:
             return memory.has_room(memory.texts_of(present, value)[0], blocks)
         except Unsupported:
@@ -86,7 +87,7 @@ def as_ranks(rows: Rows, *values: Value) -> Sequence[Value]:
 
 def ranks(rows: Rows, *values: Value) -> list[Term]:
     """Numbers that compare as the strings do, within and between the values; 0 for null."""
-    circuit, memory = rows.circuit, Memory.of(rows.circuit)
+    circuit, memory = rows.circuit, memory_of(rows, *values)
     opened = [memory.opened(rows, each) for each in values]
     texts = cache(lambda: sorted({text for each in opened for text in each.texts()}))
     space = circuit.space(rounded_size(circuit, 8, MAX_BLOCKS, lambda: len(texts())))
@@ -101,7 +102,7 @@ def ranks(rows: Rows, *values: Value) -> list[Term]:
         [listed.where(1 - space.first(1)).side([space.index, own])],
     )
     work = cache(lambda: Work(_steps(texts()), addresses()[:-1], addresses()[1:]))
-    Runs.of(circuit).require(
+    Runs.of(memory).require(
         followed, _LESS, (own, following), (), work, lambda: np.arange(len(work().origins))
     )
 

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from zkp_nb.statements.plans.circuit import Circuit, Space
+from zkp_nb.statements.plans.circuit import Space
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import constants
 from zkp_nb.statements.plans.rows import Rows
@@ -78,19 +78,24 @@ class _Request(NamedTuple):
 
 
 class Runs:
-    """Collects the runs of a circuit, and proves them and the strings at its end."""
+    """Collects the runs on one memory, and proves them and the memory at the end of the circuit."""
 
-    def __init__(self, circuit: Circuit) -> None:
-        self._circuit = circuit
+    def __init__(self, memory: Memory) -> None:
+        self._memory, self._circuit = memory, memory.circuit
         self._automata = {_IDLE: 0}
         self._requests: list[_Request] = []
         self._is_closed = False
-        circuit.defer(self._close)
+        self._circuit.defer(self._close)
 
     @classmethod
-    def of(cls, circuit: Circuit) -> Runs:
-        """The one of a circuit."""
-        return circuit.once("runs", partial(cls, circuit))
+    def of(cls, memory: Memory) -> Runs:
+        """The one of a memory."""
+        return memory.circuit.once((cls, memory), partial(cls, memory))
+
+    def require_walks(self, queries: Sequence[Query]) -> None:
+        """Requires these `Memory.walks`."""
+        self._circuit.check_open(is_closed=self._is_closed)
+        self._memory.walks += queries
 
     def require(
         self, rows: Rows, automaton: Automaton, ends: tuple[Term, Term], bounds: Sequence[tuple[int, int]],
@@ -117,13 +122,16 @@ class Runs:
 
     def _close(self) -> None:
         self._is_closed = True
+        if not self._requests:
+            self._memory.close([])
+            return
 
         def needed() -> int:
             return sum(len(each.work().steps.symbols) for each in self._requests)
 
         space = self._circuit.space(rounded_size(self._circuit, 256, MAX_STEPS, needed))
         table = _Table(space, [*self._automata], self._requests)
-        Memory.of(self._circuit).close(table.reads)
+        self._memory.close(table.reads)
 
 
 class _Table:

@@ -82,6 +82,8 @@ class Hashes:
         advance = control["data"] + control["mark"] * (GAP + 1)
         self._address = column(self._space, lambda: _delayed(np.cumsum(self._space.values(advance)), 1))
         links.define(self._address, {lift(1): self._address + advance})
+        self._symbols = Rows(self._space, control["data"] + control["mark"])
+        self._symbol = self._byte + 1 - control["mark"] * 0x81
         links.close()
         bits.close()
 
@@ -152,15 +154,25 @@ class Hashes:
 
         Their places count the symbols before them.
         """
-        control = self._control
-        table = Rows(self._space, control["data"] + control["mark"])
-        rows = cache(lambda: np.flatnonzero(table.mask))
+        look_up_all(self._on_rows(queries), self._symbols, [self._address, self._symbol], 2)
+
+    def walk(self, queries: Sequence[Query]) -> None:
+        """Like `read`, for keys (address, symbol, next address). A byte 0xFF has no packed form, so it is left out."""
+        if queries:
+            table = self._symbols.subset(
+                lambda: self._symbols.mask & (self._symbols.values(self._symbol) < 256)
+            )
+            table.nonnegative(255 - self._symbol)
+            key = [self._address, self._symbol, self._address + self._control["data"]]
+            look_up_all(self._on_rows(queries), table, key, 7)
+
+    def _on_rows(self, queries: Sequence[Query]) -> list[Query]:
+        rows = cache(lambda: np.flatnonzero(self._symbols.mask))
 
         def places(query: Query) -> Places:
             return rows()[query.places()]
 
-        placed = [Query(each.side, partial(places, each)) for each in queries]
-        look_up_all(placed, table, [self._address, self._byte + 1 - control["mark"] * 0x81], 2)
+        return [Query(each.side, partial(places, each)) for each in queries]
 
     def locate(self, queries: Sequence[Query]) -> None:
         """Proves keys (head, tail, address of the string). Their places count the strings before them."""

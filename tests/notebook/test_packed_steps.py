@@ -1,0 +1,41 @@
+"""Steps on packed columns are proven exactly, by the catalogue where it can and otherwise as plans."""
+
+from __future__ import annotations
+
+import pytest
+
+FRAMES = """
+import pandas as pd
+people = pd.DataFrame({
+    "name": ["Ada Lovelace", "Émilie du Châtelet, marquise et physicienne", None, "Ada Lovelace", "Noether"],
+    "team": [1, 2, 1, 2, 1],
+})
+prizes = pd.DataFrame({"name": ["Noether", "Ada Lovelace"], "year": [1932, 1843]})
+others = pd.DataFrame({"name": ["Noether", "Germain"], "born": [1882, 1776]})
+%zkp_commit people --width name=60
+%zkp_commit prizes --width name=20
+%zkp_commit others
+"""
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        "people[people.name == 'Noether']",
+        f"people[people.name.isin(['Noether', '{'x' * 70}'])]",
+        "people[people.name.str.contains('et', na=False)]",
+        "people.assign(name=people.name.str.upper())",
+        "people.fillna({'name': 'nobody'})",
+        "people.assign(name=people.groupby('team').name.shift())",
+        "people.drop_duplicates('name')",
+        "people.groupby('name', as_index=False).team.sum()",
+        "people.dropna().merge(prizes, on='name')",
+        "people.dropna().merge(others, on='name')",
+        "pd.concat([people[['name']], prizes[['name']]])",
+    ],
+)
+def test_a_step_is_exact(notebook, step):
+    notebook.run(FRAMES)
+    notebook.run(f"out = {step}")
+    assert notebook.proven("receipt = %zkp_prove out\nreceipt")
+    assert notebook.run("receipt").exact

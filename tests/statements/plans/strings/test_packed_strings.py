@@ -1,0 +1,257 @@
+"""Plans over packed strings: honest witnesses satisfy every constraint, and forged ones violate one."""
+
+from __future__ import annotations
+
+import re
+
+import numpy as np
+import pandas as pd
+import pyarrow as pa
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from tests.statements.frames import committed, edited
+from tests.statements.plans.building import K, S, T, select, string, where
+from tests.statements.plans.checking import holds, run
+from tests.statements.plans.forger import Forger, table
+from tests.statements.plans.test_forgeries import proven
+from zkp_nb.errors import StatementFalse
+from zkp_nb.frontends.sql import plan_of
+from zkp_nb.plan.expressions import Unsupported, call
+from zkp_nb.plan.operators import tables_of
+from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.statements.plans.statement import evaluated
+from zkp_nb.statements.plans.strings import acceptors, encodings, functions, memory, programs, symbols
+from zkp_nb.table import ColumnType, from_frame, packed
+from zkp_nb.verifiers import verify_all
+
+EDGES = ["", "\0", "a", "a\0", " a,é€😀 ", "x" * 31, "x" * 32, "x" * 30 + "é,b", "x" * 62, "a", None]
+FRAMES = {
+    "t": pd.DataFrame({"s": EDGES, "k": range(len(EDGES))}),
+    "narrow": pd.DataFrame({"n": ["a", "x" * 31, "b", None], "j": [1, 2, 3, 4]}),
+    "hashed": pd.DataFrame({"h": ["a", "x" * 32, "y" * 70, None], "j": [1, 2, 3, 4]}),
+}
+WIDTHS = {"s": 62, "n": 31, "r": 93}
+"""In a query, the name of a column decides its encoding."""
+
+
+def typed(frame, name):
+    return committed(frame, name, widths={each: WIDTHS[each] for each in frame if each in WIDTHS})
+
+
+def checked(sql, result=None):
+    kinds = {
+        name: {it.name: it.type.kind for it in from_frame(each).columns} for name, each in FRAMES.items()
+    }
+    plan = plan_of(sql, {name: tuple(each) for name, each in FRAMES.items()}, kinds)
+    result = run(sql, FRAMES) if result is None else result
+    circuit, _ = evaluated(plan, {it: typed(FRAMES[it], it) for it in tables_of(plan)}, typed(result, "out"))
+    assert [each for each in circuit.constraints if not holds(circuit, each)] == []
+    return circuit
+
+
+def proves_hashes(circuit):
+    return memory.HashedMemory in circuit._made
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "SELECT k, s LIKE '%,_' AS a, s ILIKE '%É%' AS b, starts_with(s, 'a') AS c, s = '' AS d FROM t",
+        "SELECT k, length(s) AS a, regexp_matches(s, 'a.{8}$') AS b, s < 'a,' AS c FROM t",
+        "SELECT k, upper(substring(s, 30, 2)) || '=' || trim(s) AS r FROM t",
+        "SELECT k FROM t WHERE replace(s, 'x', 'yy') LIKE '%yé%'",
+        "SELECT s FROM t ORDER BY s DESC NULLS LAST LIMIT 4",
+        "SELECT min(s) AS n, max(s) AS r, count(DISTINCT s) AS c FROM t",
+        "SELECT s, count(*) AS c FROM t GROUP BY s",
+        "SELECT k, lag(s) OVER (ORDER BY k) AS r FROM t",
+        "SELECT k, CASE WHEN k < 5 THEN s WHEN k = 5 THEN 'five' ELSE 'more' END AS r FROM t",
+        f"SELECT k FROM t WHERE s IN ('a', 'b', 'c', '', '{'x' * 32}', '{'x' * 300}')",
+        "SELECT k, n FROM t LEFT JOIN narrow ON s = n",
+        "SELECT s FROM t UNION SELECT n FROM narrow",
+    ],
+)
+def test_packed_strings_need_no_hash(sql):
+    assert not proves_hashes(checked(sql))
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "SELECT s, j FROM t JOIN hashed ON s = h",
+        "SELECT coalesce(n, h) || n AS h FROM narrow JOIN hashed USING (j) WHERE n <= h",
+        "SELECT n AS h FROM narrow UNION ALL SELECT h FROM hashed",
+        "SELECT h AS r FROM hashed",
+    ],
+)
+def test_packed_strings_meet_hashed_ones(sql):
+    assert proves_hashes(checked(sql))
+
+
+def test_a_false_result_and_a_string_that_grows_too_long():
+    with pytest.raises(StatementFalse):
+        checked("SELECT upper(n) AS r FROM narrow", pd.DataFrame({"r": ["A", "X" * 31, "B\0", None]}))
+    with pytest.raises(Unsupported, match="more than 248 bytes"):
+        checked("SELECT length(replace(s, 'x', 'xxxxx')) AS c FROM t")
+
+
+def test_no_row_reaches_the_function():
+    checked("SELECT count(*) AS c FROM t WHERE k < 0 AND s LIKE '%a%'")
+    checked("SELECT count(lower(s)) AS c FROM t WHERE k < 0")
+
+
+TESTS = {
+    ("like", "%a%b_"): "(?s).*a.*b.",
+    ("like", ""): "",
+    ("like", "_"): "(?s).",
+    ("ilike", "%я%"): "(?s).*[яЯ].*",
+    ("contains", "\0a"): "(?s).*\0a.*",
+    ("ends_with", "é"): "(?s).*é",
+    ("regexp_matches", r"\ba+\b"): r"(?sa).*\ba+\b.*",
+    ("regexp_full_match", "(ab|😀)*"): "(ab|😀)*",
+}
+
+
+@pytest.mark.parametrize("test", TESTS, ids=str)
+@settings(max_examples=30)
+@given(texts=st.lists(st.text("ab \0\né😀Я", max_size=6), min_size=20, max_size=40))
+def test_an_acceptor_against_python(test, texts):
+    acceptor = acceptors.acceptor_of(functions._compiled(programs.TESTS[test[0]], test[1]).automaton)
+    cells = packed.symbols_of([each.encode() for each in texts], 25)
+    assert acceptors.states_of(acceptor, cells)[-1].tolist() == [
+        bool(re.fullmatch(TESTS[test], it)) for it in texts
+    ]
+
+
+def test_acceptors_are_minimal_and_bounded():
+    def acceptor(name, pattern):
+        return acceptors.acceptor_of(programs.TESTS[name](pattern).automaton)
+
+    assert len(acceptor("contains", "special").following) == 8
+    assert acceptor("regexp_matches", "a.{8}$") is None
+
+
+# -- forgeries: a prover that lies in one of its own functions, and computes all else from the lie ------------------
+
+HAS_X = select(where(T, "contains", S, string("x")), K)
+REPLACED = select(T, s=call("replace", S, string("x"), string("y")))
+LENGTH = select(T, k=call("length", S))
+
+
+def strings(*texts, **others):
+    return from_frame(pa.table({"s": texts, **others}), widths={"s": 62})
+
+
+def with_cells(head, *words):
+    rows = strings("a", k=[1])
+    for part, cell in zip(ColumnType.packed(62).parts, (head, *words), strict=True):
+        rows = edited(committed(rows), "s", part, 0, cell)
+    return rows
+
+
+def head_of(*cells):
+    return 1 + sum(packed.weight(at) * each for at, each in enumerate(cells))
+
+
+def violated(plan, rows, result):
+    return Forger(plan, {"t": rows}, result).violated()
+
+
+def reading(monkeypatch, *texts):
+    monkeypatch.setattr(symbols, "texts_of", lambda *_: ([*texts], np.arange(len(texts))))
+
+
+def test_both_verifiers_accept_an_honest_witness(monkeypatch):
+    plan = select(where(T, "contains", S, string("x")), s=call("replace", S, string("x"), string("y")))
+    forger = Forger(plan, {"t": strings("ax", "b")}, strings("ay"))
+    assert forger.violated() == []
+    verify_all(*proven(plan, forger, monkeypatch), verifier="both")
+
+
+def test_the_symbols_of_another_string(monkeypatch):
+    reading(monkeypatch, b"x")
+    assert violated(HAS_X, strings("x", k=[1]), table(k=[1])) == []
+    assert violated(HAS_X, strings("b", k=[1]), table(k=[1])) == [Balance]
+
+
+@pytest.mark.parametrize(
+    "cells",
+    [(head_of(121) + 1, 121, 0), (head_of(121), 121, 1), (head_of(121), 121 + 256**8, 0)],
+    ids=["another head", "a further word", "beyond the width"],
+)
+def test_cells_that_the_symbols_leave_out(cells, monkeypatch):
+    reading(monkeypatch, b"x")
+    assert violated(HAS_X, with_cells(head_of(121), 121, 0), table(k=[1])) == []
+    assert violated(HAS_X, with_cells(*cells), table(k=[1])) == [Balance]
+
+
+@pytest.mark.parametrize("plan", [HAS_X, LENGTH], ids=["acceptor", "memory"])
+@pytest.mark.parametrize("row", [(121, 0, 5), (121, 256)], ids=["after the end", "no byte"])
+def test_symbols_that_are_no_string(plan, row, monkeypatch):
+    reading(monkeypatch, b"x")
+    own = symbols.Symbols._column
+    monkeypatch.setattr(
+        symbols.Symbols, "_column", lambda self, at: np.array([row[at]]) if at < len(row) else own(self, at)
+    )
+    rows = with_cells(head_of(*row), sum(each * 256**at for at, each in enumerate(row)), 0)
+    assert violated(plan, rows, table(k=[1])) == [Balance]
+
+
+@pytest.mark.parametrize("first", [0, 1, 2, 8, 9])
+def test_a_walk_that_jumps_to_the_states_of_a_match(first, monkeypatch):
+    states_of = acceptors.states_of
+
+    def spliced(acceptor, cells):
+        matching = states_of(acceptor, packed.symbols_of([b"xb"], cells.shape[1]))
+        return [*states_of(acceptor, cells)[:first], *matching[first:]]
+
+    monkeypatch.setattr(acceptors, "states_of", spliced)
+    assert violated(HAS_X, strings("ab", k=[1]), table(k=[1])) == [Balance]
+
+
+def test_a_memory_with_another_string(monkeypatch):
+    steps, cells = functions._steps, encodings.PackedMemory._symbols
+    monkeypatch.setattr(
+        functions, "_steps", lambda transducer, _, limit: steps(transducer, lambda: [b"ab"], limit)
+    )
+    monkeypatch.setattr(encodings.PackedMemory, "_symbols", lambda self: np.append([98, 99], cells(self)[2:]))
+    assert violated(LENGTH, strings("é"), table(k=[2])) == [Balance]
+
+
+def test_a_walk_that_stops_before_the_end_in_the_memory(monkeypatch):
+    # The symbols 0 after "a" are looked up at an address that holds "b".
+    steps = functions._steps
+    monkeypatch.setattr(
+        functions, "_steps", lambda transducer, _, limit: steps(transducer, lambda: [b"ab"], limit)
+    )
+    monkeypatch.setattr(encodings.PackedMemory, "_symbols", lambda _: np.array([98, 99, 0]))
+    assert violated(LENGTH, strings("a"), table(k=[2])) == [Balance, Balance]
+
+
+@pytest.mark.parametrize("result", ["ax", "a", "ayy"])
+def test_another_result_than_the_run_writes(result, monkeypatch):
+    monkeypatch.setattr(functions, "written_strings", lambda *_: [result.encode()])
+    assert violated(REPLACED, strings("ax"), strings(result)) == [Balance]
+
+
+def test_a_conversion_to_the_hash_of_another_string(monkeypatch):
+    assert violated(select(T, S), strings("a"), table(s=["a"])) == []
+    made = memory.HashedMemory.made
+    monkeypatch.setattr(
+        memory.HashedMemory, "made", lambda self, rows, _, at: made(self, rows, lambda: [b"b"], at)
+    )
+    assert violated(select(T, S), strings("a"), table(s=["b"])) == [Zero]
+
+
+def test_a_conversion_through_the_symbol_256(monkeypatch):
+    # The byte 0xFF and the end have the word of the symbols 0 and 1.
+    rows = with_cells(head_of(256), 256, 0)
+    reading(monkeypatch, b"\xff")
+    monkeypatch.setattr(packed, "symbols_of", lambda _, width: np.array([[256] + [0] * (width - 1)]))
+    subset = encodings.Rows.subset
+    monkeypatch.setattr(encodings.Rows, "subset", lambda self, _: subset(self, lambda: self.mask))
+    hashed = table(s=["a"])
+    for part, cell in zip(("head", "tail"), memory.hash_scalar("text", b"\xff"), strict=True):
+        hashed = edited(committed(hashed), "s", part, 0, cell)
+    assert violated(select(T, S), rows, hashed) == [Nonnegative]

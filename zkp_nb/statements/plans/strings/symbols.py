@@ -1,0 +1,131 @@
+"""Reads packed strings: a witness table with a row for each distinct string and a column for each symbol.
+
+The head and the words of a string are linear in its symbols. A *walk* looks up `(state, symbol, next state)` for each
+column, in a table that has only symbols below 256, and after a 0 only 0. So it also proves that the row is the one
+packed form of some string.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import cache, partial
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.statements.plans.circuit import Circuit
+from zkp_nb.statements.plans.integers import Integers, Places
+from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.lookups import Query, Texts, column, look_up_all, too_many_strings
+from zkp_nb.statements.plans.strings.memory import key_of_strings, on_live_rows
+from zkp_nb.statements.plans.terms import ONE, ZERO, Term
+from zkp_nb.statements.plans.values import Value
+from zkp_nb.table import packed
+
+MAX_SYMBOLS: Final = 2**26
+"""Cells of one table of symbols. The prover needs about 60 bytes of memory for each."""
+
+_WIDTHS: Final = range(8, packed.MAX_LENGTH + 1, 8)
+_SIZES: Final = [quarters << shift for shift in range(1, 23) for quarters in (4, 5, 6, 7)]
+
+
+def texts_of(rows: Rows, value: Value) -> tuple[list[bytes], Places]:
+    """The distinct strings of the live rows, and the place of each row's among them; for the prover."""
+    numbers: dict[tuple[int, ...], int] = {}
+    cells = zip(*(rows.space.values(each)[rows.mask].tolist() for each in value.words), strict=True)
+    places = np.array([numbers.setdefault(each, len(numbers)) for each in cells], np.int64)
+    return [*map(packed.unpack_scalar, numbers)], places
+
+
+def chosen_width(circuit: Circuit, texts: Texts) -> int:
+    """A public number of bytes that no string exceeds."""
+
+    def pick() -> int:
+        longest = max(map(len, texts()), default=0)
+        if longest > packed.MAX_LENGTH:
+            raise Unsupported(
+                f"A function of packed strings reads or makes one of more than {packed.MAX_LENGTH} bytes.",
+                todo="Commit the column without a width.",
+            )
+        return next(at for at, width in enumerate(_WIDTHS) if width >= longest)
+
+    return _WIDTHS[circuit.choose(len(_WIDTHS), pick)]
+
+
+class Symbols:
+    """The table for a value on some rows. Empty strings fill it. Nothing is proven of it before a walk.
+
+    Attributes:
+        table: all of its rows.
+        columns: one for each position.
+        texts: the string of each of its rows, for the prover.
+        cells: their symbols, and one more column of zeros, for the prover.
+    """
+
+    def __init__(
+        self, rows: Rows, value: Value, width: int, texts: Texts, places: Callable[[], Places]
+    ) -> None:
+        self._rows, self._value, self.places = rows, value, places
+        sizes = [*(each for each in _SIZES if each < rows.count), rows.count]
+        sizes = [each for each in sizes if each * width <= MAX_SYMBOLS]
+
+        def pick() -> int:
+            if len(texts()) > sizes[-1]:
+                raise too_many_strings()
+            return next(at for at, size in enumerate(sizes) if size >= len(texts()))
+
+        count = sizes[rows.circuit.choose(len(sizes), pick)]
+        self.table, self.distinct = Rows(rows.circuit.space(count)), texts
+        self.texts = cache(lambda: [*texts(), *[b""] * (count - len(texts()))])
+        self.cells = cache(lambda: np.asfortranarray(packed.symbols_of(self.texts(), width + 1)))
+        self.columns = [column(self.table.space, partial(self._column, at), 255) for at in range(width)]
+
+    @classmethod
+    def of(
+        cls, rows: Rows, value: Value, made: tuple[int, Texts, Callable[[], Places]] | None = None
+    ) -> Symbols:
+        """The table of a value that is not null on these rows, shared by all functions that read it.
+
+        Args:
+            made: the width, the strings and their places, if the prover supplies the value.
+        """
+
+        def make() -> Symbols:
+            if made:
+                return cls(rows, value, *made)
+            found = cache(lambda: texts_of(rows, value))
+            width = chosen_width(rows.circuit, lambda: found()[0])
+            return cls(rows, value, width, lambda: found()[0], lambda: found()[1])
+
+        return rows.circuit.once(key_of_strings(cls, rows, value), make)
+
+    def _column(self, at: int) -> Integers:
+        return self.cells()[:, at].astype(np.int64)
+
+    def walk(self, states: Sequence[Term], places: Callable[[int], Places]) -> list[Query]:
+        """The lookups of a walk through all symbols and a last 0.
+
+        Args:
+            states: the one before each symbol, and the one after the last.
+            places: for a position, the row that each string looks up.
+        """
+        steps = zip(states[:-1], [*self.columns, ZERO], states[1:], strict=True)
+        return [Query(self.table.side(step), partial(places, at)) for at, step in enumerate(steps)]
+
+    def spread(self, term: Term) -> Term:
+        """A column of the table, on each row of the value: each looks up its head and all of its words."""
+        weights = map(packed.weight, range(len(self.columns)))
+        head = sum((each * weight for each, weight in zip(self.columns, weights, strict=True)), ONE)
+        count = max(len(self._value.words), packed.words_for(len(self.columns)))
+        pieces = (self.columns[at * packed.WORD : (at + 1) * packed.WORD] for at in range(count))
+        words = [sum((each * 256**at for at, each in enumerate(piece)), ZERO) for piece in pieces]
+
+        def cells() -> Integers:
+            return on_live_rows(self._rows, self.places, lambda: self.table.space.values(term))
+
+        found = column(self._rows.space, cells).within(term.low, term.high)
+        own = [*self._value.words, *[ZERO] * (count - len(self._value.words))]
+        query = Query(self._rows.side([self._value.number, *own, found]), self.places)
+        look_up_all([query], self.table, [head, *words, term], 1)
+        return found
