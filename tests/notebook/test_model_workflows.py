@@ -53,7 +53,9 @@ def test_the_chain_from_raw_data_to_the_score_is_exact(notebook, name):
     ]:
         notebook.run(cell)
     project = session.project()
-    trace = zkp.trace([project.receipt(line.index) for line in project.log(1_000)])
+    trace = zkp.trace(
+        [project.receipt(line.index) for line in project.log(1_000) if line.status != "committed"]
+    )
     assert {each.record.name for each in trace.sources} == {"raw", f"{model} parameters"}
     answer = trace.came_from("score", "raw", f"{model} parameters")
     assert answer.ok, answer.sentence
