@@ -212,7 +212,11 @@ class Draft:
         # No more is said to it than this and what is public.
         draft._aux, draft._public = self._aux.copy(), self._public.copy()
         draft._challenges, draft._homes = self._challenges.copy(), self._homes.copy()
-        fractions = [fraction for family in self._families for fraction in family.fractions]
+        fractions, few = list[Fraction](), list[tuple[range, int]]()
+        for family in self._families:
+            if family.distinct:
+                few.append((range(len(fractions), len(fractions) + len(family.fractions)), family.distinct))
+            fractions += family.fractions
         if self.has_ranges:
             table = self._ranges.table(self.depth)
             extent, count = table.extent, self._graph.leaf("aux", len(self._aux))
@@ -220,7 +224,7 @@ class Draft:
             index = draft._publish("index", extent)
             last = (0 - draft.mask(extent) * count, draft.challenge("range/gamma") + index)
             fractions += [*self._ranges.lookups, last]
-        return draft, Fractions(fractions, len(self._ranges.lookups), 1 << self.limb_bits)
+        return draft, Fractions(fractions, len(self._ranges.lookups), 1 << self.limb_bits, few)
 
     def _arranged(self, fractions: Fractions) -> Arrangement:
         weights = self._in_place.weights

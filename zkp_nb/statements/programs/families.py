@@ -27,6 +27,8 @@ class Family:
         self._number = number
         self.fractions: list[tuple[Expr, Expr]] = []
         self.public = builder.constant(0)
+        self.distinct: int | None = None
+        """For the cost model: how many distinct values its fractions take at most, if that is few."""
 
     @property
     def alpha(self) -> Expr:

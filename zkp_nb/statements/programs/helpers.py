@@ -56,16 +56,21 @@ class Fractions(NamedTuple):
     Attributes:
         lookups: how many look up a limb in the range table; the table's own fraction follows them, last.
         numbers: the size of the range table.
+        few: for each family whose fractions take few distinct values, their places and that number.
     """
 
     all: Sequence[Fraction]
     lookups: int
     numbers: int
+    few: Sequence[tuple[range, int]] = ()
 
     def commitment_cost(self, start: int, end: int, cells: int) -> int:
         """The cost of committing to one helper. Limbs have few values, so the points of each are added
         before the MSM.
         """
+        for places, distinct in self.few:
+            if start in places and end - 1 in places:
+                return lookup_cost(1, distinct, cells)
         last = len(self.all) - 1
         if not self.lookups or start < last - self.lookups:
             return _HELPER * cells
@@ -154,7 +159,14 @@ def arrangements(
             fits,
         )
 
-    return [of(groups) for groups in reversed(_ways(shapes, ELEMENTS - columns - opened))]
+    # A family with few values is cheap only in a helper of its own.
+    borders = {each for places, _ in fractions.few for each in (places.start, places.stop)}
+    ways = [
+        it
+        for cuts in ([(), borders] if borders else [()])
+        for it in _ways(shapes, ELEMENTS - columns - opened, cuts)
+    ]
+    return [of(groups) for groups in reversed(ways)]
 
 
 def best(some: Iterable[Arrangement]) -> Arrangement:
@@ -173,7 +185,7 @@ _Group: TypeAlias = tuple[int, int, int]
 """The first fraction of a group, the one after its last, and the degree of the constraint of a helper of them."""
 
 
-def _ways(shapes: Sequence[tuple[int, int]], most: int) -> list[list[_Group]]:
+def _ways(shapes: Sequence[tuple[int, int]], most: int, cuts: Collection[int] = ()) -> list[list[_Group]]:
     """The distinct groupings for each limit on the degree of a helper's constraint, from the highest limit
     down.
 
@@ -182,7 +194,7 @@ def _ways(shapes: Sequence[tuple[int, int]], most: int) -> list[list[_Group]]:
     ways: list[list[_Group]] = []
     limit = MAX_DEGREE
     while limit > 1:
-        groups = _grouped(shapes, limit)
+        groups = _grouped(shapes, limit, cuts)
         if ways and len(groups) > most:
             break
         ways.append(groups)
@@ -191,18 +203,19 @@ def _ways(shapes: Sequence[tuple[int, int]], most: int) -> list[list[_Group]]:
     return ways
 
 
-def _grouped(shapes: Sequence[tuple[int, int]], limit: int) -> list[_Group]:
+def _grouped(shapes: Sequence[tuple[int, int]], limit: int, cuts: Collection[int] = ()) -> list[_Group]:
     """Groups the fractions in order, with as many in each helper as the degree limit allows.
 
     Args:
         shapes: of each fraction, the degree of its denominator and by how much that of its numerator exceeds it.
+        cuts: fractions that start a group in any case.
     """
     groups = []
     start = denominators = degree = 0
     excess = 1
     for at, (denominator, surplus) in enumerate(shapes):
         more = denominators + denominator + max(excess, surplus)
-        if at > start and more > limit:
+        if at > start and (more > limit or at in cuts):
             groups.append((start, at, degree))
             start, denominators, excess = at, 0, 1
             more = denominator + max(1, surplus)
