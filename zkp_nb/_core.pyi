@@ -7,6 +7,7 @@ docs/specification/encodings.md says. Nothing here knows of tables, statements o
 
 from collections.abc import Callable, Sequence
 from os import PathLike
+from pathlib import Path
 from typing import Any, TypeAlias, final
 
 import numpy as np
@@ -64,6 +65,17 @@ class Srs:
         They are kept in files of 64 bytes a cell. What is not prepared is made when it is first needed.
 
         Raises :class:`CoreError` for another depth, a folder that cannot be written; :class:`Interrupted`.
+        """
+
+    def grid_files(
+        self, depth: int, lanes: int, progress: Progress | None = None
+    ) -> list[tuple[Path, int, int]]:
+        """The files of a grid's first lanes, each with its range of lanes. Missing ones are made."""
+
+    def restricted(self, lanes: Sequence[int]) -> Srs:
+        """The same setup with grids of these lanes alone, for :func:`commit` and :class:`Shard` on the rows in them.
+
+        It reads existing files, and keeps only the points of its lanes. Raises :class:`CoreError` unless they ascend.
         """
 
 @final
@@ -134,11 +146,13 @@ def commit(
     labels: Sequence[bytes],
     seed: bytes,
     progress: Progress | None = None,
+    threads: int = 0,
 ) -> list[bytes]:
     """Commits to the columns of a table of depth ``depth``: 32 bytes each.
 
     ``labels`` are those of docs/specification/encodings.md, "Blinding", all different; ``seed`` is
-    32 bytes, fresh for every version of a table. Raises :class:`CoreError`, :class:`Interrupted`.
+    32 bytes, fresh for every version of a table. ``threads`` is 0 for one per core.
+    Raises :class:`CoreError`, :class:`Interrupted`.
     """
 
 def prove(
@@ -269,3 +283,53 @@ def scaled(cells: npt.NDArray[Any], factor: bytes) -> npt.NDArray[np.uint8]:
 
 def inverses(cells: npt.NDArray[np.uint64], signed: bool, roots: Sequence[int]) -> npt.NDArray[np.uint8]:
     """Field inverses of shape (n, 32) of ``prod (x - root)``, 0 at a root."""
+
+@final
+class Shard:
+    """The part of one proof that reads cells, for the lanes of a restricted setup. It draws its own blinding.
+
+    Arguments are as in :func:`prove`, but columns have only the rows in those lanes, and `seeds` is empty unless lane 0
+    is one of them.
+    """
+
+    def __new__(
+        cls,
+        srs: Srs,
+        program: bytes,
+        columns: Sequence[Column],
+        labels: Sequence[bytes],
+        seeds: Sequence[bytes],
+        aux: Sequence[Column],
+        threads: int,
+    ) -> Shard: ...
+    def answer(self, request: bytes) -> bytes:
+        """The reply to a request of the :class:`Coordinator`. It is as secret as the cells.
+
+        Raises as :func:`prove`, and :class:`CoreError` for a round that is repeated or out of order.
+        """
+
+    def cancel(self) -> None:
+        """Makes a running or later :meth:`answer` raise :class:`Interrupted`."""
+
+    @property
+    def progress(self) -> tuple[int, int]:
+        """Work done, and the total."""
+
+@final
+class Coordinator:
+    """The part of one proof that keeps the transcript. Arguments are as in :func:`prove`."""
+
+    def __new__(
+        cls, srs: Srs, program: bytes, context: bytes, statement: bytes, part: int
+    ) -> Coordinator: ...
+    def advance(self, replies: Sequence[bytes]) -> tuple[bool, bytes]:
+        """Takes every shard's reply, none at first. Returns False and the next request, or True and the proof.
+
+        Raises as :func:`prove`.
+        """
+
+def lanes_in_use(program: bytes) -> int:
+    """The number of first lanes that the shards of a program's proof must cover."""
+
+def add_commitments(parts: Sequence[bytes]) -> bytes:
+    """The commitment to a column, from its commitments under restricted setups that cover each of its lanes once."""

@@ -3,7 +3,7 @@
 use crate::column::{Cells, Column, DepthSums};
 use crate::dictionary::{groups, Dictionary, Group};
 use crate::domain::{BLINDING, LANES};
-use crate::encoding::g1_to_bytes;
+use crate::encoding::{g1_from_bytes, g1_to_bytes};
 use crate::error::{argument, Error, Result};
 use crate::srs::{Grid, Srs};
 use crate::task::Task;
@@ -222,12 +222,28 @@ pub fn commit(
             None => commit_cells(task, &grid, depth, &column.cells)?,
         };
         column.keep_sum(srs.id(), depth, sum);
-        points.push(sum + grid.commit_blinding(&[blinding]));
+        // The blinding cell is in lane 0, which a restricted setup may lack.
+        points.push(sum + grid.commit_blinding(&[blinding][..srs.lanes_below(1).len()]));
     }
     Ok(G1Projective::normalize_batch(&points)
         .iter()
         .map(g1_to_bytes)
         .collect())
+}
+
+/// Adds the commitments to parts of a column, each made under a [restricted](Srs::restricted) setup.
+///
+/// # Errors
+/// [`crate::Error::Argument`] if a part is not the encoding of a point.
+pub fn add_commitments(parts: &[[u8; 32]]) -> Result<[u8; 32]> {
+    let mut sum = G1Projective::ZERO;
+    for part in parts {
+        let Some(point) = g1_from_bytes(part) else {
+            return argument("a part of a commitment is not a point of the curve");
+        };
+        sum += point;
+    }
+    Ok(g1_to_bytes(&sum.into_affine()))
 }
 
 #[cfg(test)]

@@ -25,12 +25,12 @@ pub mod transcript;
 pub mod verifier;
 
 pub use column::{Cells, Column};
-pub use commit::commit;
+pub use commit::{add_commitments, commit};
 pub use error::{Error, Result};
 pub use full_opening::{check_table, open_table, OpenedTable};
 pub use key::VerificationKey;
 pub use program::Program;
-pub use prover::{prove, Witness};
+pub use prover::{coordinate, prove, shard, Answer, Reply, Request, Witness};
 pub use srs::Srs;
 pub use task::Task;
 pub use transcript::Instance;

@@ -11,6 +11,8 @@ const MAGIC: &[u8; 16] = b"zkp-grid-pts/4\0\0";
 const HEAD: usize = 16 + 32 + 4 + 8 + 8;
 const HEADER: usize = HEAD + 32;
 const POINT: usize = 64;
+/// Points that are read at a time.
+const CHUNK: usize = 1 << 12;
 
 /// Which points of a setup a file holds.
 #[derive(Clone, Copy, Debug)]
@@ -77,16 +79,20 @@ pub fn write_points(path: &Path, part: &Part, points: &[G1Affine]) -> io::Result
 
 /// Reads what [`write_points`] wrote; `None` if there is no such file, or it holds other points or is damaged.
 pub fn read_points(path: &Path, part: &Part) -> Option<Vec<G1Affine>> {
+    read_some_points(path, part, |_| true)
+}
+
+/// As [`read_points`], but keeps only the points whose index in the file is `wanted`.
+pub fn read_some_points(
+    path: &Path,
+    part: &Part,
+    wanted: impl Fn(usize) -> bool,
+) -> Option<Vec<G1Affine>> {
     let mut file = std::fs::File::open(path).ok()?;
     let mut header = [0; HEADER];
     file.read_exact(&mut header).ok()?;
     let length = (part.count * POINT) as u64;
     if header[..HEAD] != part.head() || file.metadata().ok()?.len() != HEADER as u64 + length {
-        return None;
-    }
-    let mut body = Vec::with_capacity(part.count * POINT);
-    file.read_to_end(&mut body).ok()?;
-    if body.len() != part.count * POINT || Sha256::digest(&body)[..] != header[HEAD..] {
         return None;
     }
     let point = |bytes: &[u8]| {
@@ -101,7 +107,20 @@ pub fn read_points(path: &Path, part: &Part) -> Option<Vec<G1Affine>> {
         let field = |limbs| Fq::new_unchecked(BigInt(limbs));
         G1Affine::new_unchecked(field([x0, x1, x2, x3]), field([y0, y1, y2, y3]))
     };
-    Some(body.chunks_exact(POINT).map(point).collect())
+    let mut points = Vec::with_capacity((0..part.count).filter(|i| wanted(*i)).count());
+    let (mut checksum, mut buffer) = (Sha256::new(), vec![0; CHUNK.min(part.count) * POINT]);
+    for start in (0..part.count).step_by(CHUNK) {
+        let chunk = &mut buffer[..CHUNK.min(part.count - start) * POINT];
+        file.read_exact(chunk).ok()?;
+        checksum.update(&*chunk);
+        let numbered = (start..).zip(chunk.chunks_exact(POINT));
+        points.extend(
+            numbered
+                .filter(|(i, _)| wanted(*i))
+                .map(|(_, bytes)| point(bytes)),
+        );
+    }
+    (checksum.finalize()[..] == header[HEAD..]).then_some(points)
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ mod cells;
 mod ceremony;
 mod pool;
 mod progress;
+mod shards;
 mod vectors;
 
 use pool::Pool;
@@ -89,6 +90,29 @@ impl Srs {
         })
     }
 
+    fn restricted(&self, lanes: Vec<usize>) -> PyResult<Self> {
+        let srs = Arc::new(self.srs.restricted(lanes).map_err(to_python)?);
+        Ok(Srs { srs })
+    }
+
+    /// Each file with its first lane and the lane after its last.
+    #[pyo3(signature = (depth, lanes, progress=None))]
+    fn grid_files(
+        &self,
+        py: Python<'_>,
+        depth: usize,
+        lanes: usize,
+        progress: Option<Bound<'_, PyAny>>,
+    ) -> PyResult<Vec<(PathBuf, usize, usize)>> {
+        let files = run_with_progress(py, &pool::ALL, progress, |task| {
+            self.srs.grid_files(depth, lanes, task)
+        })?;
+        Ok(files
+            .into_iter()
+            .map(|(path, lanes)| (path, lanes.start, lanes.end))
+            .collect())
+    }
+
     /// Lanes and depths.
     #[getter]
     fn grids(&self) -> (usize, Vec<usize>) {
@@ -129,7 +153,8 @@ impl Column {
 }
 
 #[pyfunction]
-#[pyo3(signature = (srs, depth, columns, labels, seed, progress=None))]
+#[pyo3(signature = (srs, depth, columns, labels, seed, progress=None, threads=0))]
+#[allow(clippy::too_many_arguments)]
 fn commit<'py>(
     py: Python<'py>,
     srs: &Srs,
@@ -138,11 +163,14 @@ fn commit<'py>(
     labels: Vec<Vec<u8>>,
     seed: &[u8],
     progress: Option<Bound<'_, PyAny>>,
+    threads: usize,
 ) -> PyResult<Vec<Bound<'py, PyBytes>>> {
     let seed = Zeroizing::new(seed_of(seed)?);
     let columns: Vec<&engine::Column> = columns.iter().map(|c| &c.get().0).collect();
     let labels: Vec<&[u8]> = labels.iter().map(Vec::as_slice).collect();
-    let points = run_with_progress(py, &pool::ALL, progress, |task| {
+    let some = Pool::new(threads);
+    let pool = if threads == 0 { &pool::ALL } else { &some };
+    let points = run_with_progress(py, pool, progress, |task| {
         engine::commit(&srs.srs, depth, &columns, &labels, &seed, task)
     })?;
     Ok(points.iter().map(|p| PyBytes::new(py, p)).collect())
@@ -310,5 +338,6 @@ fn _core(m: &Bound<'_, PyModule>) -> PyResult<()> {
     m.add_function(wrap_pyfunction!(check_table, m)?)?;
     m.add_function(wrap_pyfunction!(kernels, m)?)?;
     ceremony::register(m)?;
+    shards::register(m)?;
     vectors::register(m)
 }

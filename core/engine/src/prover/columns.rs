@@ -3,7 +3,9 @@
 use super::evaluation::load;
 use super::frequent_values::Combined;
 use super::grid::{GridColumn, Source, Term};
-use super::{Prover, Witness, MIN_FAST_SIZE};
+use super::messages::Secret;
+use super::shard::Shard;
+use super::{Witness, MIN_FAST_SIZE};
 use crate::commit::commit_cells;
 use crate::domain::{horner, Domain, BLINDING};
 use crate::error::Result;
@@ -14,7 +16,7 @@ use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use std::collections::BTreeSet;
 use zeroize::Zeroizing;
-use zkp_kernels::{msm_bases, Bases, FieldBackend, Fr, G1Projective, Portable, Scalars};
+use zkp_kernels::{FieldBackend, Fr, G1Projective, Portable};
 
 /// An operand with at least this many terms is summed once and cached if the program has helpers, because the proof
 /// then reads it four times.
@@ -35,27 +37,14 @@ fn uncancelled(witness: &Witness, terms: &[(Fr, usize)]) -> Vec<(Fr, usize)> {
     left.into_iter().flatten().collect()
 }
 
-/// Commits to `e(Z, X)`, of degree below 3 in `Z`, given its coefficients in the first lanes. It is zero in the
-/// program's other lanes.
-fn commit_blind(bases: &Bases, lanes: &Domain, e: &[Fr]) -> G1Projective {
-    let mut coefficients = Zeroizing::new(vec![Fr::ZERO; BLINDING * lanes.size]);
-    for i in 0..BLINDING {
-        let mut values = vec![Fr::ZERO; lanes.size];
-        let of_lanes = e.iter().skip(i).step_by(BLINDING);
-        values.iter_mut().zip(of_lanes).for_each(|(v, e)| *v = *e);
-        let along_lanes = Zeroizing::new(lanes.interpolate(values));
-        let places = coefficients.iter_mut().skip(i).step_by(BLINDING);
-        places.zip(&*along_lanes).for_each(|(place, c)| *place = *c);
-    }
-    msm_bases(bases, 0..coefficients.len(), Scalars::Field(&coefficients))
-}
-
-impl<'a, P: FieldBackend> Prover<'a, P> {
-    /// Blinds, commits to and sends the aux columns.
-    pub fn aux<'w>(&mut self, witness: &Witness<'w>) -> Result<Vec<GridColumn<'w>>> {
+impl<'a, P: FieldBackend> Shard<'a, P> {
+    /// Blinds and commits to the aux columns.
+    pub fn aux<'w>(&self, witness: &Witness<'w>) -> Result<Vec<(G1Projective, GridColumn<'w>)>> {
         let columns = witness.aux.par_iter().zip(&self.program.aux).enumerate();
         let made = columns.map(|(k, (column, extent))| {
-            let blinding = self.secrets.blinding("aux", k, extent.lanes_blinded());
+            let blinding =
+                self.secrets
+                    .blinding("aux", k, self.lanes_below(extent.lanes_blinded()));
             let (data, random) = rayon::join(
                 || commit_cells(self.task, &self.grid, extent.depth, &column.cells),
                 || self.grid.commit_blinding(&blinding),
@@ -63,27 +52,22 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
             let terms = vec![Term {
                 coefficient: Fr::ONE,
                 cells: Source::Witness(&column.cells),
-                extent: *extent,
+                extent: self.own_rows(*extent),
             }];
             Ok((data? + random, GridColumn { terms, blinding }))
         });
-        let made: Result<Vec<_>> = made.collect();
-        let sent = made?.into_iter().map(|(point, column)| {
-            self.send_point("aux", point);
-            column
-        });
-        Ok(sent.collect())
+        made.collect()
     }
 
-    /// The blinded operands `f'_k` and the commitments to their `e_k`.
+    /// The blinded operands `f'_k`, each with the coefficients of its `e_k`, lane by lane.
     pub fn operands<'w>(
         &self,
         witness: &Witness<'w>,
         scalars: &[Option<Fr>],
-    ) -> Result<(Vec<GridColumn<'w>>, Vec<G1Projective>)> {
+    ) -> Result<Vec<(GridColumn<'w>, Secret)>> {
         let data = self.grid.data();
         let own: Zeroizing<Vec<Fr>> = Zeroizing::new(
-            (0..witness.columns.len())
+            (0..witness.seeds.len())
                 .map(|c| {
                     let own = self.program.commitments[c].depth;
                     commitment_blinding(&witness.seeds[c], &self.srs_id, own, witness.labels[c])
@@ -94,7 +78,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         let blinding_points = &self.domains.depth.points[data..];
         let operands = self.program.operands.par_iter().enumerate();
         let made = operands.map(|(k, operand)| {
-            let lanes = self.program.lanes_of(k);
+            let lanes = self.lanes_below(self.program.lanes_of(k));
             // e_k(Z, w_B^j) by its three coefficients.
             let e = self.secrets.blinding("operand", k, lanes);
             let terms: Vec<(Fr, usize)> = operand
@@ -112,10 +96,9 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
                 }
             }
             self.task.step(0)?;
-            Ok((column, commit_blind(&self.blinds, &self.domains.lanes, &e)))
+            Ok((column, e))
         });
-        let made: Result<Vec<_>> = made.collect();
-        Ok(made?.into_iter().unzip())
+        made.collect()
     }
 
     /// A linear combination of committed columns. A column of smaller depth is a polynomial of lower degree, and is
@@ -134,12 +117,14 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         };
         let (whole, small): (Vec<(Fr, usize)>, Vec<_>) =
             (terms.iter()).partition(|(_, c)| self.program.commitments[*c].depth == depth);
-        out.blinding[0] = whole.iter().map(|(factor, c)| own[*c] * factor).sum();
+        if self.numbers.first() == Some(&0) {
+            out.blinding[0] = whole.iter().map(|(factor, c)| own[*c] * factor).sum();
+        }
         for (coefficient, c) in uncancelled(witness, &whole) {
             out.terms.push(Term {
                 coefficient,
                 cells: Source::Witness(&witness.columns[c].cells),
-                extent: self.program.commitments[c],
+                extent: self.own_rows(self.program.commitments[c]),
             });
         }
         if small.is_empty() {
@@ -173,7 +158,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
         for of in depths {
             let mut small = vec![Fr::ZERO; of];
             for (coefficient, c) in terms {
-                let extent = self.program.commitments[*c];
+                let extent = self.own_rows(self.program.commitments[*c]);
                 if extent.depth != of {
                     continue;
                 }
@@ -182,7 +167,7 @@ impl<'a, P: FieldBackend> Prover<'a, P> {
                     *coefficient,
                     &mut small,
                 );
-                if j == 0 {
+                if self.numbers[j] == 0 {
                     small[of - BLINDING] += *coefficient * own[*c];
                 }
             }

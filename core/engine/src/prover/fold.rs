@@ -1,46 +1,22 @@
 //! The fold of the depth axis at `beta` (steps 5 and 7).
 
-use super::evaluation::{cut, load, present, store, zeros, Lane, BLOCK};
+use super::evaluation::load;
 use super::frequent_values::Combined;
 use super::grid::GridColumn;
-use super::{backend_for, Polynomial, Prover, Witness};
+use super::shard::Shard;
+use super::Witness;
 use crate::column::Column;
 use crate::commit::{depth_sums, msm_of_cells, units, PIECE};
-use crate::domain::{Cosets, BLINDING};
+use crate::domain::BLINDING;
 use crate::error::Result;
-use crate::eval::{Registers, Root, Tape};
 use crate::parallel::for_lanes;
 use crate::program::Node;
 use ark_ff::{AdditiveGroup, Field};
 use rayon::prelude::*;
 use zeroize::Zeroizing;
-use zkp_kernels::{
-    batch_invert, msm, on_backend, FieldBackend, Fr, G1Projective, Portable, Scalars,
-};
+use zkp_kernels::{batch_invert, msm, FieldBackend, Fr, G1Projective, Scalars};
 
-/// The weights that batch sums and constraints in `E(X)`.
-pub struct Weights<'a> {
-    pub chis: &'a [Fr],
-    pub thetas: &'a [Fr],
-    pub sigma: Fr,
-    /// `lambda Z_blind(beta)`
-    pub constraints: Fr,
-}
-
-/// What step 5 computes.
-pub struct AlongLanes {
-    /// `p_k`, by coefficients: `f'_k(beta, X) = I(X) p_k(X)`.
-    pub columns: Vec<Polynomial>,
-    /// The public columns at `beta`, likewise.
-    pub publics: Vec<Polynomial>,
-    pub c: Fr,
-    /// `R'`
-    pub r: Polynomial,
-    /// `Q'`
-    pub q: Polynomial,
-}
-
-impl<P: FieldBackend> Prover<'_, P> {
+impl<P: FieldBackend> Shard<'_, P> {
     /// `f'_k(beta, b_j)` by column and lane, from the Lagrange polynomials at `beta`.
     pub fn fold(&self, grid: &[GridColumn], lagrange: &[Fr]) -> Result<Vec<Vec<Fr>>> {
         let (backend, depth) = (self.backend, self.program.depth);
@@ -60,121 +36,11 @@ impl<P: FieldBackend> Prover<'_, P> {
             }
             self.task.step(depth as u64)
         })?;
-        let mut out = vec![vec![Fr::ZERO; self.domains.lanes.size]; grid.len()];
+        let mut out = vec![vec![Fr::ZERO; self.lanes]; grid.len()];
         for (k, j, value) in states.into_iter().flat_map(|s| s.0) {
             out[k][j] = value;
         }
         Ok(out)
-    }
-
-    /// `E(X) = c/B' + X R' + Z_B' Q'`.
-    pub fn along_lanes(
-        &self,
-        folded: &[Vec<Fr>],
-        scalars: &[Option<Fr>],
-        lagrange: &[Fr],
-        weights: &Weights,
-    ) -> Result<AlongLanes> {
-        on_backend!(backend_for(self.domains.lanes.size), backend => self.along_lanes_on(backend, folded, scalars, lagrange, weights))
-    }
-
-    fn along_lanes_on<L: FieldBackend>(
-        &self,
-        backend: L,
-        folded: &[Vec<Fr>],
-        scalars: &[Option<Fr>],
-        lagrange: &[Fr],
-        weights: &Weights,
-    ) -> Result<AlongLanes> {
-        let (program, lanes) = (self.program, &self.domains.lanes);
-        let columns: Vec<Polynomial> = (folded.iter())
-            .map(|f| lanes.interpolate(f.clone()))
-            .collect();
-        let publics: Vec<Polynomial> = (program.publics.iter())
-            .map(|p| {
-                let at_beta = |cells: Vec<Fr>| Portable.dot(&cells, lagrange);
-                lanes.interpolate(p.along_depth(program.depth, at_beta).lanes(lanes.size))
-            })
-            .collect();
-        let degree = |nodes: &mut dyn Iterator<Item = usize>| {
-            nodes
-                .map(|n| program.degrees[n] as usize)
-                .max()
-                .unwrap_or(0)
-        };
-        let constraints = degree(&mut program.constraints.iter().copied());
-        let sums = degree(&mut program.sums.iter().map(|s| s.term));
-        let cosets = Cosets::new(lanes.size, constraints.max(sums.saturating_sub(1)));
-
-        let mut roots: Vec<usize> = program.sums.iter().map(|s| s.term).collect();
-        roots.extend(&program.constraints);
-        let tape = Tape::new(program, scalars, |_| false, &roots, present);
-        let loaded =
-            |f: &Vec<Polynomial>| -> Vec<Lane<L>> { f.iter().map(|f| load(backend, f)).collect() };
-        let (packed, packed_publics) = (loaded(&columns), loaded(&publics));
-        let e_on = |shift: Fr, kappa: Fr| {
-            let coset = lanes.twiddles.coset(shift);
-            let on = |f: &Vec<Lane<L>>| -> Vec<Lane<L>> {
-                let mut values = f.clone();
-                values.iter_mut().for_each(|v| backend.coset_fft(v, &coset));
-                values
-            };
-            let (columns, publics) = (on(&packed), on(&packed_publics));
-            let mut sum = zeros::<L>(lanes.size / L::WIDTH);
-            let mut zero = sum.clone();
-            let mut registers = Registers::<L>::default();
-            let step = BLOCK / L::WIDTH;
-            for start in (0..sum.len()).step_by(step) {
-                let block = start..(start + step).min(sum.len());
-                let (columns, publics) = (cut(&columns, &block), cut(&publics, &block));
-                let emit = |root: &Root, v: &[L::Pack]| match root
-                    .number
-                    .checked_sub(program.sums.len())
-                {
-                    None => {
-                        backend.add_scaled(&mut sum[block.clone()], v, weights.chis[root.number])
-                    }
-                    Some(m) => backend.add_scaled(&mut zero[block.clone()], v, weights.thetas[m]),
-                };
-                tape.run(
-                    backend,
-                    &mut registers,
-                    block.len(),
-                    &columns,
-                    &publics,
-                    emit,
-                );
-            }
-            // u(x, sigma) = (x^B' - sigma^B') / (x - sigma)
-            let mut u = load(backend, &lanes.points);
-            backend.scale(&mut u, shift);
-            backend.add_scalar(&mut u, -weights.sigma);
-            backend.invert(&mut u);
-            let power = weights.sigma.pow([lanes.size as u64]);
-            backend.scale(&mut u, weights.constraints * (kappa - power));
-            backend.add_mul(&mut sum, &u, &zero);
-            store(backend, &sum)
-        };
-        let low = lanes.interpolate(e_on(Fr::ONE, Fr::ONE));
-        let quotients = cosets
-            .shifts
-            .par_iter()
-            .zip(&cosets.kappas)
-            .map(|(shift, kappa)| {
-                let mut e = e_on(*shift, *kappa);
-                Portable.sub_assign(&mut e, &lanes.evaluate(&low, *shift));
-                Portable.scale(&mut e, (*kappa - Fr::ONE).inverse().unwrap_or_default());
-                e
-            });
-        let q = cosets.interpolate(lanes, quotients.collect());
-        self.task.step(0)?;
-        Ok(AlongLanes {
-            columns,
-            publics,
-            c: low[0] * Fr::from(lanes.size as u64),
-            r: low[1..].to_vec(),
-            q,
-        })
     }
 
     /// `[q]1`, the commitment to `(f* - g f*(beta, X)) / (Z - beta)`.

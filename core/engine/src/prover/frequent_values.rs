@@ -5,7 +5,7 @@
 
 use super::evaluation::{zeros, Lane};
 use super::grid::{GridColumn, LaneReader};
-use super::Prover;
+use super::shard::Shard;
 use crate::commit::{units, PIECE};
 use crate::error::Result;
 use ark_ff::AdditiveGroup;
@@ -59,7 +59,7 @@ struct ClassifiedCells {
     others: Zeroizing<Vec<Fr>>,
 }
 
-impl<P: FieldBackend> Prover<'_, P> {
+impl<P: FieldBackend> Shard<'_, P> {
     /// Allocates working memory for one thread.
     pub fn combiner(&self) -> Combiner<P> {
         Combiner {

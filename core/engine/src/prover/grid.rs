@@ -2,7 +2,7 @@
 //! about as long as fetching it from memory, and storing the whole grid would take 32 bytes per cell.
 
 use super::constant_lanes::{common, ConstantLane};
-use super::Prover;
+use super::shard::Shard;
 use crate::column::Cells;
 use crate::domain::BLINDING;
 use crate::program::Extent;
@@ -80,7 +80,7 @@ pub struct LaneReader<P: FieldBackend> {
     packs: Vec<P::Pack>,
 }
 
-impl<P: FieldBackend> Prover<'_, P> {
+impl<P: FieldBackend> Shard<'_, P> {
     /// Allocates working memory for one thread.
     pub fn lane_reader(&self) -> LaneReader<P> {
         let block = self.program.depth.min(BLOCK);

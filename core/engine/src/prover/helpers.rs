@@ -3,7 +3,7 @@
 use super::evaluation::{zeros, Evaluation, Lane, Publics, Workspace};
 use super::grid::{GridColumn, LaneReader};
 use super::lookups::Lookups;
-use super::Prover;
+use super::shard::Shard;
 use crate::commit::msm_rows_of;
 use crate::error::Result;
 use crate::eval::Root;
@@ -11,7 +11,7 @@ use ark_ff::AdditiveGroup;
 use rayon::prelude::*;
 use std::ops::Range;
 use zeroize::Zeroizing;
-use zkp_kernels::{FieldBackend, Fr, Scalars};
+use zkp_kernels::{FieldBackend, Fr, G1Projective, Scalars};
 
 /// Cells whose denominators are inverted together, from a group of lanes or part of one. All their fractions fit in
 /// the L2 cache.
@@ -48,12 +48,17 @@ struct State<P: FieldBackend> {
     lane: Zeroizing<Vec<Fr>>,
 }
 
-impl<P: FieldBackend> Prover<'_, P> {
-    /// Computes, blinds, commits to and sends the helpers; appends them to `columns`.
-    pub fn helpers(&mut self, columns: &mut Vec<GridColumn>, scalars: &[Option<Fr>]) -> Result<()> {
+impl<P: FieldBackend> Shard<'_, P> {
+    /// Computes, blinds and commits to the helpers; appends them to `columns`.
+    pub fn helpers(
+        &self,
+        columns: &mut Vec<GridColumn>,
+        scalars: &[Option<Fr>],
+    ) -> Result<Vec<G1Projective>> {
         let program = self.program;
+        let mut points = Vec::new();
         if program.helpers.is_empty() {
-            return Ok(());
+            return Ok(points);
         }
         self.task.phase("helper values");
         let lookups = |helper: &Fractions| Lookups::of(program, helper, self.cells_in_use());
@@ -75,13 +80,13 @@ impl<P: FieldBackend> Prover<'_, P> {
                 None => msm_rows_of(self.task, &self.grid, Scalars::Field(&values)),
             };
             let (data, random) = rayon::join(data, || self.grid.commit_blinding(&blinding));
-            self.send_point("helper", data? + random);
+            points.push(data? + random);
             columns.push(GridColumn {
                 terms: vec![self.computed(values)],
                 blinding,
             });
         }
-        Ok(())
+        Ok(points)
     }
 
     /// Zeroed data cells for `lanes` lanes. All threads share the first write to the pages.
@@ -173,7 +178,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         let mut end = 0;
         for lane in 0..lanes.len() {
             if range.start == 0 {
-                for k in all.terms.columns(first + lane) {
+                for k in all.terms.columns(self.numbers[first + lane]) {
                     let column = &mut state.columns[*k];
                     state.reader.read(&grid[*k], first + lane, column);
                 }
@@ -216,7 +221,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         places: &mut Vec<FractionSlice>,
         mut end: usize,
     ) -> usize {
-        let j = first + lane;
+        let j = self.numbers[first + lane];
         let count = all.counts.iter().sum();
         for segment in all.terms.segments(j) {
             let packs = range.start.max(segment.packs.start)..range.end.min(segment.packs.end);

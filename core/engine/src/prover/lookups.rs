@@ -7,10 +7,10 @@
 use super::constant_lanes::common;
 use super::evaluation::{present, zeros, Evaluation, Lane as Packs, Publics, Workspace};
 use super::grid::{GridColumn, LaneReader};
-use super::Prover;
+use super::shard::Shard;
 use crate::commit::units;
 use crate::error::Result;
-use crate::program::{Node, Program};
+use crate::program::{Extent, Node, Program};
 use crate::public::Kind;
 use ark_ff::{AdditiveGroup, Field};
 use rayon::prelude::*;
@@ -161,7 +161,7 @@ impl Inverses {
     }
 }
 
-impl<P: FieldBackend> Prover<'_, P> {
+impl<P: FieldBackend> Shard<'_, P> {
     /// Computes a lookup helper's cells and the parts of its commitment. There are no parts if a weight is not 0 or
     /// 1, or a number is not in the table, as in a false statement.
     pub fn look_up(
@@ -188,7 +188,11 @@ impl<P: FieldBackend> Prover<'_, P> {
         let mut values = self.empty_cells(self.lanes);
         // Not clones of one: fresh pages are zero, and are first written to by all threads.
         let mut codes: Vec<Vec<u32>> = (0..count).map(|_| vec![0; values.len()]).collect();
-        let mut own = vec![Fr::ZERO; lookups.size];
+        let table = Extent {
+            depth,
+            rows: lookups.size,
+        };
+        let mut own = vec![Fr::ZERO; self.own_rows(table).rows];
         let mut own_of_lanes = own.chunks_mut(data);
         let mut codes_of_lanes: Vec<_> = codes.iter_mut().map(|c| c.chunks_mut(data)).collect();
         let lanes = values.chunks_mut(data).map(|cells| Lane {
@@ -214,11 +218,11 @@ impl<P: FieldBackend> Prover<'_, P> {
         let all_known = AtomicBool::new(true);
         let numbered = lanes.par_iter_mut().enumerate().with_min_len(8);
         numbered.try_for_each_init(state, |state, (j, lane)| {
-            for k in terms.columns(j) {
+            for k in terms.columns(self.numbers[j]) {
                 state.reader.read(&grid[*k], j, &mut state.columns[*k]);
             }
             for start in (0..packs).step_by(part) {
-                let place = (j, start..start + part);
+                let place = (self.numbers[j], start..start + part);
                 if !self.look_up_part(&terms, &inverses, state, place, lane) {
                     all_known.store(false, Relaxed);
                 }
@@ -319,7 +323,13 @@ impl<P: FieldBackend> Prover<'_, P> {
         self.task.step(0)?;
         let (rows, own) = rayon::join(
             || msm_bases(&joined, 0..size, Scalars::Field(&parts.inverses)),
-            || msm_bases(&self.grid.bases, 0..size, Scalars::Field(&parts.own)),
+            || {
+                msm_bases(
+                    &self.grid.bases,
+                    0..parts.own.len(),
+                    Scalars::Field(&parts.own),
+                )
+            },
         );
         let flat = msm_bases(lane_sums, 0..self.lanes, Scalars::Field(&parts.flat));
         self.task.step(parts.units)?;

@@ -3,11 +3,12 @@
 use super::evaluation::{add_weighted, Evaluation, Lane, Workspace};
 use super::sums::MaskInterior;
 use crate::eval::Root;
+use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use zkp_kernels::{Coset, FieldBackend, Fr};
 
 /// The groups of terms that are summed over the lanes separately.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Class {
     /// The constraints on the lanes where they have this degree. Their share of `G_0 / Z_data` has degree
     /// `(degree - 1) A - degree + 3`, so `degree - 1` cosets and the blinding cells determine it.

@@ -1,35 +1,29 @@
-//! The randomness of one proof.
+//! The randomness of one proof. The coordinator and each shard draw their own.
 
 use crate::domain::BLINDING;
 use crate::error::{Error, Result};
-use crate::transcript::{Instance, ScalarStream, Transcript};
-use sha2::{Digest, Sha256};
+use crate::transcript::{ScalarStream, Transcript};
 use zeroize::Zeroizing;
 use zkp_kernels::Fr;
 
 /// Expands 32 fresh bytes from the operating system, with a separate label for each use.
 pub struct Randomness {
     seed: Zeroizing<[u8; 32]>,
-    statement: [u8; 32],
 }
 
 impl Randomness {
-    pub fn new(instance: &Instance) -> Result<Self> {
+    pub fn new() -> Result<Self> {
         let mut seed = Zeroizing::new([0; 32]);
         getrandom::fill(&mut seed[..]).map_err(|e| {
             Error::Setup(format!("the operating system gives no random bytes: {e}"))
         })?;
-        Ok(Randomness {
-            seed,
-            statement: Sha256::digest(instance.statement).into(),
-        })
+        Ok(Randomness { seed })
     }
 
     fn stream(&self, label: &str, number: usize) -> ScalarStream {
         let mut state = Transcript::default();
         state.absorb("purpose", b"zkp-grid/1/proof");
         state.absorb("seed", &self.seed[..]);
-        state.absorb("statement", &self.statement);
         state.absorb(label, &(number as u64).to_be_bytes());
         state.into_scalars()
     }

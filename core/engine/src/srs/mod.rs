@@ -1,6 +1,7 @@
 //! The prover's part of the trusted setup (SRS; specification: argument, section 2).
 
 mod kind;
+mod lanes;
 pub(crate) mod trapdoor;
 
 pub(crate) use kind::Kind;
@@ -56,6 +57,8 @@ pub struct Srs {
     folder: PathBuf,
     /// The trapdoor of a development setup, from which missing points are generated.
     tau: Option<Fr>,
+    /// The lanes that its grids consist of, if not all; see [`Srs::restricted`].
+    only: Option<Vec<usize>>,
     bases: Mutex<HashMap<Kind, Arc<Bases>>>,
     grids: Mutex<HashMap<usize, Arc<Grid>>>,
 }
@@ -82,6 +85,10 @@ pub(crate) fn unusable(path: &Path, what: impl std::fmt::Display) -> Error {
         "the set-up file {} cannot be used: {what}",
         path.display()
     ))
+}
+
+fn missing(path: &Path) -> Error {
+    unusable(path, "it is missing or damaged; install the set-up again")
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -140,6 +147,7 @@ impl Srs {
             key,
             folder,
             tau,
+            only: None,
             bases: Mutex::default(),
             grids: Mutex::default(),
         }
@@ -223,17 +231,15 @@ impl Srs {
     /// [`Error::Argument`] for a depth that the setup does not have, [`Error::Setup`] if the points cannot
     /// be written, [`Error::Interrupted`].
     pub fn grid(&self, depth: usize, lanes: usize, task: &Task) -> Result<Arc<Grid>> {
-        if !self.key.shapes.depths().any(|known| known == depth) {
-            return argument(format!("the set-up has no grid of depth {depth}"));
-        }
-        if lanes > self.key.shapes.lanes {
-            return argument("the set-up has too few lanes for a table of this length");
-        }
+        self.check_grid(depth, lanes)?;
         let mut grids = locked(&self.grids);
         if let Some(grid) = grids.get(&depth).filter(|g| g.lanes() >= lanes) {
             return Ok(grid.clone());
         }
         let grid = apart(|| {
+            if let Some(only) = &self.only {
+                return self.restricted_grid(depth, only, lanes);
+            }
             let kind = Kind::Grid(depth);
             let (mut data, mut blinding) = (Vec::new(), Vec::new());
             for part in self.points(kind, lanes, task) {
@@ -253,6 +259,16 @@ impl Srs {
         let grid = Arc::new(grid);
         grids.insert(depth, grid.clone());
         Ok(grid)
+    }
+
+    fn check_grid(&self, depth: usize, lanes: usize) -> Result<()> {
+        if !self.key.shapes.depths().any(|known| known == depth) {
+            return argument(format!("the set-up has no grid of depth {depth}"));
+        }
+        if lanes > self.key.shapes.lanes {
+            return argument("the set-up has too few lanes for a table of this length");
+        }
+        Ok(())
     }
 
     /// At least `count` monomials `[tau^k]1`.
@@ -370,10 +386,7 @@ impl Srs {
             return Ok(points);
         }
         let Some(tau) = self.tau else {
-            return Err(unusable(
-                &part.0,
-                "it is missing or damaged; install the set-up again",
-            ));
+            return Err(missing(&part.0));
         };
         let _lock = lock(&self.folder)?;
         // Another process may have made them while this one waited.

@@ -1,5 +1,6 @@
 //! Programs with their data, proven and verified under a development setup of the tests' own.
 
+mod shards;
 mod srs;
 
 use serde_json::Value;
@@ -83,13 +84,18 @@ impl Case {
         if let Err(e) = self.verify(&proof) {
             panic!("{e}: {}", self.program);
         }
+        if let Err(e) = self.prove_in_shards().and_then(|proof| self.verify(&proof)) {
+            panic!("in shards, {e}: {}", self.program);
+        }
     }
 
     pub fn is_false(&self) {
-        assert!(
-            matches!(self.prove(), Err(Error::StatementFalse(_))),
-            "{}",
-            self.program
-        );
+        for proof in [self.prove(), self.prove_in_shards()] {
+            assert!(
+                matches!(proof, Err(Error::StatementFalse(_))),
+                "{}",
+                self.program
+            );
+        }
     }
 }

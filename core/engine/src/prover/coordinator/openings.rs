@@ -1,12 +1,13 @@
 //! Degree bounds and openings of polynomials in one variable (steps 8 to 10).
 
-use super::{unlucky, Polynomial, Prover};
+use super::{Coordinator, Polynomial};
 use crate::domain::{add_scaled, divide_by_linear, horner};
 use crate::error::Result;
 use crate::openings::{reversed_value, shifts, OpeningPoints, OPENINGS};
+use crate::prover::unlucky;
 use ark_ff::Field;
 use zeroize::Zeroizing;
-use zkp_kernels::{FieldBackend, Fr};
+use zkp_kernels::Fr;
 
 /// The polynomials sent so far.
 pub struct Polynomials {
@@ -32,10 +33,10 @@ pub struct Values {
     pub mu: Fr,
 }
 
-impl<P: FieldBackend> Prover<'_, P> {
+impl Coordinator<'_> {
     /// Sends steps 8 to 10. False where an identity of the proof does not hold at its challenge,
     /// that is, where the cells do not satisfy the program.
-    pub fn open(&mut self, f: &Polynomials, v: &Values) -> Result<bool> {
+    pub(super) fn open(&mut self, f: &Polynomials, v: &Values) -> Result<bool> {
         let d = self.domains.largest();
 
         // Step 8: in P* all highest terms have the degree d - 1, so that each reverse begins at the constant.

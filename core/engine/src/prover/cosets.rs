@@ -1,31 +1,41 @@
-//! Computes the quotient `Q` from evaluations on cosets of the depth axis (step 4).
+//! Evaluates constraints and sums on cosets of the depth axis (step 4).
 
 use super::constant_lanes::Basis;
 use super::evaluation::{present, store, zeros, Evaluation, Lane, Publics, Workspace};
 use super::grid::{GridColumn, LaneReader};
+use super::messages::{Key, Reply};
 use super::pass::{Class, Pass, Roots};
-use super::sums::GridSums;
-use super::Prover;
-use crate::domain::{add_scaled, from_roots, horner, interpolate_few, Cosets, BLINDING};
+use super::shard::Shard;
+use crate::domain::{powers, Cosets, BLINDING};
 use crate::error::Result;
 use crate::eval::Output;
 use crate::parallel::for_lanes;
-use ark_ff::Field;
+use crate::program::Program;
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use zkp_kernels::{batch_invert, FieldBackend, Fr};
 
-/// The weights that batch sums and constraints, and the terms that step 4 subtracts.
-pub struct Batching<'a> {
-    pub chis: &'a [Fr],
-    pub thetas: &'a [Fr],
-    pub sigma: Fr,
-    pub lambda: Fr,
-    pub sums: &'a GridSums,
-    /// `S/A`
-    pub constant: Fr,
-    pub r: &'a [Fr],
-    pub mask: &'a [Fr],
+/// The largest degree of a sum, its mask included.
+pub fn sum_degree(program: &Program) -> usize {
+    largest_degree(program, program.sums.iter().map(|s| s.term))
+}
+
+fn largest_degree(program: &Program, nodes: impl Iterator<Item = usize>) -> usize {
+    let degrees = nodes.map(|n| program.degrees[n] as usize);
+    degrees.max().unwrap_or(0)
+}
+
+/// Number of cosets on which step 4 works on many lanes.
+pub fn coset_passes(program: &Program) -> usize {
+    let inside = program.sums.iter().map(|s| s.expr);
+    let constraints = program.constraints.iter().copied();
+    largest_degree(program, constraints.chain(inside)).saturating_sub(1)
+}
+
+/// All cosets of step 4.
+pub fn cosets_of(program: &Program) -> Cosets {
+    let of_sums = sum_degree(program).saturating_sub(1);
+    Cosets::new(program.depth, coset_passes(program).max(of_sums))
 }
 
 struct State<P: FieldBackend> {
@@ -37,130 +47,51 @@ struct State<P: FieldBackend> {
     sums: Vec<Vec<Lane<P>>>,
 }
 
-impl<P: FieldBackend> Prover<'_, P> {
-    fn sum_degree(&self) -> usize {
-        let terms = self.program.sums.iter().map(|s| s.term);
-        self.largest_degree(terms)
-    }
-
-    fn largest_degree(&self, nodes: impl Iterator<Item = usize>) -> usize {
-        let degrees = nodes.map(|n| self.program.degrees[n] as usize);
-        degrees.max().unwrap_or(0)
-    }
-
-    /// Number of cosets on which step 4 works on many lanes.
-    pub fn coset_passes(&self) -> usize {
-        let inside = self.program.sums.iter().map(|s| s.expr);
-        let constraints = self.program.constraints.iter().copied();
-        self.largest_degree(constraints.chain(inside))
-            .saturating_sub(1)
-    }
-
-    /// `u(b_j, sigma)` for all lanes.
+impl<P: FieldBackend> Shard<'_, P> {
+    /// `u(b_j, sigma)` for the shard's lanes.
     fn lane_weights(&self, sigma: Fr) -> Vec<Fr> {
-        let mut weights: Vec<Fr> = (self.domains.lanes.points)
-            .iter()
-            .map(|w| *w - sigma)
-            .collect();
+        let points = &self.domains.lanes.points;
+        let mut weights: Vec<Fr> = self.numbers.iter().map(|j| points[*j] - sigma).collect();
         batch_invert(&mut weights);
         let factor = -self.domains.lanes.vanishing(sigma);
         weights.iter_mut().for_each(|w| *w *= factor);
         weights
     }
 
-    /// `Q`.
-    pub fn quotient(
+    /// The constraints and sums of each class, summed over the lanes: on each coset, then on the blinding cells.
+    pub fn sum_on_cosets(
         &self,
         grid: &[GridColumn],
         scalars: &[Option<Fr>],
-        batching: &Batching,
-    ) -> Result<Vec<Fr>> {
-        let domain = &self.domains.depth;
-        let depth = domain.size;
-        let sum_cosets = self.sum_degree().saturating_sub(1);
-        let cosets = Cosets::new(depth, self.coset_passes().max(sum_cosets));
-        let passes = self.passes(&cosets, scalars, batching);
-        let sums = self.evaluate(grid, &passes, &self.lane_weights(batching.sigma))?;
-        let sum_of = |pass: usize, class: Class| {
-            let number = passes[pass].classes.binary_search(&class);
-            number.map_or(&[][..], |number| &sums[pass][number][..])
-        };
-
-        // Q_0, class by class: G_0 / Z_data = G_0 Z_blind / Z_A.
-        let blinding = &domain.points[domain.data()..];
-        let vanishing = domain.data_vanishing_at_blinding();
-        let mut quotient = Vec::new();
-        let all: BTreeSet<Class> = passes.iter().flat_map(|p| &p.classes).copied().collect();
-        for class in all {
-            let Class::Constraints(degree) = class else {
-                continue;
-            };
-            let count = degree - 1;
-            let values = (0..count).map(|c| {
-                let (shift, kappa) = (cosets.shifts[c], cosets.kappas[c]);
-                let inverse = (kappa - Fr::ONE).inverse().unwrap_or_default();
-                let points = domain.points.iter().map(|a| shift * a);
-                let values = sum_of(c, class).iter();
-                values
-                    .zip(points)
-                    .map(|(g, x)| *g * inverse * domain.blinding_vanishing(x))
-                    .collect()
-            });
-            let mut part = cosets.interpolate(domain, values.collect());
-            if degree <= BLINDING {
-                let cells = sum_of(cosets.shifts.len(), class);
-                let cells = &cells[cells.len() - BLINDING..];
-                // Z^A = 1 on the depth axis.
-                let z = horner(&from_roots(&cosets.kappas[..count]), Fr::ONE);
-                let low: Vec<Fr> = (0..BLINDING)
-                    .map(|i| {
-                        let value = cells[i] * vanishing[i].inverse().unwrap_or_default();
-                        (value - horner(&part, blinding[i])) * z.inverse().unwrap_or_default()
-                    })
-                    .collect();
-                let low = interpolate_few(blinding, &low);
-                cosets.add_vanishing_multiple(depth, count, &low, &mut part);
+        chis: &[Fr],
+        sigma: Fr,
+        theta: Fr,
+    ) -> Result<Reply> {
+        let thetas = powers(theta, self.program.constraints.len());
+        let passes = self.passes(&cosets_of(self.program), scalars, chis, &thetas);
+        let sums = self.evaluate(grid, &passes, &self.lane_weights(sigma))?;
+        let mut reply = Reply::default();
+        for (number, (pass, sums)) in passes.iter().zip(sums).enumerate() {
+            for (class, values) in pass.classes.iter().zip(sums) {
+                reply.put(Key::Pass(number, *class), values);
             }
-            add_scaled(&mut quotient, &part, batching.lambda);
         }
-
-        // Q_T: all but z0 Z_A of the mask has degree below A.
-        let x = batching.chis[self.program.sums.len()];
-        let mut low: Vec<Fr> = vec![-batching.constant];
-        low.extend(
-            batching.mask[1..depth]
-                .iter()
-                .zip(batching.r)
-                .map(|(m, r)| x * m - r),
-        );
-        let mut on_cosets: Vec<Vec<Fr>> = (cosets.shifts[..sum_cosets].iter())
-            .map(|shift| domain.evaluate(&low, *shift))
-            .collect();
-        for (inside, on_axis) in &batching.sums.inside {
-            let others = (1..inside.degree).map(|c| sum_of(c - 1, Class::MaskInterior(*inside)));
-            let values = [&on_axis[..]].into_iter().chain(others).collect();
-            self.add_inside(&cosets, inside.mask, values, &mut on_cosets);
-        }
-        let values = on_cosets.into_iter().enumerate().map(|(c, mut values)| {
-            let inverse = (cosets.kappas[c] - Fr::ONE).inverse().unwrap_or_default();
-            let sums = values.iter_mut().zip(sum_of(c, Class::Sums));
-            sums.for_each(|(v, g)| *v += g);
-            values.iter_mut().for_each(|v| *v *= inverse);
-            values
-        });
-        let part = cosets.interpolate(domain, values.collect());
-        add_scaled(&mut quotient, &part, Fr::ONE);
-        add_scaled(&mut quotient, &batching.mask[depth..], x);
-        Ok(quotient)
+        Ok(reply)
     }
 
     /// One pass per coset, and one for the blinding cells.
-    fn passes(&self, cosets: &Cosets, scalars: &[Option<Fr>], batching: &Batching) -> Vec<Pass<P>> {
+    fn passes(
+        &self,
+        cosets: &Cosets,
+        scalars: &[Option<Fr>],
+        chis: &[Fr],
+        thetas: &[Fr],
+    ) -> Vec<Pass<P>> {
         let (backend, program, domain) = (self.backend, self.program, &self.domains.depth);
         let constraints = program.constraints.len();
         let nodes = [program.constraints.clone(), self.sum_roots()].concat();
-        let chis = &batching.chis[..program.sums.len()];
-        let factors = [batching.thetas, chis, chis].concat();
+        let chis = &chis[..program.sums.len()];
+        let factors = [thetas, chis, chis].concat();
         let roots = Roots {
             constraints,
             masks: program.sums.iter().map(|s| s.mask).collect(),
@@ -196,7 +127,7 @@ impl<P: FieldBackend> Prover<'_, P> {
         };
         let on_axis = Publics::new(backend, program);
         let coefficients = on_axis.coefficients(backend, domain);
-        let sums = self.sum_degree();
+        let sums = sum_degree(program);
         let on_coset = |(c, shift): (usize, &Fr)| {
             let coset = domain.twiddles.coset(*shift);
             let publics = coefficients.on_coset(backend, &coset);
@@ -255,14 +186,15 @@ impl<P: FieldBackend> Prover<'_, P> {
                 values,
                 sums,
             } = state;
-            let wanted: Vec<usize> = (0..grid.len()).filter(|k| reads(*k, j)).collect();
+            let number = self.numbers[j];
+            let wanted: Vec<usize> = (0..grid.len()).filter(|k| reads(*k, number)).collect();
             for k in &wanted {
                 reader.read(&grid[*k], j, &mut coefficients[*k]);
             }
             blinding.add(
                 backend,
                 workspace,
-                j,
+                number,
                 tail.clone(),
                 coefficients,
                 weights[j],
@@ -273,7 +205,7 @@ impl<P: FieldBackend> Prover<'_, P> {
                 backend.ifft(&mut coefficients[*k], &domain.twiddles);
             }
             for (c, (pass, sums)) in on_cosets.iter().zip(sums).enumerate() {
-                for k in pass.terms.columns(j) {
+                for k in pass.terms.columns(number) {
                     if let Some(flat) = &flat[*k] {
                         flat.on(backend, &bases[c], &mut values[*k]);
                         continue;
@@ -285,8 +217,16 @@ impl<P: FieldBackend> Prover<'_, P> {
                     }
                     backend.coset_fft(&mut values[*k], cosets[c]);
                 }
-                pass.add(backend, workspace, j, 0..packs, values, weights[j], sums);
-                if c < self.coset_passes() {
+                pass.add(
+                    backend,
+                    workspace,
+                    number,
+                    0..packs,
+                    values,
+                    weights[j],
+                    sums,
+                );
+                if c < coset_passes(self.program) {
                     self.task.step(depth as u64)?;
                 }
             }
