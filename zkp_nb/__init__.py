@@ -27,10 +27,11 @@ if TYPE_CHECKING:
     from zkp_nb.errors import ZkpError
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.reporting import report
-    from zkp_nb.notebook.session import connect, reveal, set_disclosure
+    from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.project import Project
     from zkp_nb.provenance import Trace, trace
+    from zkp_nb.proving.distributed import Distributed
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.results import Results
     from zkp_nb.statements import col
@@ -42,6 +43,7 @@ _HOMES = {
     "Audit": "zkp_nb.auditing",
     "Dataset": "zkp_nb.receipt",
     "Disclosure": "zkp_nb.disclosure.report",
+    "Distributed": "zkp_nb.proving.distributed",
     "Project": "zkp_nb.project",
     "Receipt": "zkp_nb.receipt",
     "Results": "zkp_nb.results",
@@ -57,6 +59,7 @@ _HOMES = {
     "reveal": "zkp_nb.notebook.session",
     "sample_rows": "zkp_nb.statements.rows.sampling",
     "set_disclosure": "zkp_nb.notebook.session",
+    "set_prover": "zkp_nb.notebook.session",
     "sql": "zkp_nb.notebook.sql.running",
     "trace": "zkp_nb.provenance",
     "verify": "zkp_nb.verification.verdict",
@@ -66,6 +69,7 @@ __all__ = [
     "Audit",
     "Dataset",
     "Disclosure",
+    "Distributed",
     "Project",
     "Receipt",
     "Results",
@@ -82,6 +86,7 @@ __all__ = [
     "reveal",
     "sample_rows",
     "set_disclosure",
+    "set_prover",
     "sql",
     "trace",
     "verify",

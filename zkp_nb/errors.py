@@ -106,6 +106,10 @@ class ProvingInterrupted(ZkpError):
     """Proving was stopped by the user before it finished; nothing was written."""
 
 
+class WorkersError(ZkpError):
+    """A Dask cluster cannot be reached, or has no workers that can do the work."""
+
+
 class OutOfMemory(ZkpError, MemoryError):
     """An allocation failed."""
 

@@ -163,13 +163,7 @@ def current_srs(
         srs = known or (
             _core.Srs.installed(setups_folder() / installed) if installed else _development(folder)
         )
-        most, depths = srs.grids
-        if depth not in depths or lanes > most:
-            raise SetupError(
-                f"The setup in use holds tables of {most_rows(most, depths):,} rows at most.",
-                todo="Get a larger one with `zkp setup public --rows N` or a new ceremony, "
-                "or commit the table in parts.",
-            )
+        check_grid(srs, depth, lanes)
         srs.prepare(depth, lanes, progress)
         return srs
     except _core.Interrupted as error:
@@ -180,6 +174,21 @@ def current_srs(
             why=str(error),
             todo=f"See that {folder} can be written and has room, or name another folder in ZKP_NB_CACHE.",
         ) from error
+
+
+def check_grid(srs: Srs, depth: int, lanes: int) -> None:
+    """Refuses a grid that the setup does not have.
+
+    Raises:
+        SetupError: the setup is too small.
+    """
+    most, depths = srs.grids
+    if depth not in depths or lanes > most:
+        raise SetupError(
+            f"The setup in use holds tables of {most_rows(most, depths):,} rows at most.",
+            todo="Get a larger one with `zkp setup public --rows N` or a new ceremony, "
+            "or commit the table in parts.",
+        )
 
 
 def _development(folder: Path) -> Srs:

@@ -6,6 +6,7 @@ What magics and accessors share. The project is the folder `.zkp` of the working
 
 from __future__ import annotations
 
+import os
 import re
 import sys
 import threading
@@ -53,6 +54,7 @@ from zkp_nb.verification.verdict import AnyReceipt
 
 if TYPE_CHECKING:
     from zkp_nb.project.derivations import Derivation
+    from zkp_nb.proving import Prover
 
 _projects: dict[Path, Project] = {}
 
@@ -96,7 +98,7 @@ def connect(
     url: str,
     token: str | None = None,
     *,
-    prover: Literal["local", "remote"] = "local",
+    prover: Literal["local", "remote"] | Prover = "local",
     tell: Callable[[str], object] = print,
 ) -> Project:
     """Switches this session to a server's ledger and returns the project. See `Project.connect` for the arguments.
@@ -111,15 +113,33 @@ def connect(
         >>> loans.zkp.commit().receipt.ledger_id == project.ledger_id
         True
     """
+    return _switched_to(Project.connect(url, token, prover=prover, tell=tell))
+
+
+def set_prover(prover: Prover) -> Project:
+    """Makes this session commit and prove with another prover, and returns the project.
+
+    Call it before committing. For a server's ledger, set `$ZKP_NB_SERVER` or pass the prover to `connect`.
+
+    Examples:
+        >>> from dask.distributed import Client  # doctest: +SKIP
+        >>> project = zkp.set_prover(zkp.Distributed(Client(n_workers=2)))  # doctest: +SKIP
+    """
+    if server := os.environ.get("ZKP_NB_SERVER"):
+        return connect(server, os.environ.get("ZKP_NB_TOKEN") or None, prover=prover)
+    return _switched_to(Project(project_folder(), prover))
+
+
+def _switched_to(opened: Project) -> Project:
     registration.refresh()
-    connected = _read_by_code(Project.connect(url, token, prover=prover, tell=tell))
+    _read_by_code(opened)
     with lock:
-        before = _projects.pop(connected.folder, None)
-        _projects[connected.folder] = connected
-        connected.policy = (before or connected).policy
+        before = _projects.pop(opened.folder, None)
+        _projects[opened.folder] = opened
+        opened.policy = (before or opened).policy
     if before is not None:
         before.close()
-    return connected
+    return opened
 
 
 def set_disclosure(*, label_rows: int = Policy.label_rows, publish: Collection[str] = ()) -> Policy:

@@ -33,7 +33,7 @@ from zkp_nb.srs import srs_id_of, table_depth
 from zkp_nb.statements import BoundTable
 from zkp_nb.table import ColumnType, Table, from_frame, vectors
 from zkp_nb.table.columns import Column
-from zkp_nb.table.frames import at_hand, may_be_mixed
+from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
 from zkp_nb.table.hidden_names import as_recorded
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
@@ -43,6 +43,7 @@ from zkp_nb.verification.openings import typed
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
+    from zkp_nb.proving.distributed.frames import Natural
 
 HELD_BYTES: Final = 2 * 1024**3
 """Cells of known tables that a session keeps at hand to find parents among; the oldest go first."""
@@ -101,6 +102,7 @@ class CommittedTables:
         self._ledger = ledger
         self._prover = prover
         self._append = append
+        self._read_on_workers: Callable[[object], Natural] | None = getattr(prover, "read", None)
         self._held: OrderedDict[str, CommittedTable] = OrderedDict()
         self._named: dict[str, bytes] = {}
         self._variables: dict[str, set[VariableAt]] = {}
@@ -134,6 +136,7 @@ class CommittedTables:
         """The same loaded tables in another project, whose ledger must have their records."""
         other = CommittedTables(vault, ledger, prover, append)
         other._held.update((each, self._held[each]) for each in reversed([*self]))
+        other._read_on_workers = self._read_on_workers
         other._named = {**self._named}
         other._variables = {each: {*variables} for each, variables in self._variables.items()}
         return other
@@ -141,7 +144,7 @@ class CommittedTables:
     def make_room(self) -> None:
         """Evicts the oldest tables. Call it only between user operations: during one, any table may be needed."""
         sizes = {
-            name: sum(p.cells.nbytes for c in held.table.columns for p in c.parts)
+            name: sum(p.nbytes for c in held.table.columns for p in c.parts)
             for name, held in self._held.items()
         }
         total = sum(sizes.values())
@@ -162,6 +165,8 @@ class CommittedTables:
 
         A frame's inferred types depend on its rows: the prices that a filter leaves may all be whole numbers.
         """
+        if self._read_on_workers and is_dask(frame):
+            return self._read_in_place(self._read_on_workers(frame), scales, widths, sources, variable)
         frame = at_hand(frame)
         table = from_frame(frame, scales=scales, widths=widths)
         # What is declared may round: a frame is known by what it holds.
@@ -189,6 +194,25 @@ class CommittedTables:
             types = {name: type_ for name, type_ in types.items() if type_ != MIXED or name in untyped}
         return Content(table.aligned(types), known, digest)
 
+    def _read_in_place(
+        self,
+        natural: Natural,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        sources: Sequence[str] = (),
+        variable: VariableAt | None = None,
+    ) -> Content:
+        """As `read`. Rounding is not taken over from a parent, because its values are not compared."""
+        known = self._meant(natural.digest, variable)
+        columns = [column for name in reversed(sources) for column in self._held[name].table.columns]
+        types = {each.name: each.type for each in columns if not each.type.rounded}
+        own = (
+            {each.name: ColumnType.from_json(each.type) for each in known[0].record.columns} if known else {}
+        )
+        declared = {*(scales or ()), *(widths or ())}
+        preferred = {name: type_ for name, type_ in (own | types).items() if name not in declared}
+        return Content(natural.typed(preferred, scales, widths), known, natural.digest)
+
     def _with_rows_of(self, table: Table) -> Sequence[str]:
         """The newest table that has all rows of this one; nothing where there is none."""
         return next(([name] for name in self if _has_rows(self._held[name].table, table)), [])
@@ -197,6 +221,9 @@ class CommittedTables:
         """Finds and loads the dataset with a frame's content: that of the variable that holds it, or else the
         newest.
         """
+        if self._read_on_workers and is_dask(frame):
+            content = self._read_in_place(self._read_on_workers(frame), variable=variable)
+            return next((each.record for each in content.known if self._hold(content, each)), None)
         table = from_frame(frame)
         known = self._meant(table.digest, variable)
         if not known:
@@ -209,7 +236,8 @@ class CommittedTables:
 
     def datasets_of(self, frame: object) -> list[str]:
         """Ids of all datasets with a frame's content, in whatever types."""
-        return [each.record.id for each in self._known(from_frame(frame).digest, made_for_a_proof=False)]
+        read = self._read_on_workers if self._read_on_workers and is_dask(frame) else from_frame
+        return [each.record.id for each in self._known(read(frame).digest, made_for_a_proof=False)]
 
     def commit(
         self,
@@ -397,7 +425,7 @@ def _renamed(table: Table, known: Collection[str], sources: Sequence[Table]) -> 
 
 def _has_rows(parent: Table, table: Table) -> bool:
     """Whether a table is a selection of rows and columns of another one."""
-    if not {*table.names} <= {*parent.names}:
+    if parent.is_remote or not {*table.names} <= {*parent.names}:
         return False
     theirs = parent.select(table.names)
     if not all(map(_may_come_from, table.columns, theirs.columns)):

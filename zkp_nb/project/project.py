@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
+from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overload
 
 import numpy as np
 import numpy.typing as npt
@@ -70,6 +70,8 @@ from zkp_nb.verification.verdict import (
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.project.derivations import Derivation
+
+_DASK_SCHEMES: Final = ("tcp://", "tls://")
 
 
 @dataclass(frozen=True)
@@ -181,7 +183,7 @@ class Project:
         """Returns the project in `folder`, else in `$ZKP_NB_PROJECT`, else in `.zkp` in the working directory.
 
         If `$ZKP_NB_SERVER` is set, the project uses that server's ledger, with the token `$ZKP_NB_TOKEN` and the prover
-        `$ZKP_NB_PROVER`; see `connect`.
+        `$ZKP_NB_PROVER`; see `connect`. Even without a server, that may be the address of a Dask scheduler.
 
         Examples:
             >>> project = zkp.Project.open()
@@ -189,9 +191,13 @@ class Project:
             '.zkp'
         """
         server = os.environ.get("ZKP_NB_SERVER")
-        if not server:
-            return cls(project_folder(folder))
         chosen: Any = os.environ.get("ZKP_NB_PROVER") or "local"
+        if chosen.startswith(_DASK_SCHEMES):
+            from zkp_nb.proving.distributed import Distributed
+
+            chosen = Distributed(chosen)
+        if not server:
+            return cls(project_folder(folder), None if isinstance(chosen, str) else chosen)
         return cls.connect(server, os.environ.get("ZKP_NB_TOKEN") or None, prover=chosen, folder=folder)
 
     @classmethod
@@ -200,7 +206,7 @@ class Project:
         url: str,
         token: str | None = None,
         *,
-        prover: Literal["local", "remote"] = "local",
+        prover: Literal["local", "remote"] | Prover = "local",
         folder: str | Path | None = None,
         tell: Callable[[str], object] = print,
     ) -> Project:
@@ -209,7 +215,7 @@ class Project:
         Args:
             url: the server's address, such as "https://ledger.example.org".
             token: a JWT or an API key; None for a server that allows anonymous reading.
-            prover: "local", or "remote" to prove on the server, which then sees the rows.
+            prover: "local"; "remote" to prove on the server, which then sees the rows; or a `Distributed`.
             folder: as in `open`.
             tell: called with a notice before the first rows are uploaded.
 
@@ -222,14 +228,15 @@ class Project:
             >>> project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans").receipt.verify().ok
             True
         """
-        if prover not in ("local", "remote"):
+        if isinstance(prover, str) and prover not in ("local", "remote"):
             raise LedgerError(f"There is no prover {prover!r}.", todo='Choose "local" or "remote".')
         from zkp_nb.ledger.remote import RemoteLedger
         from zkp_nb.proving.remote import RemoteProver
 
-        chosen: Prover = RemoteProver(url, token, tell=tell) if prover == "remote" else LocalProver()
-        ledger = RemoteLedger(url, token, verification_key=chosen.verification_key)
-        return cls(project_folder(folder), chosen, ledger)
+        if isinstance(prover, str):
+            prover = RemoteProver(url, token, tell=tell) if prover == "remote" else LocalProver()
+        ledger = RemoteLedger(url, token, verification_key=prover.verification_key)
+        return cls(project_folder(folder), prover, ledger)
 
     def __repr__(self) -> str:
         return f"Project({str(self.folder)!r})"

@@ -66,6 +66,9 @@ class Step:
         self._name = name or (None if self._content.known else file_name(frame))
         self._said = [each for each in said if self._tables[each].table.n_rows]
         self._parents = tuple(map(self._tables.bound, self._said))
+        if written is None and self._content.table.is_remote and claims:
+            # Otherwise a new column's name would be looked for among the cells, which fetches them.
+            written = Written.of_claims(each.text for each in claims)
         if written is None:
             written = (
                 Written.of_claims(each.text for each in hints) if hints else workspace.written(self._variable)
@@ -76,7 +79,7 @@ class Step:
         """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
         workspace = self._workspace
         subject, _ = self._committed(self._as_calculated())
-        statements = [stated(claim, subject) for claim in self._claims]
+        statements = [_stated_in_place(claim, subject) or stated(claim, subject) for claim in self._claims]
         self._gate.clear_claims(statements)
         parts = [part for each in statements for part in each.parts]
         steps = [each for each in parts if any(map(self._is_intermediate, each.outputs))]
@@ -156,7 +159,7 @@ class Step:
     def _as_calculated(self) -> Table:
         """The table, with its new floats rounded where only that lets a claim or hint hold."""
         table = self._content.table
-        if not (self._parents and table.n_rows and (self._claims or self._hints)):
+        if table.is_remote or not (self._parents and table.n_rows and (self._claims or self._hints)):
             return table
         return rounded_where_said(table, self._parents, self._tried)
 
@@ -232,3 +235,12 @@ class Step:
 
     def _is_intermediate(self, dataset_id: str) -> bool:
         return self._tables[dataset_id].record.made_for_a_proof
+
+
+def _stated_in_place(claim: Claim, subject: BoundTable) -> Statement | None:
+    """The statement of a row-local claim about a table on Dask workers."""
+    if not subject.table.is_remote:
+        return None
+    from zkp_nb.proving.distributed.claims import stated_in_place  # Dask is optional
+
+    return stated_in_place(claim, subject)

@@ -54,7 +54,7 @@ class LocalProver:
     ) -> list[dict[str, bytes]]:
         srs = self.srs(depth, Extent(depth, table.n_rows).lanes, stage(progress, "set-up"))
         parts = [(number, part.label) for number, column in enumerate(table.columns) for part in column.parts]
-        with _translated():
+        with translated():
             points = _core.commit(
                 srs,
                 depth,
@@ -91,10 +91,10 @@ class LocalProver:
                 [task.tables[name].seed for name, _, _ in program.commitments],
                 [_core.Column(np.ascontiguousarray(cells)) for cells in aux],
                 alone=together,
-                progress=None if together else _share(progress, part, len(programs)),
+                progress=None if together else share_of(progress, part, len(programs)),
             )
 
-        with _translated():
+        with translated():
             if together:
                 with ThreadPoolExecutor(len(programs)) as threads:
                     return tuple(threads.map(proof, count(), programs, witnesses))
@@ -108,7 +108,7 @@ class LocalProver:
             (number, part) for number, column in enumerate(record.columns) for part in column.commitments
         ]
         columns = [self._column(table, number, label) for number, label in parts]
-        with _translated():
+        with translated():
             return _core.open_table(srs, opened.holding(columns), stage(progress, "open"))
 
     def close(self) -> None:
@@ -123,7 +123,8 @@ class LocalProver:
         return self._native[key]
 
 
-def _share(progress: Progress | None, part: int, parts: int) -> Callable[[int, int], None] | None:
+def share_of(progress: Progress | None, part: int, parts: int) -> Callable[[int, int], None] | None:
+    """The callback of one of a statement's proofs."""
     if progress is None:
         return None
     report = progress
@@ -131,7 +132,8 @@ def _share(progress: Progress | None, part: int, parts: int) -> Callable[[int, i
 
 
 @contextmanager
-def _translated() -> Iterator[None]:
+def translated() -> Iterator[None]:
+    """Raises the engine's errors as ours."""
     try:
         yield
     except (_core.Interrupted, KeyboardInterrupt) as error:

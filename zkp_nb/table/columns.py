@@ -32,6 +32,11 @@ class Part:
         assert self.cells.flags.c_contiguous
         self.cells.flags.writeable = False
 
+    @property
+    def nbytes(self) -> int:
+        """The memory that its cells take in this process."""
+        return self.cells.nbytes
+
 
 @dataclass(frozen=True, eq=False)
 class Column:

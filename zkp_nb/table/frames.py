@@ -42,6 +42,11 @@ def is_pandas(obj: object) -> bool:
     return is_of(obj, "pandas", "DataFrame")
 
 
+def is_dask(obj: object) -> bool:
+    """Whether it is a Dask DataFrame."""
+    return is_of(obj, "dask.dataframe", "DataFrame")
+
+
 def is_series(obj: object) -> bool:
     """Whether it is a Series of pandas or polars."""
     return is_of(obj, "pandas", "Series") or is_of(obj, "polars", "Series")
@@ -116,16 +121,28 @@ def from_frame(
         TableError: not a frame, or a column cannot be committed or declared so; says which, and
             what to do.
     """
-    _check_mapping("scales", scales, '{"price": 2}')
-    _check_mapping("widths", widths, '{"age": 8}')
     named = _columns(as_frame(frame))
     _check_names([name for name, _ in named])
+    columns = tuple(canonical(name, data) for name, data in named)
+    return declared(Table(len(columns[0].data[0]), columns), scales, widths, nullable, types)
+
+
+def declared(
+    table: Table,
+    scales: Mapping[str, int] | None = None,
+    widths: Mapping[str, int | str] | None = None,
+    nullable: Collection[str] = (),
+    types: Mapping[str, ColumnType] | None = None,
+) -> Table:
+    """The table with the declarations of `from_frame` applied, and its errors."""
+    _check_mapping("scales", scales, '{"price": 2}')
+    _check_mapping("widths", widths, '{"age": 8}')
     scales, widths, types = scales or {}, widths or {}, types or {}
-    for declared in (scales, widths, nullable, types):
-        _check_declared(declared, [name for name, _ in named])
+    for names in (scales, widths, nullable, types):
+        _check_declared(names, [*table.names])
     columns = []
-    for name, data in named:
-        column = canonical(name, data)
+    for column in table.columns:
+        name = column.name
         if name in types:
             if name in scales or name in widths:
                 raise TableError(
@@ -139,7 +156,7 @@ def from_frame(
         if name in nullable and not column.nullable:
             column = Column.of(name, column.type, column.data, np.zeros(len(column.data[0]), np.bool_))
         columns.append(column)
-    return Table(len(columns[0].data[0]), tuple(columns))
+    return Table(table.n_rows, tuple(columns))
 
 
 def _columns(frame: Any) -> Named:
@@ -151,6 +168,11 @@ def _columns(frame: Any) -> Named:
         raise TableError(
             "A LazyFrame has no rows yet, and the order that they will come in is not fixed.",
             todo="State the order and collect it first: frame.sort(...).collect().",
+        )
+    if is_dask(frame):
+        raise TableError(
+            "A Dask DataFrame can only be read by a distributed prover.",
+            todo="Use zkp.set_prover(zkp.Distributed(client)), or pass frame.compute().",
         )
     if isinstance(frame, Mapping) and any(map(is_frame, frame.values())):
         raise TableError(

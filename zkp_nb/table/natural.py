@@ -137,9 +137,9 @@ def cast(column: Column, target: ColumnType) -> Column:
     Raises:
         TableError: a value has no exact cell there; names the column.
     """
-    type_, null = column.type, column.null
-    if type_ == target:
+    if column.type == target:
         return column
+    type_, null = column.type, column.null
     if null is not None and null.all():
         return empty(column.name, target, null)
     if not len(column.data[0]):

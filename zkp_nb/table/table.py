@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cached_property
 from hashlib import sha256
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 from weakref import WeakKeyDictionary
 
 import numpy as np
@@ -34,6 +34,9 @@ class Table:
         n_rows: may be 0; such a table can be committed, but no circuit reads it.
         columns: at least one, with distinct names.
     """
+
+    is_remote: ClassVar[bool] = False
+    """Whether the cells are on Dask workers, so that reading them fetches them."""
 
     n_rows: int
     columns: tuple[Column, ...]

@@ -113,9 +113,14 @@ class Extent(NamedTuple):
     rows: int
 
     @property
+    def data(self) -> int:
+        """How many rows a lane holds."""
+        return self.depth - BLINDING
+
+    @property
     def lanes(self) -> int:
         """How many lanes hold rows."""
-        return -(-self.rows // (self.depth - BLINDING))
+        return -(-self.rows // self.data)
 
 
 @dataclass(frozen=True)

@@ -15,7 +15,7 @@ import numpy as np
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.helpers import Fraction
-from zkp_nb.statements.programs.program import Aux, Extent
+from zkp_nb.statements.programs.program import Aux, Extent, Program
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.programs.witness import LIMB_BITS, MAX_LIMB_BITS, Limb, Words, limbs, multiplicities
 from zkp_nb.table.cells import Cells
@@ -31,6 +31,8 @@ _FEW_LIMB_BITS: Final = (13, 11)
 
 _LABEL: Final = "range/"
 """How labels of the aux columns begin that ranges take."""
+
+_MULTIPLICITY: Final = f"{_LABEL}multiplicity"
 
 
 class Values(NamedTuple):
@@ -147,7 +149,7 @@ class Ranges:
 
     def table(self, depth: int) -> Aux:
         """The multiplicity of each limb value: the last aux column of a program of that depth."""
-        return Aux(f"{_LABEL}multiplicity", Extent(depth, 1 << self.limb_bits))
+        return Aux(_MULTIPLICITY, Extent(depth, 1 << self.limb_bits))
 
     def counts(self) -> Cells:
         """The cells of `table`."""
@@ -228,6 +230,11 @@ class Ranges:
 def of_ranges(aux: Aux) -> bool:
     """Whether an aux column belongs to the range checks."""
     return aux.label.startswith(_LABEL)
+
+
+def has_multiplicities(program: Program) -> bool:
+    """Whether its last aux column is the `Ranges.table`."""
+    return any(each.label == _MULTIPLICITY for each in program.aux[-1:])
 
 
 def limb_widths(rows: Collection[int]) -> list[int]:

@@ -1,0 +1,87 @@
+"""Dask DataFrames are committed and proven where their partitions are."""
+
+import dask.dataframe as dd
+import numpy as np
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from zkp_nb.errors import StatementFalse, TableError
+from zkp_nb.proving.distributed.tables import RemotePart
+
+
+@pytest.fixture
+def nothing_fetched(monkeypatch):
+    monkeypatch.setattr(RemotePart, "cells", property(lambda part: pytest.fail("a column was fetched")))
+
+
+def test_row_local_claims_about_parquet_files_fetch_no_rows(project, loans, tmp_path, nothing_fetched):
+    dd.from_pandas(loans, npartitions=5).to_parquet(
+        tmp_path / "loans", write_index=False, compute_kwargs={"scheduler": "sync"}
+    )
+    frame = dd.read_parquet(tmp_path / "loans")
+    dataset = project.commit(frame, "loans", widths={"age": 8, "id": 32})
+    assert project.commit(frame).id == dataset.id
+    total = project.prove(frame, [zkp.sum("age"), zkp.mean("age")])
+    assert f"is {loans.age.sum():,}." in str(total)
+    adults = project.prove(frame[frame.age >= 18], [zkp.filter("age >= 18")], name="adults", parents=frame)
+    assert str(adults).startswith("`adults` is exactly the rows of `loans` with age >= 18")
+    older = project.prove(frame.assign(next=frame.age + 1), [zkp.derive(next="age + 1")], parents=dataset)
+    assert all(zkp.verify(each).ok for each in (total, adults, older))
+
+
+def test_other_claims_fetch_their_columns_and_the_opening_fits_the_plain_frame(project, loans):
+    frame = dd.from_pandas(loans, npartitions=3)
+    dataset = project.commit(frame, "loans", widths={"age": 8})
+    assert "99" in str(project.prove(frame, [zkp.maximum("age")]))
+    assert zkp.verify(dataset.receipt, table=loans, opening=project.opening(dataset)).ok
+    with pytest.raises(StatementFalse, match="is not the rows of `loans` with age >= 18"):
+        project.prove(frame[frame.age >= 19], [zkp.filter("age >= 18")], parents=dataset)
+
+
+def test_partitions_get_the_types_of_the_whole_frame(project, tmp_path):
+    whole = pd.DataFrame(
+        {
+            "price": [1.0, 2.0, 2.5, 0.25, np.nan, np.nan],
+            "score": [1.0, 2.0, 0.5, 3.0, np.pi, 1.0],
+            "word": [None, None, "a", "b", "c", "a"],
+            "when": pd.to_datetime([0, 1000, 2000, 3001, 4000, 5000], unit="ns"),
+        }
+    )
+    frame = dd.from_pandas(whole, npartitions=3)
+    assert frame.npartitions == 3
+    dataset = project.commit(frame)
+    assert zkp.verify(dataset.receipt, table=whole, opening=project.opening(dataset)).ok
+    plain = project.commit(whole).record
+    assert [(it.type, it.nullable) for it in dataset.record.columns] == [
+        (it.type, it.nullable) for it in plain.columns
+    ]
+    assert project.prove(frame[frame.score > 3], [zkp.filter("score > 3")], parents=dataset).verify().ok
+
+
+def test_bad_frames_are_explained_without_their_cells(project, tmp_path):
+    def fail(part):
+        raise ValueError("secret")
+
+    frame = dd.from_pandas(pd.DataFrame({"x": [1, 2]}), npartitions=2)
+    with pytest.raises(TableError, match="could not be computed") as error:
+        project.commit(frame.map_partitions(fail, meta={"x": int}))
+    assert "secret" not in str(error.value)
+    mixed = dd.from_map(lambda value: pd.DataFrame({"x": [value]}), [1, True], enforce_metadata=False)
+    with pytest.raises(TableError, match="no type that holds its values in all partitions"):
+        project.commit(mixed)
+    local = zkp.Project(tmp_path / "local")
+    with pytest.raises(TableError, match=r"zkp\.Distributed"):
+        local.commit(frame)
+    local.close()
+
+
+def test_a_partition_that_comes_back_with_other_rows_is_refused(client, project):
+    frame = dd.from_map(
+        lambda _: pd.DataFrame({"x": np.random.default_rng().permutation(1000)}), [0, 1], meta={"x": int}
+    )
+    table = zkp.Distributed(client).read(frame).typed({}, None, None)
+    assert "digests" not in repr(table)
+    client.restart_workers([*client.nthreads()])
+    with pytest.raises(TableError, match="has other rows now"):
+        table.columns[0].data  # noqa: B018

@@ -1,0 +1,60 @@
+"""States claims about tables on Dask workers, partition by partition."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from zkp_nb.errors import StatementError
+from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.proving.distributed.tables import RemoteTable
+from zkp_nb.proving.distributed.worker import with_rows
+from zkp_nb.statements import BoundTable, Claim, Statement
+from zkp_nb.statements.row_local import of_all_rows
+from zkp_nb.table import Table
+
+
+def stated_in_place(claim: Claim, subject: BoundTable) -> Statement | None:
+    """The statement of a row-local claim that holds for each partition and the same partition of a parent.
+
+    Otherwise None: the claim then needs the whole table, if only to explain why it is false.
+    """
+    table = subject.table
+    if not isinstance(table, RemoteTable) or claim.others:
+        return None
+    parents = [
+        (each, theirs)
+        for each in subject.parents
+        if isinstance(theirs := each.table, RemoteTable) and len(theirs.partitions) == len(table.partitions)
+    ]
+    for some in ([], *([each] for each in parents)):
+        pairs = [(subject, table), *some]
+        records = [(each.dataset_id, each.record) for each, _ in pairs]
+        futures = [
+            table.cluster.client.submit(
+                _stated, claim, records, *(each.partitions[at] for _, each in pairs), pure=False
+            )
+            for at, outline in enumerate(pairs[-1][1].outlines)
+            if outline.n_rows or table.outlines[at].n_rows
+        ]
+        statements = table.cluster.gather(futures)
+        if statements and all(each is not None for each in statements):
+            return of_all_rows(statements)
+    return None
+
+
+def _stated(
+    claim: Claim, records: Sequence[tuple[str, DatasetRecord]], *partitions: Table
+) -> Statement | None:
+    subject, *parents = (
+        BoundTable(dataset, with_rows(record, table.n_rows), table)
+        for (dataset, record), table in zip(records, partitions, strict=True)
+    )
+    if not (parents or [subject])[0].table.n_rows or not (
+        subject.table.n_rows or claim.predicate is not None
+    ):
+        return None
+    try:
+        return claim.state(replace(subject, parents=tuple(parents)))
+    except StatementError:
+        return None
