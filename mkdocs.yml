@@ -68,6 +68,7 @@ nav:
       - Scripts: scripts.md
       - SQL: sql.md
       - Models: models.md
+      - Distributed proving: distributed.md
       - Integrations: integrations.md
       - JupyterLab: jupyterlab.md
       - Trusted setup: ceremony.md

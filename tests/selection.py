@@ -38,6 +38,8 @@ RULES: dict[str, dict[str, int]] = {
         "server/test_remote_prover.py::test_a_server": NONE,
         "server/test_sequencer.py": NONE,
         "ledger/test_processes.py": NONE,
+        "proving/distributed/test_frames.py": NONE,
+        "proving/distributed/test_prover.py::test_a_": NONE,
     },
     "witness": {"auditing/test_witnesses.py": NONE},
     "circuits": {

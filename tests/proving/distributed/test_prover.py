@@ -95,7 +95,7 @@ def test_a_worker_killed_in_mid_proof_ends_in_one_valid_proof_with_new_blinding(
 
 def test_a_shard_that_dask_makes_again_cannot_continue(client, project, loans, rounds):
     def replace_shards():
-        for job in worker._jobs.values():
+        for job in [each for each in worker._jobs.values() if each.shard]:
             job.shard.answer(b'"Sums"\n' + bytes(32))  # as if this task had run before
 
     project.commit(loans, "loans")

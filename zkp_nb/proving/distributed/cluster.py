@@ -112,7 +112,7 @@ class Cluster:
     ) -> Iterator[tuple[str, Callable[[], None] | None]]:
         """Yields a name under which workers register long work, and a function that reports its progress.
 
-        Dask cannot stop a running task, so the workers are told to if the block fails.
+        The workers are told when the block ends, because Dask cannot stop a running task and frees results late.
         """
         name, shown = secrets.token_hex(16), 0
 
@@ -125,10 +125,9 @@ class Cluster:
 
         try:
             yield name, look if report else None
-        except BaseException:
+        finally:
             with suppress(WorkersError):
-                self._broadcast(workers, on_worker.cancel, name)
-            raise
+                self._broadcast(workers, on_worker.end, name)
         if report:
             report(1000, 1000)
 

@@ -97,12 +97,13 @@ def progress_of(name: str, dask_worker: Any) -> float:
     return done / total if total else job.share_done
 
 
-def cancel(name: str, dask_worker: Any) -> None:
-    """Stops a job at the engine's next step."""
+def end(name: str, dask_worker: Any) -> None:
+    """Stops a job at the engine's next step, and frees its shard."""
     job = _jobs.get((name, dask_worker.address), Job())
     job.cancelled.set()
     if job.shard:
         job.shard.cancel()
+    job.shard = None
 
 
 def rows_of_table(table: Table, lanes: Lanes, extent: Extent, start: int = 0) -> Table:
@@ -198,9 +199,10 @@ def start_shard(
 
 def answer(job: Job, request: bytes) -> bytes:
     """The shard's reply to a round of the proof."""
-    assert job.shard is not None
+    if (shard := job.shard) is None:
+        raise StateLost
     try:
-        return job.shard.answer(request)
+        return shard.answer(request)
     except _core.CoreError as error:
         if "each round once" in str(error):
             raise StateLost from None
