@@ -5,6 +5,9 @@
 Needs Go for gnark, Node for snarkjs, cargo for Proof of SQL, and `pip install ezkl onnx` for ezkl; a peer that
 cannot be built, or is stopped for its time or memory, is named with the reason. Each is built in a folder of its
 own and run with a limit; the largest number of rows that it managed within the limit is in the table.
+
+The ratio is a peer's time to prove over zkp_nb's time to commit and prove the same rows: processor time where the peer
+reports it, and otherwise wall time.
 """
 
 from __future__ import annotations
@@ -58,7 +61,7 @@ def ours(file: str, statement: str) -> dict[str, Any]:
         # The set-up of this machine is made once, for all tables: another table of that size has had it made.
         other = pd.DataFrame({"a": range(len(frame))})
         project.prove(other, [zkp.sum("a"), zkp.unique("a")], name="other")
-        begun = time.perf_counter()
+        begun, busy = time.perf_counter(), time.process_time()
         project.commit(frame, "loans")
         took: dict[str, Any] = {"rows": len(frame), "commit": time.perf_counter() - begun, "setup": 0.0}
         begun = time.perf_counter()
@@ -70,6 +73,7 @@ def ours(file: str, statement: str) -> dict[str, Any]:
             receipts = [project.prove(adults, [zkp.filter("age >= 18")], name="adults", parents=[frame])]
             receipts.append(project.prove(adults, [zkp.sum("price")]))
         took["prove"] = time.perf_counter() - begun
+        took["cpu"] = time.process_time() - busy
         begun = time.perf_counter()
         assert all(receipt.verify(verifier="native").ok for receipt in receipts)
         took["verify"] = time.perf_counter() - begun
@@ -152,13 +156,23 @@ def _limited() -> None:
     resource.setrlimit(resource.RLIMIT_DATA, (MEMORY, MEMORY))
 
 
-def line(name: str, statement: str, took: dict[str, Any], end: str) -> str:
+def ratio(took: dict[str, Any], own: dict[str, Any] | None) -> str:
+    """A peer's time over that of zkp_nb on the same rows; empty if zkp_nb was not run on them."""
+    if own is None:
+        return ""
+    if "cpu" in took:
+        return f"{took['cpu'] / own['cpu']:.3g}"
+    return f"{took['prove'] / (own['commit'] + own['prove']):.3g} (wall)"
+
+
+def line(name: str, statement: str, took: dict[str, Any], own: dict[str, Any] | None, end: str) -> str:
     """One row of the table."""
     hides, _ = NOTES[name]
     setup = took.get("compile", 0.0) + took.get("setup", 0.0)
     verify = took.get("verify")
     cells = [
         name, statement, f"{took['rows']:,}", hides, f"{setup:.2f} s", f"{took['prove']:.2f} s",
+        f"{took['cpu']:.2f} s" if "cpu" in took else "", ratio(took, own),
         "" if verify is None else f"{verify * 1000:.1f} ms", f"{took['bytes']:,}", end,
     ]  # fmt: skip
     return f"| {' | '.join(cells)} |"
@@ -167,8 +181,8 @@ def line(name: str, statement: str, took: dict[str, Any], end: str) -> str:
 def measure(rows: list[int], seconds: float, only: list[str]) -> list[str]:
     """The table, a line as soon as it is known."""
     lines = [
-        "| | statement | rows | hides the rows | set-up | prove | verify | bytes | next size |",
-        "|---|---|---:|---|---:|---:|---:|---:|---|",
+        "| | statement | rows | hides the rows | set-up | prove | CPU | ratio | verify | bytes | next size |",
+        "|---|---|---:|---|---:|---:|---:|---:|---:|---:|---|",
     ]
     with tempfile.TemporaryDirectory(prefix="zkp-peers-") as name:
         folder = Path(name)
@@ -176,6 +190,7 @@ def measure(rows: list[int], seconds: float, only: list[str]) -> list[str]:
         for size in rows:
             table(size).to_csv(folder / f"{size}.csv", index=False, header=False)
             table(size).to_parquet(folder / f"{size}.parquet")
+        own: dict[tuple[str, int], dict[str, Any]] = {}
         for peer, command in commands.items():
             if only and peer not in only:
                 continue
@@ -188,10 +203,12 @@ def measure(rows: list[int], seconds: float, only: list[str]) -> list[str]:
                         end = f"{size:,}: {found}"
                         break
                     best = found
+                    if peer == "zkp_nb":
+                        own[statement, size] = found
                 lines.append(
-                    line(peer, statement, best, end)
+                    line(peer, statement, best, own.get((statement, best["rows"])), end)
                     if best is not None
-                    else f"| {peer} | {statement} | | | | | | | {end} |"
+                    else f"| {peer} | {statement} | | | | | | | | | {end} |"
                 )
                 print(lines[-1], flush=True)
     return lines

@@ -84,6 +84,28 @@ def test_a_line_of_the_bench(capfd: pytest.CaptureFixture[str]) -> None:
     assert first["kind"] == "sum"
 
 
+@pytest.mark.parametrize(
+    ("name", "columns", "stages"),
+    [
+        ("tpch:filter", 16, ["commit", "prove"]),
+        ("tpch:filter-polars", 16, ["commit", "prove"]),
+        ("tpch:q6", 16, ["commit", "prove"]),
+        ("wide", 30, ["commit", "prove"]),
+        ("notebook", 16, ["cells", "wait"]),
+    ],
+)
+def test_a_workload_of_the_bench(capfd, name, columns, stages):
+    assert run(["bench", "--rows", "300", "--json", "--workload", name]) == 0
+    timing = json.loads(capfd.readouterr().out)
+    assert (timing["workload"], timing["rows"], timing["columns"]) == (name, 300, columns)
+    assert [each["stage"] for each in timing["stages"]] == stages
+
+
+def test_an_unknown_workload_is_refused(capfd):
+    assert run(["bench", "--workload", "tpcds"]) == 1
+    assert "There is no workload tpcds" in capfd.readouterr().err
+
+
 def test_the_bench_says_which_kernels_ran(capfd: pytest.CaptureFixture[str]) -> None:
     command = ["bench", "--rows", "100", "--json", "--statement", "sum", "--kernels"]
     assert run([*command, "portable"]) == 0

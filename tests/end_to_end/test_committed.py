@@ -18,11 +18,34 @@ from zkp_nb.server import Settings, create_app
 from zkp_nb.srs import MAX_DEPTH, MIN_DEPTH
 from zkp_nb.statements import claims
 from zkp_nb.statements.statement import names_of
+from zkp_nb.verification.verdict import verify
 
 if TYPE_CHECKING:
     from starlette.requests import Request
 
 FRAME = pd.DataFrame({"age": range(60)})
+
+
+def test_grouped_and_reused_columns_get_commitments_that_open_and_differ(project: Project) -> None:
+    rows = pd.Series(range(5000))
+    frame = pd.DataFrame(
+        {
+            "key": rows,
+            "sign": rows % 3 - 1,
+            "flag": rows % 7 == 0,
+            "day": pd.to_datetime(rows % 40, unit="D"),
+            "label": (rows % 5).astype(str).where(rows % 4 > 0),
+        }
+    )
+    longer = frame.assign(more=rows % 11).rename(columns={"day": "date"})
+    first, second = project.commit(frame, "first"), project.commit(longer, "second")
+    tables = [project._tables[each.id].table for each in (first, second)]
+    for old, new in zip(*(each.columns for each in tables), strict=False):
+        assert old.data[0] is new.data[0]
+    for old, new in zip(first.record.columns, second.record.columns, strict=False):
+        assert {*old.commitments.values()}.isdisjoint(new.commitments.values())
+    for table, dataset in ((frame, first), (longer, second)):
+        assert verify(dataset.receipt, table=table, opening=project.opening(dataset)).ok
 
 
 def test_a_name_that_is_used_again_gets_a_version(project: Project) -> None:

@@ -31,7 +31,7 @@ NOTEBOOK: Final = (
     "shipped = shipped.rename(columns={'l_shipmode': 'mode'})",
     "len(shipped)",
     "small = shipped[shipped.l_quantity < 24]",
-    "by_mode = small.groupby('mode', as_index=False).agg(revenue=('revenue', 'sum'))",
+    "by_line = small.groupby('l_linenumber', as_index=False).agg(revenue=('revenue', 'sum'))",
 )
 """The cells of the tracked notebook."""
 
@@ -102,7 +102,7 @@ def notebook(frame: Any) -> None:
             run(cell)
     with stage("wait"):
         run("%zkp_track wait")
-    for name in ("shipped", "small", "by_mode"):
+    for name in ("shipped", "small", "by_line"):
         check(run(f"%zkp_prove {name}"))
 
 

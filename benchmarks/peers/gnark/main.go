@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/consensys/gnark-crypto/ecc"
@@ -58,6 +59,13 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+// Processor seconds of all threads so far.
+func busy() float64 {
+	var usage syscall.Rusage
+	must(0, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds()
+}
+
 func main() {
 	logger.Disable()
 	file, filter, system := must(os.Open(os.Args[1])), os.Args[2] == "filter", os.Args[3]
@@ -92,8 +100,9 @@ func main() {
 		must(0, err)
 		took["setup"] = time.Since(begun).Seconds()
 		begun = time.Now()
+		before := busy()
 		made := must(groth16.Prove(compiled, pk, witness))
-		took["prove"] = time.Since(begun).Seconds()
+		took["prove"], took["cpu"] = time.Since(begun).Seconds(), busy()-before
 		begun = time.Now()
 		must(0, groth16.Verify(made, vk, public))
 		took["verify"] = time.Since(begun).Seconds()
@@ -106,8 +115,9 @@ func main() {
 		must(0, err)
 		took["setup"] = time.Since(begun).Seconds()
 		begun = time.Now()
+		before := busy()
 		made := must(plonk.Prove(compiled, pk, witness))
-		took["prove"] = time.Since(begun).Seconds()
+		took["prove"], took["cpu"] = time.Since(begun).Seconds(), busy()-before
 		begun = time.Now()
 		must(0, plonk.Verify(made, vk, public))
 		took["verify"] = time.Since(begun).Seconds()
