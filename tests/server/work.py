@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import secrets
 import threading
@@ -12,13 +13,14 @@ import pandas as pd
 from fastapi import FastAPI
 
 from tests.server.gate import Gated
-from zkp_nb.ledger import ColumnRecord, DatasetRecord
+from zkp_nb.ledger import ColumnRecord, DatasetRecord, ProofEntry
 from zkp_nb.proving import CommittedTable, Task
 from zkp_nb.proving.wire import table_chunks
 from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.srs import srs_id_of, table_depth
 from zkp_nb.statements import BoundTable
 from zkp_nb.table import Table, from_frame
+from zkp_nb.verification.verdict import verify_entry
 
 SEED = "5e" * 32
 
@@ -60,6 +62,16 @@ def task_of(prover: Any, claim: Any, context: str, table: Table | None = None, n
     record = record_of(prover, table, name, seed)
     statement = claim.state(BoundTable(record.id, record, table, parents=(), resolve=lambda _: None))
     return Task(statement, context, {record.id: CommittedTable(record, table, seed)})
+
+
+def verified(prover: Any, task: Task, progress: Any = None) -> bool:
+    """Proves a task and verifies its proofs, which raises if they are wrong."""
+    entry = ProofEntry(
+        statement=task.statement.document(), layouts=task.statement.layouts(task.records), prover="test",
+        proofs=tuple(base64.b64encode(proof).decode() for proof in prover.prove(task, progress)),
+    )  # fmt: skip
+    verify_entry(entry, task.records, prover.verification_key(), task.context)
+    return bool(entry.proofs)
 
 
 def left_behind(folder: Path) -> list[str]:

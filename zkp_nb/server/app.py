@@ -18,7 +18,7 @@ from zkp_nb.server.envelope import Envelope
 from zkp_nb.server.http import known_query
 from zkp_nb.server.jobs.model import CommitRequest, OpenRequest, ProveRequest
 from zkp_nb.server.namespaces import NamespacePrefix
-from zkp_nb.server.node import EntryVerifier, Node, prove_here, verify_with_catalogue
+from zkp_nb.server.node import EntryVerifier, Node, verify_with_catalogue
 from zkp_nb.server.settings import Settings
 from zkp_nb.server.tus import TusMiddleware
 
@@ -39,14 +39,14 @@ def create_app(
     settings: Settings,
     *,
     verify: EntryVerifier = verify_with_catalogue,
-    prover: Callable[[], Prover] = prove_here,
+    prover: Callable[[], Prover] | None = None,
 ) -> FastAPI:
     """The application, ready to be served.
 
     Args:
         settings: of the node; its files are opened when the application starts.
         verify: verifies a proof entry before it is logged.
-        prover: makes what proves the jobs.
+        prover: makes what proves the jobs; by default the settings choose it.
     """
 
     @asynccontextmanager

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import logging
+import re
 import traceback
 from typing import Any, Final
 
@@ -15,6 +16,7 @@ LOGGER: Final = logging.getLogger("zkp_nb.server")
 """Logger of a node."""
 
 _FRAMES: Final = 6
+_DASK_ADDRESS: Final = re.compile(r"(tcp|tls)://[\w.\[\]:-]+")
 
 
 def describe(error: BaseException) -> dict[str, Any]:
@@ -31,6 +33,15 @@ def log(level: str, event: str, **fields: Any) -> None:
     LOGGER.log(logging.getLevelNamesMapping()[level.upper()], event, extra={"fields": fields})
 
 
+def _without_values(record: logging.LogRecord) -> tuple[str, dict[str, Any]]:
+    """Dask's warnings quote a task's arguments and its exception. Only the template and the addresses are kept."""
+    message = record.msg if isinstance(record.msg, str) else type(record.msg).__name__
+    addresses = [
+        each for each in record.args or () if isinstance(each, str) and _DASK_ADDRESS.fullmatch(each)
+    ]
+    return message, {"addresses": addresses} if addresses else {}
+
+
 class JsonLines(logging.Formatter):
     """Every record as one compact JSON object; of an exception only what `describe` gives.
 
@@ -38,14 +49,18 @@ class JsonLines(logging.Formatter):
     """
 
     def format(self, record: logging.LogRecord) -> str:
-        time, message = self.formatTime(record, "%Y-%m-%dT%H:%M:%S%z"), record.getMessage()
+        time = self.formatTime(record, "%Y-%m-%dT%H:%M:%S%z")
+        if record.name.partition(".")[0] == "distributed" and record.levelno >= logging.WARNING:
+            message, fields = _without_values(record)
+        else:
+            message, fields = record.getMessage(), getattr(record, "fields", {})
         line: dict[str, Any] = {
             "time": time,
             "level": "error" if record.levelno > logging.ERROR else record.levelname.lower(),
             "msg": message,
             "event": message,
             "at": time,
-            **getattr(record, "fields", {}),
+            **fields,
         }
         if record.exc_info and record.exc_info[1] is not None:
             line |= describe(record.exc_info[1])

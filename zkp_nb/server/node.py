@@ -97,22 +97,23 @@ class Node:
         cls,
         settings: Settings,
         verify: EntryVerifier = verify_with_catalogue,
-        prover: Callable[[], Prover] = prove_here,
+        prover: Callable[[], Prover] | None = None,
     ) -> Node:
         """Open or make the node's files.
 
         Args:
             settings: of the node.
             verify: verifies a proof entry before it is logged.
-            prover: makes what proves the jobs.
+            prover: makes what proves the jobs; by default the settings choose it.
 
         Raises:
             LedgerError: they cannot be opened.
-            SettingsError: the JWT keys cannot be read.
+            SettingsError: the JWT keys or the certificates for Dask cannot be read.
             SetupError: the libraries of something that the settings ask for are not installed.
         """
         backups = scheduler_for(settings)
         tracing = _tracing(settings)
+        prover = prover or _prover(settings)
         storage, crypto = open_storage(settings), settings.crypto
         metrics = Metrics(storage.failures)
         node = cls(
@@ -139,6 +140,7 @@ class Node:
                 memory=settings.memory_for_jobs,
                 tracing=tracing,
                 ended=metrics.job_ended,
+                uses_dask=bool(crypto.dask_scheduler),
             ),
             threads=ThreadPoolExecutor(settings.performance.max_worker_threads, "zkp-node"),
             tracing=tracing,
@@ -263,6 +265,13 @@ class Node:
         self.storage.close()
         if self.tracing is not None:
             self.tracing.close()
+
+
+def _prover(settings: Settings) -> Callable[[], Prover]:
+    if not settings.crypto.dask_scheduler:
+        return prove_here
+    made: Prover = optional_part("jobs.dask_prover", "Dask", "distributed").DaskProver(settings.crypto)
+    return lambda: made
 
 
 def _tracing(settings: Settings) -> Tracing | None:

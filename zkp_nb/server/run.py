@@ -18,7 +18,7 @@ from zkp_nb.server.app import create_app
 from zkp_nb.server.connection import protocol
 from zkp_nb.server.logs import JsonLines, log
 from zkp_nb.server.metrics_port import serve_metrics
-from zkp_nb.server.node import EntryVerifier, Node, prove_here, verify_with_catalogue
+from zkp_nb.server.node import EntryVerifier, Node, verify_with_catalogue
 from zkp_nb.server.settings import Settings, SettingsError
 
 if TYPE_CHECKING:
@@ -54,14 +54,14 @@ def serve(
     settings: Settings,
     *,
     verify: EntryVerifier = verify_with_catalogue,
-    prover: Callable[[], Prover] = prove_here,
+    prover: Callable[[], Prover] | None = None,
 ) -> None:
     """Serve until SIGTERM or SIGINT; requests under way are finished.
 
     Args:
         settings: of the node.
         verify: verifies a proof entry before it is logged.
-        prover: makes what proves the jobs.
+        prover: makes what proves the jobs; by default the settings choose it.
 
     Raises:
         SettingsError: the address is taken, or a certificate cannot be read.

@@ -38,6 +38,7 @@ NAMED: Final[Mapping[str, tuple[str, str]]] = {
     "ZKP_LEDGER_CLUSTER_ID": ("cluster", "cluster_id"),
     "ZKP_LEDGER_NODE_ID": ("cluster", "node_id"),
     "ZKP_LEDGER_MAX_PROVING_THREADS": ("crypto", "max_proving_threads"),
+    "ZKP_LEDGER_DASK_SCHEDULER": ("crypto", "dask_scheduler"),
     "ZKP_LEDGER_PROMETHEUS_PORT": ("monitoring", "prometheus_port"),
     "S3_ENDPOINT": ("backup", "s3_endpoint"),
     "S3_BUCKET": ("backup", "s3_bucket"),
@@ -153,7 +154,8 @@ class CryptoSection(_Section):
     """Proving on this node.
 
     `max_proving_threads` share all work of the engine, and are the most jobs at once; without `parallel_proving` they
-    work on one job at a time. `max_upload_bytes` is for all tables of one job.
+    work on one job at a time. `max_upload_bytes` is for all tables of one job. With `dask_scheduler`, jobs on large
+    tables run on that Dask cluster.
     """
 
     parallel_proving: bool = True
@@ -161,6 +163,20 @@ class CryptoSection(_Section):
     proof_compression: bool = True
     max_upload_bytes: Count = 4 * 1024**3
     upload_hours: Annotated[float, Field(gt=0)] = 24.0
+    dask_scheduler: str = ""
+    dask_authority: Path | None = None
+    dask_certificate: Path | None = None
+    dask_private_key: Path | None = None
+
+    @field_validator("dask_scheduler")
+    @classmethod
+    def _dask_address(cls, value: str) -> str:
+        found = re.fullmatch(r"(?:tcp|tls)://(?:[\w.-]+|\[[\da-fA-F:]+\]):(\d{1,5})", value, re.ASCII)
+        if value and not (found and 0 < int(found[1]) <= 65_535):
+            raise ValueError(
+                "write it as tls://host:port or tcp://host:port, for example tls://scheduler:8786"
+            )
+        return value
 
     @field_validator("proof_compression")
     @classmethod
@@ -328,6 +344,7 @@ class Settings(BaseSettings):
                     todo="Set [security] enable_tls, or leave client_authority out.",
                 )
             self._need("security", "Clients are to show a certificate of it", "client_authority")
+        self._check_dask()
         if self.memory_for_jobs <= 0:
             raise SettingsError(
                 "The setting [performance] max_memory_usage_mb leaves nothing for jobs.",
@@ -358,6 +375,22 @@ class Settings(BaseSettings):
         """Bytes for all jobs that run at once."""
         own = self.performance.proof_cache_size_mb + NODE_MEMORY
         return (self.performance.max_memory_usage_mb - own) * 2**20
+
+    def _check_dask(self) -> None:
+        scheme, _, host = self.crypto.dask_scheduler.rpartition(":")[0].partition("://")
+        files = ("dask_authority", "dask_certificate", "dask_private_key")
+        if scheme == "tls":
+            self._need("crypto", "The connection to the Dask scheduler uses mutual TLS", *files)
+        elif (
+            scheme
+            and host not in ("localhost", "127.0.0.1", "[::1]")
+            and self.server.environment == "production"
+        ):
+            raise SettingsError(
+                "The setting [crypto] dask_scheduler needs TLS in production.",
+                why="Rows and seeds would cross the network in the clear, and anyone could run code on the cluster.",
+                todo=f"Use a tls:// address, and set [crypto] {', '.join(files)}.",
+            )
 
     def _need(self, section: str, why: str, *keys: str) -> None:
         """Refuse a setting that names no file."""

@@ -360,7 +360,7 @@ def _check(node: Node, request: AnyRequest) -> int:
 
 
 def _memory(node: Node, request: AnyRequest) -> int:
-    needed, most = memory_of(request), node.workers.memory
+    needed, most = memory_of(request, node.workers.uses_dask), node.workers.memory
     if needed > most:
         raise Problem(
             "too-large",

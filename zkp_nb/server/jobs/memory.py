@@ -20,6 +20,9 @@ _JOB: Final = 64 * 2**20
 _COPIES: Final = 2
 """A table is there as it was read, and as the engine reads it."""
 
+_COPIES_FOR_DASK: Final = 3
+"""A table as it was read, one worker's rows of it, and those as a message."""
+
 _MOST_PARTS: Final = 3
 """Parts of a column: of a text head, tail and whether it is null."""
 
@@ -30,20 +33,26 @@ _OF_COLUMN: Final = 32
 """Bytes that a column of a program takes for each row: an element of the field."""
 
 
-def memory_of(request: AnyRequest) -> int:
-    """Bytes that a job may take.
+def memory_of(request: AnyRequest, uses_dask: bool = False) -> int:
+    """Bytes that a job may take on the node.
 
     Raises:
         StatementError: its statement is malformed, or does not fit its records.
     """
-    alike = _JOB + _COPIES * _tables(request) + setup_of(request)
+    on_dask = uses_dask and _is_for_dask(request)
+    copies = _COPIES_FOR_DASK if on_dask else _COPIES
+    alike = _JOB + copies * _tables(request) + setup_of(request, uses_dask)
     if not isinstance(request, ProveRequest):
         return alike
     from zkp_nb.statements import parse
+    from zkp_nb.statements.row_local import is_row_local
 
     records = {record.id: record for record in request.records}
     statement = parse(dict(request.statement))
     programs = statement.programs(records, statement.layouts(records))
+    # Unless the statement is row-local, the node computes the witness, which only the bound of the whole proof covers.
+    if on_dask and (is_row_local(statement) or not any(each.aux for each in programs)):
+        return alike
     # Proofs about large tables are made one after the other, and those about small ones at the same time.
     large = max((_work(each) for each in programs if each.depth == MAX_DEPTH), default=0)
     small = sum(_work(each) for each in programs if each.depth < MAX_DEPTH)
@@ -61,8 +70,17 @@ def _records(request: ProveRequest | OpenRequest) -> tuple[DatasetRecord, ...]:
     return request.records if isinstance(request, ProveRequest) else (request.record,)
 
 
-def setup_of(request: AnyRequest) -> int:
+def _is_for_dask(request: AnyRequest) -> bool:
+    """As `DaskProver` decides it."""
+    if isinstance(request, CommitRequest):
+        return request.depth == MAX_DEPTH
+    return isinstance(request, ProveRequest) and any(each.depth == MAX_DEPTH for each in request.records)
+
+
+def setup_of(request: AnyRequest, uses_dask: bool = False) -> int:
     """The part of that which a node keeps, as the next job needs it, too."""
+    if uses_dask and _is_for_dask(request):
+        return 0
     if isinstance(request, CommitRequest):
         return _OF_SETUP * request.n_rows
     return _OF_SETUP * max(record.n_rows for record in _records(request))

@@ -13,7 +13,15 @@ from functools import partial
 from io import BufferedReader
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from zkp_nb.errors import LedgerError, ProvingInterrupted, SetupError, StatementError, TableError, ZkpError
+from zkp_nb.errors import (
+    LedgerError,
+    ProvingInterrupted,
+    SetupError,
+    StatementError,
+    TableError,
+    WorkersError,
+    ZkpError,
+)
 from zkp_nb.server.jobs.memory import setup_of
 from zkp_nb.server.jobs.model import (
     UNLIMITED,
@@ -79,6 +87,7 @@ class Workers:
         memory: bytes for all jobs that run at once; a job waits until there is room for it.
         tracing: begins a trace for each job, where the node traces.
         ended: told the task, state and seconds of each job that ends here.
+        uses_dask: whether the prover hands large tables to a Dask cluster, which saves memory here.
     """
 
     def __init__(
@@ -92,6 +101,7 @@ class Workers:
         memory: int = UNLIMITED,
         tracing: Tracing | None = None,
         ended: Callable[[str, str, float], None] = lambda *_: None,
+        uses_dask: bool = False,
     ) -> None:
         self._jobs = jobs
         self._make = prover
@@ -103,6 +113,7 @@ class Workers:
         self._tracing = tracing
         self._ended = ended
         self.memory = memory
+        self.uses_dask = uses_dask
         self._choosing = threading.Lock()
         self._setup = 0
         self._stopping = threading.Event()
@@ -178,7 +189,7 @@ class Workers:
             free = self.memory - (0 if alone else self.memory_taken)
             claimed = self._jobs.claim(hand.worker, free, self.memory)
             if claimed is not None:
-                setup = setup_of(claimed.request)
+                setup = setup_of(claimed.request, self.uses_dask)
                 self._setup = max(self._setup, setup)
                 hand.job, hand.memory = claimed.id, max(0, claimed.memory - setup)
         return claimed
@@ -220,6 +231,14 @@ class Workers:
             log("error", "what was uploaded cannot be read", job=claimed.id, **describe(error))
             self._insist(partial(self._jobs.recover, lambda _: [hand.worker]))
             return
+        except (
+            WorkersError
+        ) as error:  # its message is for the operator: it has addresses, and nothing of the job
+            log("error", "the Dask cluster failed", job=claimed.id, reason=str(error))
+            outcome = (
+                "unavailable",
+                "The server's Dask cluster could not do the job. Try again, or tell its operator.",
+            )
         except (TableError, StatementError, SetupError) as error:
             problem = of_error(error)
             outcome = (problem.slug, problem.detail)
