@@ -11,6 +11,7 @@ On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_A
   check               Only check the prerequisites
   add-secondary       Start one more node
   remove-secondary    Remove the node that was added last
+  workers NUMBER      Prove large jobs on this many Dask workers; 0 removes the Dask cluster
   restore OPTIONS     Restore the database: --restore-from=LOCATION [--to-time TIME]
   status              List the services and their health
   token SUBJECT ...   Issue a JWT; takes the options of `zkp token`
@@ -22,6 +23,7 @@ On one server, with Docker Compose. Export DB_PASSWORD, JWT_SECRET and GRAFANA_A
 
 On the Kubernetes cluster of the current kubectl context.
   kubernetes          Apply k8s/. ZKP_REGISTRY names the registry that holds the images.
+                      ZKP_DASK_WORKERS=MIN-MAX adds Dask workers with an autoscaler; 0 removes them.
 TEXT
 }
 
@@ -155,6 +157,24 @@ remove_secondary() {
     if [ "$others" = services: ]; then rm "$secondaries"; else echo "$others" >"$secondaries"; fi
 }
 
+workers() {
+    local service nodes
+    [[ $* =~ ^(0|[1-9][0-9]*)$ ]] || fail "Give the number of workers, such as: ./deploy.sh workers 4"
+    nodes=$(compose ps --services --status running | grep '^zkp-ledger-') || fail "No node is running. Run ./deploy.sh first."
+    if [ "$1" = 0 ]; then
+        export COMPOSE_PROFILES="" ZKP_DASK_WORKERS="" ZKP_LEDGER_DASK_SCHEDULER=""
+    else
+        export COMPOSE_PROFILES=dask ZKP_DASK_WORKERS=$1 ZKP_LEDGER_DASK_SCHEDULER=tls://dask-scheduler:8786
+        start --no-deps dask-scheduler dask-worker
+    fi
+    remember COMPOSE_PROFILES
+    remember ZKP_DASK_WORKERS
+    remember ZKP_LEDGER_DASK_SCHEDULER
+    # Nodes are replaced only if their setting changes, and one at a time.
+    for service in $nodes; do start --no-deps "$service"; done
+    [ "$1" != 0 ] || compose --profile dask rm --stop --force dask-worker dask-scheduler
+}
+
 restore() {
     local service users
     [[ " $*" == *" --restore-from"* ]] || fail "Name the backup: --restore-from=/opt/zkp-ledger/backups or --restore-from=s3://BUCKET"
@@ -194,8 +214,12 @@ put_secret() { # name, then pairs of key and value
 apply() { kubectl apply --namespace zkp-ledger --server-side --force-conflicts -f -; }
 
 kubernetes() {
-    local minor file password replicas
+    local minor file password replicas scaling workers files=(k8s/*.yaml)
     check_options
+    if ! [[ ${ZKP_DASK_WORKERS:-0} =~ ^(0|([1-9][0-9]*)(-([1-9][0-9]*))?)$ ]] ||
+        ((${BASH_REMATCH[2]:-0} > ${BASH_REMATCH[4]:-${BASH_REMATCH[2]:-0}})); then
+        problems+=("ZKP_DASK_WORKERS is not a number or a rising range, such as 4 or 2-10.")
+    fi
     [ -z "${DB_PASSWORD:-}${JWT_SECRET:-}${GRAFANA_ADMIN_PASSWORD:-}" ] || check_secrets
     command -v kubectl >/dev/null || problems+=("kubectl is not installed. See https://kubernetes.io/docs/tasks/tools/")
     report
@@ -222,11 +246,24 @@ kubernetes() {
     # A job cannot be changed, and running this one again changes nothing that exists.
     kubectl delete job setup --namespace zkp-ledger --ignore-not-found
     replicas=$(kubectl get deployment zkp-ledger-secondary --namespace zkp-ledger --ignore-not-found -o 'jsonpath={.spec.replicas}')
-    for file in k8s/*.yaml; do
+    # A Dask cluster that exists is always updated, because its workers must have the nodes' version.
+    scaling=$(kubectl get hpa dask-worker --namespace zkp-ledger --ignore-not-found -o 'jsonpath={.spec.minReplicas}-{.spec.maxReplicas}')
+    workers=${ZKP_DASK_WORKERS:-${scaling:-0}}
+    if [ "$workers" != 0 ]; then
+        files=(k8s/dask/*.yaml "${files[@]}") # first, so that new nodes find its address
+    elif [ -n "$scaling" ]; then
+        kubectl delete --ignore-not-found -f k8s/dask/
+    fi
+    for file in "${files[@]}"; do
         echo ---
-        sed "s|image: zkp-dataset-ledger\(.*\):latest|image: ${ZKP_REGISTRY:+$ZKP_REGISTRY/}zkp-dataset-ledger\1:${ZKP_TAG:-latest}|" "$file" |
+        sed -e "s|image: zkp-dataset-ledger\(.*\):latest|image: ${ZKP_REGISTRY:+$ZKP_REGISTRY/}zkp-dataset-ledger\1:${ZKP_TAG:-latest}|" \
+            -e "s/^  minReplicas: .*/  minReplicas: ${workers%-*}/; s/^  maxReplicas: .*/  maxReplicas: ${workers#*-}/" "$file" |
             if [[ -n $replicas && $file == *secondary.yaml ]]; then sed "s/^  replicas: .*/  replicas: $replicas/"; else cat; fi
     done | kubectl apply -f -
+    # Nodes read their settings when they start, and the Dask cluster may have come or gone.
+    if [[ -n $replicas && (-z $scaling && $workers != 0 || -n $scaling && $workers == 0) ]]; then
+        kubectl rollout restart deployment zkp-ledger-primary zkp-ledger-secondary --namespace zkp-ledger
+    fi
     echo "Applied. Watch it start with: kubectl get pods --namespace zkp-ledger --watch"
 }
 
@@ -235,7 +272,7 @@ command=${1:-up}
 case $command in
     up | check | add-secondary | remove-secondary | status | export-secrets | import-secrets | down | kubernetes)
         [ $# = 0 ] || fail "$command takes no arguments." ;;
-    token | zkp | compose | restore) ;;
+    token | zkp | compose | restore | workers) ;;
     help | -h | --help) usage; exit ;;
     *) usage >&2; exit 2 ;;
 esac
@@ -245,6 +282,7 @@ case $command in
     check) echo "All prerequisites are met." ;;
     add-secondary) add_secondary ;;
     remove-secondary) remove_secondary ;;
+    workers) workers "$@" ;;
     restore) restore "$@" ;;
     status) compose ps --all ;;
     token) on_a_node zkp token "$@" ;;

@@ -30,6 +30,7 @@ services:
     volumes:
     - secrets-authority:/opt/zkp-ledger/secrets/authority
     - secrets-tls:/opt/zkp-ledger/secrets/tls
+    - secrets-dask:/opt/zkp-ledger/secrets/dask
     - secrets-etcd:/opt/zkp-ledger/secrets/etcd
     - secrets-postgres:/opt/zkp-ledger/secrets/postgres
     - secrets-valkey:/opt/zkp-ledger/secrets/valkey
@@ -340,6 +341,97 @@ services:
       start_period: 300s
     restart: unless-stopped
     stop_grace_period: 60s
+  dask-scheduler:
+    image: zkp-dataset-ledger:latest
+    pull_policy: never
+    user: 1001:1001
+    read_only: true
+    cap_drop:
+    - ALL
+    security_opt:
+    - no-new-privileges:true
+    tmpfs:
+    - /tmp:mode=1777
+    logging:
+      driver: local
+    command:
+    - dask-scheduler
+    environment:
+      ZKP_PLATFORM: compose
+      ZKP_REVISION: null
+    volumes:
+    - secrets-dask:/opt/zkp-ledger/dask:ro
+    profiles:
+    - dask
+    networks:
+    - dask
+    cpus: 1.0
+    mem_limit: 4g
+    memswap_limit: 4g
+    depends_on:
+      setup:
+        condition: service_completed_successfully
+    healthcheck:
+      test:
+      - CMD
+      - python
+      - -S
+      - -c
+      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:8787/health', timeout=4)
+      interval: 10s
+      timeout: 5s
+      retries: 3
+      start_period: 300s
+    restart: unless-stopped
+    stop_grace_period: 60s
+  dask-worker:
+    image: zkp-dataset-ledger:latest
+    pull_policy: never
+    user: 1001:1001
+    read_only: true
+    cap_drop:
+    - ALL
+    security_opt:
+    - no-new-privileges:true
+    tmpfs:
+    - /tmp:mode=1777
+    logging:
+      driver: local
+    command:
+    - dask-worker
+    environment:
+      ZKP_PLATFORM: compose
+      ZKP_REVISION: null
+    volumes:
+    - secrets-dask:/opt/zkp-ledger/dask:ro
+    - dask-cache:/opt/zkp-ledger/data
+    profiles:
+    - dask
+    networks:
+    - dask
+    cpus: 2.0
+    mem_limit: 4g
+    memswap_limit: 4g
+    deploy:
+      replicas: ${ZKP_DASK_WORKERS:-2}
+    depends_on:
+      setup:
+        condition: service_completed_successfully
+      dask-scheduler:
+        condition: service_healthy
+    healthcheck:
+      test:
+      - CMD
+      - python
+      - -S
+      - -c
+      - import urllib.request as r; r.build_opener(r.ProxyHandler({})).open('http://127.0.0.1:8787/health', timeout=4)
+      interval: 10s
+      timeout: 5s
+      retries: 3
+      start_period: 300s
+    restart: unless-stopped
+    stop_grace_period: 60s
   zkp-ledger-secondary-1:
     image: zkp-dataset-ledger:latest
     pull_policy: never
@@ -364,6 +456,7 @@ services:
       ZKP_REVISION: null
       ZKP_LEDGER_NODE_ID: zkp-ledger-secondary-1
       ZKP_LEDGER_BIND_ADDRESS: 0.0.0.0:8081
+      ZKP_LEDGER_DASK_SCHEDULER: ${ZKP_LEDGER_DASK_SCHEDULER:-}
       DB_PASSWORD: ${DB_PASSWORD:?export DB_PASSWORD first}
       JWT_SECRET: ${JWT_SECRET:?export JWT_SECRET first}
       JWT_SECRET_PREVIOUS: null
@@ -373,8 +466,12 @@ services:
     - secrets-node:/opt/zkp-ledger/certs:ro
     - nodes:/opt/zkp-ledger/data
     - members:/opt/zkp-ledger/members
+    - secrets-dask:/opt/zkp-ledger/dask:ro
     - ./config:/opt/zkp-ledger/config:ro,z
     mem_limit: 4096m
+    networks:
+    - default
+    - dask
     depends_on:
       setup:
         condition: service_completed_successfully
@@ -419,6 +516,7 @@ services:
       ZKP_REVISION: null
       ZKP_LEDGER_NODE_ID: zkp-ledger-secondary-2
       ZKP_LEDGER_BIND_ADDRESS: 0.0.0.0:8082
+      ZKP_LEDGER_DASK_SCHEDULER: ${ZKP_LEDGER_DASK_SCHEDULER:-}
       DB_PASSWORD: ${DB_PASSWORD:?export DB_PASSWORD first}
       JWT_SECRET: ${JWT_SECRET:?export JWT_SECRET first}
       JWT_SECRET_PREVIOUS: null
@@ -428,8 +526,12 @@ services:
     - secrets-node:/opt/zkp-ledger/certs:ro
     - nodes:/opt/zkp-ledger/data
     - members:/opt/zkp-ledger/members
+    - secrets-dask:/opt/zkp-ledger/dask:ro
     - ./config:/opt/zkp-ledger/config:ro,z
     mem_limit: 4096m
+    networks:
+    - default
+    - dask
     depends_on:
       setup:
         condition: service_completed_successfully
@@ -481,6 +583,7 @@ services:
       ZKP_REVISION: null
       ZKP_LEDGER_NODE_ID: zkp-ledger-primary
       ZKP_LEDGER_BIND_ADDRESS: 0.0.0.0:8080
+      ZKP_LEDGER_DASK_SCHEDULER: ${ZKP_LEDGER_DASK_SCHEDULER:-}
       DB_PASSWORD: ${DB_PASSWORD:?export DB_PASSWORD first}
       JWT_SECRET: ${JWT_SECRET:?export JWT_SECRET first}
       JWT_SECRET_PREVIOUS: null
@@ -490,8 +593,12 @@ services:
     - secrets-node:/opt/zkp-ledger/certs:ro
     - nodes:/opt/zkp-ledger/data
     - members:/opt/zkp-ledger/members
+    - secrets-dask:/opt/zkp-ledger/dask:ro
     - ./config:/opt/zkp-ledger/config:ro,z
     mem_limit: 4096m
+    networks:
+    - default
+    - dask
     ports:
     - 127.0.0.1:9090:9090
     depends_on:
@@ -711,9 +818,13 @@ services:
       start_period: 300s
     restart: unless-stopped
     stop_grace_period: 60s
+networks:
+  dask:
+    internal: true
 volumes:
   alertmanager: {}
   backups: {}
+  dask-cache: {}
   etcd-1: {}
   etcd-2: {}
   etcd-3: {}
@@ -726,6 +837,7 @@ volumes:
   postgres-standby-2: {}
   prometheus: {}
   secrets-authority: {}
+  secrets-dask: {}
   secrets-etcd: {}
   secrets-nginx: {}
   secrets-node: {}

@@ -225,6 +225,12 @@ spec:
   - to:
     - podSelector:
         matchLabels:
+          app.kubernetes.io/name: dask-scheduler
+    ports:
+    - port: 8786
+  - to:
+    - podSelector:
+        matchLabels:
           app.kubernetes.io/name: jaeger
     ports:
     - port: 4318
@@ -273,6 +279,12 @@ spec:
           app.kubernetes.io/name: valkey
     ports:
     - port: 6379
+  - to:
+    - podSelector:
+        matchLabels:
+          app.kubernetes.io/name: dask-scheduler
+    ports:
+    - port: 8786
   - to:
     - podSelector:
         matchLabels:

@@ -27,6 +27,7 @@ rules:
   resourceNames:
   - zkp-ledger-authority
   - zkp-ledger-tls
+  - zkp-ledger-dask
   - zkp-ledger-etcd
   - zkp-ledger-postgres
   - zkp-ledger-valkey

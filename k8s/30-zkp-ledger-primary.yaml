@@ -80,6 +80,12 @@ spec:
           value: kubernetes
         - name: ZKP_LEDGER_BIND_ADDRESS
           value: 0.0.0.0:8080
+        - name: ZKP_LEDGER_DASK_SCHEDULER
+          valueFrom:
+            configMapKeyRef:
+              name: zkp-ledger-dask
+              key: ZKP_LEDGER_DASK_SCHEDULER
+              optional: true
         - name: ZKP_LEDGER_NODE_ID
           valueFrom:
             fieldRef:
@@ -123,6 +129,9 @@ spec:
         - name: certs
           mountPath: /opt/zkp-ledger/certs
           readOnly: true
+        - name: dask
+          mountPath: /opt/zkp-ledger/dask
+          readOnly: true
         - name: config
           mountPath: /opt/zkp-ledger/config
           readOnly: true
@@ -155,6 +164,10 @@ spec:
       - name: certs
         secret:
           secretName: zkp-ledger-node
+          defaultMode: 288
+      - name: dask
+        secret:
+          secretName: zkp-ledger-dask
           defaultMode: 288
       - name: config
         configMap:

@@ -28,6 +28,8 @@ RULES: dict[str, dict[str, int]] = {
         "end_to_end/*[[]server[]-]": NONE,
         "end_to_end/*-server]": NONE,
         "server/test_cluster_jobs.py": NONE,
+        "server/test_dask.py": NONE,
+        "containers/test_dask.py": NONE,
         "server/test_loopback.py": NONE,
         "server/test_memory.py": NONE,
         "server/test_notebooks.py": NONE,

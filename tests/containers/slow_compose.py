@@ -26,9 +26,9 @@ SECRETS = {
 
 PROVE = """
 import sys, pandas as pd, zkp_nb as zkp
-url, token, name, prover = sys.argv[1:]
+url, token, name, prover, copies = sys.argv[1:]
 zkp.connect(url, token, prover=prover)
-people = pd.DataFrame({"age": [12, 30, 45, 17, 71]})
+people = pd.DataFrame({"age": [12, 30, 45, 17, 71] * int(copies)})
 people.zkp.commit(name)
 people[people.age >= 18].zkp.prove(zkp.filter("age >= 18")).save("adults.zkp")
 assert zkp.verify("adults.zkp")
@@ -90,7 +90,7 @@ class Client:
     def size(self):
         return until(lambda: self.get("/api/cluster/status"), "no status")["checkpoint"]["size"]
 
-    def prove(self, name, prover="local"):
+    def prove(self, name, prover="local", copies=1):
         """Logs a table and a proof. The client keeps its checkpoints, so it would notice a fork."""
         before = self.size()
         variables = {"SSL_CERT_FILE": str(self.authority), "ZKP_NB_DATA": str(self.folder / "data")}
@@ -106,6 +106,7 @@ class Client:
             self.token,
             name,
             prover,
+            copies,
             cwd=self.folder,
             env=os.environ | variables,
         )
@@ -193,6 +194,27 @@ def test_everything_is_monitored_and_backed_up(stack):
     assert found.json()["data"]["activeAlertmanagers"] == [{"url": "http://alertmanager:9093/api/v2/alerts"}]
     until(lambda: metric(stack, "zkp_backup_time_seconds > 0"), "no backup is made")
     stack.stop("prometheus", "alertmanager")
+
+
+def test_a_large_job_is_proven_on_a_dask_worker(stack, client, checkout, environment):
+    def workers(number):
+        """The function of deploy.sh itself, without the steps that need an engine."""
+        functions = (checkout / "deploy.sh").read_text().partition("\ncommand=")[0]
+        script = f"{functions}\ncompose() {{ echo {NODES[0]}; }}; start() {{ :; }}; workers {number}"
+        run("bash", "-c", script, checkout / "deploy.sh", env=environment)
+        stack.resolve([checkout / "docker-compose.production.yml"], environment)
+
+    assert "dask-worker" not in stack.services
+    workers(3)
+    assert stack.services["dask-worker"]["deploy"]["replicas"] == 3
+    stack.stop(*NODES)
+    stack.start("dask-scheduler", "dask-worker", *NODES)
+    client.prove("large", "remote", copies=7000)
+    assert list(stack.volume("dask-cache").rglob("vk"))
+    assert stack.stop("dask-worker", "dask-scheduler") == [0, 0]
+    workers(0)
+    assert "dask-worker" not in stack.services
+    assert stack.services[NODES[0]]["environment"]["ZKP_LEDGER_DASK_SCHEDULER"] == ""
 
 
 def test_the_database_fails_over(stack, client):

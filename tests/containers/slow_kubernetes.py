@@ -63,7 +63,8 @@ def folder(tmp_path_factory):
                 "--leader-elect=false",
                 "--secure-port=0",
             ),
-            "--controllers=deployment,replicaset,statefulset,job,serviceaccount,disruption,garbagecollector",
+            "--controllers=deployment,replicaset,statefulset,job,serviceaccount,disruption,garbagecollector,"
+            "horizontalpodautoscaling",
         ],
     ]
     with contextlib.ExitStack() as stack:
@@ -170,3 +171,30 @@ def test_deploy_sh_applies_the_operators_secrets_and_registry(folder, tmp_path):
         == "registry.example.org/team/zkp-dataset-ledger:1"
     )
     assert secondary["replicas"] == 5
+
+
+def test_deploy_sh_adds_updates_and_removes_the_dask_cluster(folder):
+    def deploy(**variables):
+        run(ROOT / "deploy.sh", "kubernetes", env=environment(folder) | variables)
+        return [(each["spec"]["minReplicas"], each["spec"]["maxReplicas"]) for each in items(folder, "hpa")]
+
+    def deployment(name):
+        return json.loads(kubectl(folder, "get", "deployment", name, "-o", "json"))["spec"]
+
+    def pods():
+        names = (each["metadata"]["labels"]["app.kubernetes.io/name"] for each in items(folder, "pods"))
+        return sorted(name for name in names if name.startswith("dask-"))
+
+    assert (deploy(), pods()) == ([], [])
+    before = deployment("zkp-ledger-primary")
+    assert deploy(ZKP_DASK_WORKERS="3-8") == [(3, 8)]
+    assert deployment("zkp-ledger-primary") != before  # it restarts, with the scheduler's address
+    until(lambda: pods() == ["dask-scheduler", *["dask-worker"] * 3], "the autoscaler starts no workers")
+    assert deploy(ZKP_TAG="2") == [(3, 8)]
+    workers = deployment("dask-worker")
+    assert (workers["replicas"], workers["template"]["spec"]["containers"][0]["image"][-2:]) == (3, ":2")
+    strict = ("--validate=strict", "--warnings-as-errors", "--dry-run=server")
+    kubectl(folder, "apply", *strict, "-f", ROOT / "k8s" / "dask")
+    assert deploy(ZKP_DASK_WORKERS="0") == []
+    assert attempt(folder, "get", "configmap", "zkp-ledger-dask").returncode != 0
+    until(lambda: pods() == [], "Dask's pods remain")

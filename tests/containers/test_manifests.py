@@ -29,7 +29,7 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers 
 
 
 def test_the_files_are_what_the_generator_writes():
-    paths = [ROOT / "docker-compose.production.yml", *(ROOT / "k8s").iterdir()]
+    paths = [ROOT / "docker-compose.production.yml", *(ROOT / "k8s").rglob("*.*")]
     found = {path.relative_to(ROOT).as_posix(): path.read_text("utf-8") for path in paths}
     assert found == manifests.generated(), "run: python -m zkp_nb.deploy.containers.manifests"
 
@@ -56,6 +56,31 @@ def test_only_nginx_takes_connections_from_anywhere():
     ] == ["nginx"]
 
 
+def test_only_nodes_and_workers_reach_the_dask_scheduler():
+    allowed = {"zkp-ledger-primary", "zkp-ledger-secondary", "dask-worker"}
+    rules = KUBERNETES["NetworkPolicy", "dask-scheduler"]["spec"]["ingress"]
+    assert {
+        name for rule in rules for name in rule["from"][0]["podSelector"]["matchLabels"].values()
+    } == allowed
+    assert COMPOSE["dask-scheduler"]["networks"] == COMPOSE["dask-worker"]["networks"] == ["dask"]
+    assert compose.document()["networks"]["dask"] == {"internal": True}
+    for name, service in COMPOSE.items():
+        expected = name.startswith(("zkp-ledger-", "dask-"))
+        assert ("dask" in service.get("networks", ())) == expected
+        assert any(each.startswith("secrets-dask") for each in service.get("volumes", ())) == (
+            expected or name == "setup"
+        )
+
+
+def test_an_existing_deployment_gains_only_the_dask_certificate(tmp_path):
+    store = provisioning.Volumes(tmp_path)
+    provisioning.provide(store, "compose")
+    shutil.rmtree(tmp_path / "dask")
+    assert provisioning.provide(store, "compose") == ["dask"]
+    assert store.read("dask")["authority.pem"] != store.read("node")["authority.pem"]
+    assert [name for name, each in COMPOSE.items() if "profiles" in each] == ["dask-scheduler", "dask-worker"]
+
+
 def container_of(root, platform, group, variables):
     """A container with the mounts of its service."""
     secrets = provisioning.Volumes(root / "secrets")
@@ -63,6 +88,7 @@ def container_of(root, platform, group, variables):
     container = Container(variables, root)
     container.path(layout.HOME).mkdir(parents=True)
     container.path(layout.CERTS).symlink_to(root / "secrets" / group)
+    container.path(layout.DASK_CERTS).symlink_to(root / "secrets" / "dask")
     container.path(layout.PUBLIC).symlink_to(root / "secrets" / "tls")
     container.path(layout.CONFIG).symlink_to(ROOT / "config")
     return container
@@ -77,12 +103,14 @@ def settings_of(container, monkeypatch):
 
 @pytest.mark.parametrize("name", [name for name in COMPOSE if name.startswith("zkp-ledger-")])
 def test_a_node_on_compose_accepts_its_settings(name, tmp_path, monkeypatch):
-    variables = {key: SECRETS.get(key, value) for key, value in COMPOSE[name]["environment"].items() if value}
+    given = SECRETS | {layout.DASK_SETTING: ""}
+    variables = {key: given.get(key, value) for key, value in COMPOSE[name]["environment"].items() if value}
     settings = settings_of(container_of(tmp_path, "compose", "node", variables), monkeypatch)
     assert (settings.cluster.node_id, settings.database.engine) == (name, "postgresql")
     assert settings.server.address == ("0.0.0.0", {"y": 8080, "1": 8081, "2": 8082}[name[-1]])
     assert settings.database.hosts[:2] == ("postgres-primary:5432", "postgres-standby:5433")
     assert settings.security.client_authority.is_file()
+    assert not settings.crypto.dask_scheduler
     assert f":{settings.monitoring.prometheus_port}/health/ready" in COMPOSE[name]["healthcheck"]["test"][-1]
 
 
@@ -92,6 +120,7 @@ def test_a_node_on_kubernetes_accepts_its_settings(name, tmp_path, monkeypatch):
     filled = SECRETS | {
         "DATABASE_URL": "postgresql://zkp_ledger:p%40ss@postgres/zkp_ledger",
         "ZKP_LEDGER_NODE_ID": "pod",
+        **KUBERNETES["ConfigMap", "zkp-ledger-dask"]["data"],
     }
     variables = {each["name"]: each.get("value") or filled.get(each["name"], "") for each in spec["env"]}
     settings = settings_of(container_of(tmp_path, "kubernetes", "node", variables), monkeypatch)
@@ -111,6 +140,7 @@ def test_a_node_on_kubernetes_accepts_its_settings(name, tmp_path, monkeypatch):
         *settings.database.hosts,
         *settings.cluster.etcd_endpoints,
         settings.security.rate_limit_storage,
+        settings.crypto.dask_scheduler,
     )
     for host, port in (re.search(r"([\w.-]+):(\d+)$", each).groups() for each in called):
         assert int(port) in allowed
@@ -215,6 +245,8 @@ def test_the_operators_certificate_is_checked_and_kept(tmp_path):
         ("up", SECRETS | {"JWT_SECRET": "short"}, ["at least 32"]),
         ("up", SECRETS | {"S3_BUCKET": "b"}, ["S3_ENDPOINT is not set", "S3_SECRET_KEY is not set"]),
         ("kubernetes", {}, ["kubectl is not installed"]),
+        ("kubernetes", {"ZKP_DASK_WORKERS": "many"}, ["ZKP_DASK_WORKERS is not"]),
+        ("kubernetes", {"ZKP_DASK_WORKERS": "5-2"}, ["ZKP_DASK_WORKERS is not"]),
         ("upp", {}, ["Usage"]),
     ],
 )

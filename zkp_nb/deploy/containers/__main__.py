@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from zkp_nb.deploy.containers import database, layout, nodes, provisioning, services
+from zkp_nb.deploy.containers import dask_cluster, database, layout, nodes, provisioning, services
 from zkp_nb.deploy.containers.context import Container, Start, log
 from zkp_nb.errors import ZkpError
 
@@ -25,6 +25,8 @@ STARTS: Final[dict[str, Callable[[Container], Start]]] = {
     "nginx": services.nginx,
     "prometheus": services.prometheus,
     "alertmanager": services.alertmanager,
+    "dask-scheduler": dask_cluster.scheduler,
+    "dask-worker": dask_cluster.worker,
 }
 
 

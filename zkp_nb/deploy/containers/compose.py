@@ -19,7 +19,8 @@ def document() -> dict[str, Any]:
             services[name] = _member(service, name, port, first=index == 0)
     mounted = {mount.partition(":")[0] for each in services.values() for mount in each.get("volumes", ())}
     volumes: dict[str, Any] = {name: {} for name in sorted(mounted) if not name.startswith(".")}
-    return {"name": layout.NAMESPACE, "services": services, "volumes": volumes}
+    networks = {"dask": {"internal": True}}
+    return {"name": layout.NAMESPACE, "services": services, "networks": networks, "volumes": volumes}
 
 
 def _confined(image: str, uid: int) -> dict[str, Any]:
@@ -67,7 +68,9 @@ def _member(service: Service, name: str, port: int, *, first: bool) -> dict[str,
     if mounts := _mounts(service, name):
         member["volumes"] = mounts
     if service.is_node:
-        member["mem_limit"] = f"{layout.MEMORY_LIMIT_MB}m"
+        member |= {"mem_limit": f"{layout.MEMORY_LIMIT_MB}m", "networks": ["default", "dask"]}
+    if service.is_dask:
+        member |= _dask(service)
     if service is layout.POSTGRES:
         member["shm_size"] = "256m"
     if first and service.published:
@@ -75,6 +78,8 @@ def _member(service: Service, name: str, port: int, *, first: bool) -> dict[str,
     after = {"setup": {"condition": "service_completed_successfully"}}
     if service.is_node:
         after |= {each: {"condition": "service_healthy"} for each in layout.POSTGRES.members[:2]}
+    if service is layout.DASK_WORKER:
+        after[layout.DASK_SCHEDULER.name] = {"condition": "service_healthy"}
     check = {"interval": "10s", "timeout": "5s", "retries": 3, "start_period": "300s"}
     return member | {
         "depends_on": after,
@@ -84,12 +89,28 @@ def _member(service: Service, name: str, port: int, *, first: bool) -> dict[str,
     }
 
 
+def _dask(service: Service) -> dict[str, Any]:
+    _, memory, _, cpu = service.resources
+    limit = memory.replace("Gi", "g")
+    found = {
+        "profiles": ["dask"],
+        "networks": ["dask"],
+        "cpus": int(cpu.removesuffix("m")) / 1000,
+        "mem_limit": limit,
+        "memswap_limit": limit,  # no swap, which would put rows on disk
+    }
+    if service is layout.DASK_WORKER:
+        found["deploy"] = {"replicas": f"${{ZKP_DASK_WORKERS:-{layout.DASK_WORKERS[0]}}}"}
+    return found
+
+
 def _environment(service: Service, name: str, port: int) -> dict[str, str | None]:
     found: dict[str, str | None] = dict(service.environment)
     if service.is_ours:
         found |= {"ZKP_PLATFORM": "compose", "ZKP_REVISION": None}
     if service.is_node:
         found |= {"ZKP_LEDGER_NODE_ID": name, "ZKP_LEDGER_BIND_ADDRESS": f"0.0.0.0:{port}"}
+        found[layout.DASK_SETTING] = f"${{{layout.DASK_SETTING}:-}}"
     elif service.members:
         found["ZKP_MEMBER"] = name
     if service is layout.POSTGRES:
@@ -107,13 +128,17 @@ def _mounts(service: Service, name: str) -> list[str]:
         mounts.append(f"{volume}:{folder}")
     if service.is_node:
         mounts += [f"nodes:{layout.DATA}", f"members:{layout.MEMBERS}"]
+    if service.uses_dask:
+        mounts.append(f"secrets-dask:{layout.DASK_CERTS}:ro")
+    if service is layout.DASK_WORKER:  # the public points of the trusted setup
+        mounts.append(f"dask-cache:{layout.DATA}")
     if service is layout.NGINX:
         mounts.append(f"secrets-tls:{layout.PUBLIC}:ro")
     if service in (layout.NGINX, layout.PROMETHEUS):
         mounts.append(f"members:{layout.MEMBERS}:ro")
     if service.name == "grafana":
         mounts.append(f"grafana-provisioning:{layout.PROVISIONING}:ro")
-    return [*mounts, _SETTINGS] if service.is_ours else mounts
+    return [*mounts, _SETTINGS] if service.is_ours and not service.is_dask else mounts
 
 
 def _check(service: Service, probe: Probe) -> list[str]:

@@ -18,6 +18,8 @@ OPERATOR_SECRETS: Final = {
 
 _NAME: Final = "app.kubernetes.io/name"
 _COMPONENT: Final = "app.kubernetes.io/component"
+_DASK_MAP: Final = "zkp-ledger-dask"
+"""While this config map exists, nodes that start use the Dask cluster."""
 _CONFINED: Final = {
     "allowPrivilegeEscalation": False,
     "readOnlyRootFilesystem": True,
@@ -26,7 +28,7 @@ _CONFINED: Final = {
 
 
 def files() -> dict[str, list[Manifest]]:
-    """The manifests by file name. kubectl applies the files in alphabetical order."""
+    """The manifests by file name. kubectl applies the files in alphabetical order, and skips the folder dask."""
     levels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
     namespace = {
         "apiVersion": "v1",
@@ -39,7 +41,9 @@ def files() -> dict[str, list[Manifest]]:
         "20-setup.yaml": _setup(),
     }
     for service in layout.SERVICES:
-        found[f"30-{service.name}.yaml"] = [_service(service), _workload(service), *_budget(service)]
+        if not service.is_dask:
+            found[f"30-{service.name}.yaml"] = [_service(service), _workload(service), *_budget(service)]
+    found |= _dask()
     nodes = {"matchLabels": {_COMPONENT: "node"}}
     metrics = [{"name": "metrics", "port": layout.PRIMARY.ports["metrics"]}]
     every_node = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": nodes["matchLabels"]}
@@ -56,6 +60,34 @@ def files() -> dict[str, list[Manifest]]:
     return dict(sorted(found.items()))
 
 
+def _dask() -> dict[str, list[Manifest]]:
+    scheduler, worker = layout.DASK_SCHEDULER, layout.DASK_WORKER
+    one, many = _workload(scheduler), _workload(worker)
+    one["spec"]["strategy"] = {"type": "Recreate"}  # two schedulers would divide the workers between them
+    del many["spec"]["replicas"]  # or applying the file would overrule the autoscaler
+    cpu = {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 50}}
+    scaling = {
+        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": worker.name},
+        "minReplicas": layout.DASK_WORKERS[0],
+        "maxReplicas": layout.DASK_WORKERS[1],
+        "metrics": [{"type": "Resource", "resource": cpu}],
+        # Removing a worker restarts the proof that it is working on.
+        "behavior": {"scaleDown": {"stabilizationWindowSeconds": 900}},
+    }
+    return {
+        "dask/10-network-policies.yaml": [_policy_of(scheduler), _policy_of(worker)],
+        "dask/20-setting.yaml": [
+            _object("v1", "ConfigMap", _DASK_MAP, data={layout.DASK_SETTING: layout.DASK_ADDRESS})
+        ],
+        f"dask/30-{scheduler.name}.yaml": [_service(scheduler), one],
+        f"dask/30-{worker.name}.yaml": [
+            many,
+            *_budget(worker),
+            _object("autoscaling/v2", "HorizontalPodAutoscaler", worker.name, spec=scaling),
+        ],
+    }
+
+
 def _object(version: str, kind: str, name: str, **body: Any) -> Manifest:
     return {
         "apiVersion": version,
@@ -70,6 +102,8 @@ def _select(name: str) -> Manifest:
 
 
 def _replicas(service: Service) -> int:
+    if service is layout.DASK_WORKER:
+        return layout.DASK_WORKERS[0]
     return 2 if service is layout.NGINX else len(service.members) or 1
 
 
@@ -183,12 +217,14 @@ def _volumes(service: Service) -> dict[str, Manifest]:
     found: dict[object, Manifest] = {"/tmp": {"name": "tmp", "emptyDir": {"medium": "Memory"}}}
     if service.certs:
         found[layout.CERTS] = secret("certs", service.certs)
-    if service.is_ours:
+    if service.uses_dask:
+        found[layout.DASK_CERTS] = secret("dask", "dask")
+    if service.is_ours and not service.is_dask:
         found[layout.CONFIG] = {
             "name": "config",
             "configMap": {"name": "zkp-ledger-config", "optional": True},
         }
-    if service.is_node:
+    if service.is_node or service is layout.DASK_WORKER:
         found[layout.DATA] = {"name": "data", "emptyDir": {}}
     if service is layout.NGINX:
         found[layout.PUBLIC] = secret("public", "tls")
@@ -206,6 +242,8 @@ def _environment(service: Service) -> list[Manifest]:
         values["ZKP_PLATFORM"] = "kubernetes"
     if service.is_node:
         values["ZKP_LEDGER_BIND_ADDRESS"] = f"0.0.0.0:{service.port}"
+        setting = {"name": _DASK_MAP, "key": layout.DASK_SETTING, "optional": True}
+        found.append({"name": layout.DASK_SETTING, "valueFrom": {"configMapKeyRef": setting}})
     if service.is_node or service.members:
         name = "ZKP_LEDGER_NODE_ID" if service.is_node else "ZKP_MEMBER"
         found.append({"name": name, "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}})
@@ -269,32 +307,33 @@ def _setup() -> list[Manifest]:
 
 
 def _policies() -> list[Manifest]:
-    def policy(name: str, selector: Manifest, **rules: list[Manifest]) -> Manifest:
-        spec = {"podSelector": selector, "policyTypes": ["Ingress", "Egress"]}
-        given = {direction: each for direction, each in rules.items() if each}
-        return _object("networking.k8s.io/v1", "NetworkPolicy", name, spec=spec | given)
+    # To any address: many clusters run a DNS cache outside the pod network.
+    dns = {"ports": [{"port": 53, "protocol": protocol} for protocol in ("UDP", "TCP")]}
+    return [
+        _policy("default-deny", {}),
+        _policy("dns", {}, egress=[dns]),
+        _policy("setup", _select("setup"), egress=[_ports(443, 6443, 8443)]),  # the API server
+        *(_policy_of(service) for service in layout.SERVICES if not service.is_dask),
+    ]
 
-    def ports(*numbers: int) -> Manifest:
-        return {"ports": [{"port": number} for number in numbers]}
 
+def _policy_of(service: Service) -> Manifest:
     def rule(direction: str, peer: Service, caller: Service, called: Service) -> Manifest:
         numbers = (called.ports[name] for name in caller.calls[called.name])
-        return {direction: [{"podSelector": _select(peer.name)}], **ports(*numbers)}
+        return {direction: [{"podSelector": _select(peer.name)}], **_ports(*numbers)}
 
-    dns = {"ports": [{"port": 53, "protocol": protocol} for protocol in ("UDP", "TCP")]}
-    found = [
-        policy("default-deny", {}),
-        policy(
-            "dns", {}, egress=[dns]
-        ),  # to any address: many clusters run a DNS cache outside the pod network
-        policy("setup", _select("setup"), egress=[ports(443, 6443, 8443)]),  # the API server
-    ]
-    for service in layout.SERVICES:
-        ingress = [
-            rule("from", each, each, service) for each in layout.SERVICES if service.name in each.calls
-        ]
-        egress = [rule("to", each, service, each) for each in layout.SERVICES if each.name in service.calls]
-        ingress += [ports(service.port)] if service is layout.NGINX else []
-        egress += [ports(*service.internet)] if service.internet else []
-        found.append(policy(service.name, _select(service.name), ingress=ingress, egress=egress))
-    return found
+    ingress = [rule("from", each, each, service) for each in layout.SERVICES if service.name in each.calls]
+    egress = [rule("to", each, service, each) for each in layout.SERVICES if each.name in service.calls]
+    ingress += [_ports(service.port)] if service is layout.NGINX else []
+    egress += [_ports(*service.internet)] if service.internet else []
+    return _policy(service.name, _select(service.name), ingress=ingress, egress=egress)
+
+
+def _policy(name: str, selector: Manifest, **rules: list[Manifest]) -> Manifest:
+    spec = {"podSelector": selector, "policyTypes": ["Ingress", "Egress"]}
+    given = {direction: each for direction, each in rules.items() if each}
+    return _object("networking.k8s.io/v1", "NetworkPolicy", name, spec=spec | given)
+
+
+def _ports(*numbers: int) -> Manifest:
+    return {"ports": [{"port": number} for number in numbers]}

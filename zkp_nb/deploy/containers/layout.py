@@ -21,6 +21,8 @@ DATA: Final = HOME / "data"
 BACKUPS: Final = HOME / "backups"
 CERTS: Final = HOME / "certs"
 """The service's own certificate, key and passwords."""
+DASK_CERTS: Final = HOME / "dask"
+"""The certificate that the nodes, the Dask scheduler and its workers share."""
 PUBLIC: Final = HOME / "public"
 """The certificate that clients see."""
 CONFIG: Final = HOME / "config"
@@ -36,11 +38,18 @@ GRAFANA: Final = 3000
 OTLP: Final = 4318
 JAEGER: Final = 16686
 JAEGER_HEALTH: Final = 14269
+DASK: Final = 8786
+DASK_HEALTH: Final = 8787
 
 ALL_NODES: Final = "zkp-ledger-nodes"
 """On Kubernetes, a DNS name that resolves to every node."""
 WEIGHTS: Final = {"primary": 3, "secondary": 2}
 MEMORY_LIMIT_MB: Final = 4096
+
+DASK_SETTING: Final = "ZKP_LEDGER_DASK_SCHEDULER"
+"""The variable with which the nodes use the Dask cluster."""
+DASK_WORKERS: Final = (2, 10)
+"""The default number of workers, and the most that the autoscaler starts."""
 
 S3_OPTIONS: Final = ("S3_ENDPOINT", "S3_BUCKET", "S3_REGION", "S3_ACCESS_KEY", "S3_SECRET_KEY")
 
@@ -98,7 +107,17 @@ class Service:
     @property
     def is_node(self) -> bool:
         """Whether it runs `zkp serve`."""
-        return self.image == NODE_IMAGE
+        return self.command == ("node",)
+
+    @property
+    def is_dask(self) -> bool:
+        """Whether it is a part of the Dask cluster, which runs only if the operator chooses it."""
+        return self.name.startswith("dask-")
+
+    @property
+    def uses_dask(self) -> bool:
+        """Whether it is on the Dask cluster's network and has its certificate."""
+        return self.is_node or self.is_dask
 
     @property
     def is_ours(self) -> bool:
@@ -133,7 +152,13 @@ def _node(role: str, port: int, members: tuple[str, ...], published: Mapping[str
             "ZKP_LEDGER_MONITORING__TRACING_ENABLED": "true",
             "OTEL_EXPORTER_OTLP_ENDPOINT": f"http://jaeger:{OTLP}",
         },
-        calls={"postgres": ("sql",), "etcd": ("client",), "valkey": ("valkey",), "jaeger": ("otlp",)},
+        calls={
+            "postgres": ("sql",),
+            "etcd": ("client",),
+            "valkey": ("valkey",),
+            "jaeger": ("otlp",),
+            "dask-scheduler": ("dask",),
+        },
         published=published,
         resources=("2Gi", f"{MEMORY_LIMIT_MB // 1024}Gi", "1000m", "2000m"),
     )
@@ -231,10 +256,33 @@ ALERTMANAGER: Final = Service(
     published={"http": f"127.0.0.1:{PORTS['alertmanager']}"},
 )
 
+
+def _dask(role: str, resources: tuple[str, str, str, str], *calls: str) -> Service:
+    health = Probe(DASK_HEALTH, "/health")
+    return Service(
+        f"dask-{role}",
+        (f"dask-{role}",),
+        {"dask": DASK},
+        ready=health,
+        live=health,
+        image=NODE_IMAGE,
+        calls=dict.fromkeys(calls, ("dask",)),
+        resources=resources,
+    )
+
+
+# The rows of a job pass through the scheduler, so it may need as much memory as a node.
+DASK_SCHEDULER: Final = _dask("scheduler", ("1Gi", "4Gi", "250m", "1000m"), "dask-worker")
+# Every round of a proof waits for the slowest worker, so each is guaranteed its limits.
+DASK_WORKER: Final = _dask("worker", ("4Gi", "4Gi", "2000m", "2000m"), "dask-scheduler", "dask-worker")
+DASK_ADDRESS: Final = f"tls://{DASK_SCHEDULER.name}:{DASK}"
+
 SERVICES: Final = (
     ETCD,
     POSTGRES,
     VALKEY,
+    DASK_SCHEDULER,
+    DASK_WORKER,
     SECONDARY,
     PRIMARY,
     NGINX,
@@ -273,7 +321,7 @@ SERVICES: Final = (
 )
 """In the order in which they start."""
 
-GROUPS: Final = ("authority", "tls", *dict.fromkeys(each.certs for each in SERVICES if each.certs))
+GROUPS: Final = ("authority", "tls", "dask", *dict.fromkeys(each.certs for each in SERVICES if each.certs))
 """The groups of generated secrets. Each is a volume on Compose, and the secret `zkp-ledger-GROUP` on Kubernetes."""
 
 RENAMED: Final = {"GRAFANA_ADMIN_PASSWORD": "GF_SECURITY_ADMIN_PASSWORD"}

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import psycopg
 
-from zkp_nb.deploy.containers import layout
+from zkp_nb.deploy.containers import dask_cluster, layout
 from zkp_nb.deploy.containers.context import Container, Start, log
 from zkp_nb.deploy.containers.provisioning import write_private
 from zkp_nb.deploy.topology import PORTS, Member
@@ -62,6 +62,10 @@ def _member(container: Container) -> dict[str, str]:
     lines = (line.partition("=") for line in configuration.render("node.env").splitlines())
     found = {key: value for key, _, value in lines if key.startswith("ZKP_LEDGER_")}
     found |= variables_for(tomllib.loads(configuration.render("node.toml")))
+    if container.environment.get(layout.DASK_SETTING):
+        authority, certificate, key = dask_cluster.certificates(container)
+        files = {"dask_authority": authority, "dask_certificate": certificate, "dask_private_key": key}
+        found |= variables_for({"crypto": {**files}})
     # The database servers make the backups.
     return found | {"DB_PASSWORD": container.database_password(), "ZKP_LEDGER_BACKUP__ENABLED": "false"}
 
@@ -79,23 +83,30 @@ def start(container: Container) -> Start:
     """Prepares `zkp serve`."""
     variables = environment(container)
     if "ZKP_PLATFORM" in variables:
-        _wait_for_database(variables)
+        database = _wait_for_database(variables)
         if container.platform == "compose":
-            announce(container, socket.gethostbyname(socket.gethostname()))
+            announce(container, _address_towards(database))
     powers = container.path(layout.CONFIG / "setup.powers")
     if powers.exists():
         return Start([["sh", "-c", 'zkp ceremony use "$0" && exec zkp serve', str(powers)]], variables)
     return Start([["zkp", "serve"]], variables)
 
 
-def _wait_for_database(variables: dict[str, str]) -> None:
-    """On the first start, the database is created at the same time as the nodes."""
+def _address_towards(peer: tuple[str, int]) -> str:
+    """The node's address on the network that it shares with a peer. Its host name also has one on Dask's network."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+        probe.connect(peer)  # chooses a route, and sends nothing
+        return str(probe.getsockname()[0])
+
+
+def _wait_for_database(variables: dict[str, str]) -> tuple[str, int]:
+    """Returns the primary's address. On the first start, the database is created at the same time as the nodes."""
     default = DatabaseSection()
     servers = [each.rpartition(":") for each in json.loads(variables["ZKP_LEDGER_DATABASE__HOSTS"])]
     reported = 0.0
     while True:
         try:
-            psycopg.connect(
+            with psycopg.connect(
                 host=",".join(host for host, _, _ in servers),
                 port=",".join(port for _, _, port in servers),
                 user=default.user,
@@ -105,14 +116,13 @@ def _wait_for_database(variables: dict[str, str]) -> None:
                 sslrootcert=variables["ZKP_LEDGER_DATABASE__TLS_AUTHORITY"],
                 target_session_attrs="read-write",
                 connect_timeout=5,
-            ).close()
+            ) as connection:
+                return connection.info.host, connection.info.port
         except psycopg.OperationalError as error:
             if time.monotonic() > reported + 30:
                 log("warning", f"waiting for the database: {error}")
                 reported = time.monotonic()
             time.sleep(2)
-        else:
-            return
 
 
 def announcement(container: Container, name: str) -> Path:

@@ -134,6 +134,8 @@ def provide(store: Store, platform: layout.Platform, public_name: str = "") -> l
         if files := {name: text for name, text in files.items() if present.get(name) != text}:
             store.write(group, files)
             changed.append(group)
+    if _provide_for_dask(store):
+        changed.append("dask")
     if platform == "kubernetes":  # on Compose, these come from the operator's environment
         for group, files in _operator_secrets().items():
             if missing := {name: files[name] for name in files.keys() - store.read(group).keys()}:
@@ -183,12 +185,32 @@ def import_certificate(store: Store, text: str) -> None:
     store.write("tls", {"tls.key": private.decode(), "tls.crt": public.decode()})
 
 
-def _new_authority() -> dict[str, str]:
+def _provide_for_dask(store: Store) -> bool:
+    """Creates or renews the Dask cluster's certificate, and returns whether it did.
+
+    Dask runs the code of any peer with a certificate from its authority, whatever name that has. The cluster therefore
+    has an authority of its own, which signs this one certificate and whose key is not kept.
+    """
+    root, names = _certificate_authority("zkp ledger dask"), [layout.DASK_SCHEDULER.name]
+    if not _is_due(store.read("dask").get("server.crt"), names, root, ours_only=True):
+        return False
+    key, certificate = _issue(root, names)
+    store.write("dask", {"authority.pem": root["authority"], "server.key": key, "server.crt": certificate})
+    return True
+
+
+def _certificate_authority(name: str) -> dict[str, str]:
     key = ec.generate_private_key(ec.SECP256R1())
-    passwords = ("postgres_password", "replication_password", "counters_password")
     return {
         "authority_key": credentials.pem(key),
-        "authority": credentials.certificate("zkp ledger", key, credentials.AUTHORITY_YEARS, None, key, []),
+        "authority": credentials.certificate(name, key, credentials.AUTHORITY_YEARS, None, key, []),
+    }
+
+
+def _new_authority() -> dict[str, str]:
+    passwords = ("postgres_password", "replication_password", "counters_password")
+    return {
+        **_certificate_authority("zkp ledger"),
         **{name: secrets.token_urlsafe(32) for name in passwords},
         "log_signing_key": credentials.pem(ed25519.Ed25519PrivateKey.generate()),  # last: it marks completion
     }
