@@ -98,7 +98,9 @@ def cluster(tmp_path_factory):
     try:
         made.start_all(["one", "two"])
         until(lambda: all(map(made.is_healthy, made.processes)), "a health check fails")
-        until(lambda: made.log("scheduler").count("Register worker") == 2, "the workers do not join")
+        until(
+            lambda: all("Registered to" in made.log(name) for name in ("one", "two")), "no worker joins", 60
+        )
         yield made
     finally:
         made.kill(*made.processes)

@@ -1,6 +1,6 @@
-"""`peak.py FOLDER`: does the job in a folder as a worker does it, and prints the bytes of memory that it took.
+"""`peak.py FOLDER [DASK]`: does the job in a folder as a worker does it, and prints the bytes of memory that it took.
 
-They are counted from a process that is ready to work.
+They are counted from a process that is ready to work. DASK is the address of a scheduler.
 """
 
 from __future__ import annotations
@@ -14,8 +14,10 @@ from pydantic import TypeAdapter
 
 import zkp_nb.statements  # noqa: F401  # what the first job would import
 from zkp_nb.proving import LocalProver
+from zkp_nb.server.jobs.dask_prover import DaskProver
 from zkp_nb.server.jobs.model import AnyRequest, Claimed, JobRequest
 from zkp_nb.server.jobs.worker import Workers, _Hand
+from zkp_nb.server.settings import CryptoSection
 
 
 def memory(kind: str) -> int:
@@ -29,7 +31,8 @@ if __name__ == "__main__":
     folder = Path(sys.argv[1])
     adapter: TypeAdapter[AnyRequest] = TypeAdapter(JobRequest)
     request = adapter.validate_json((folder / "request.json").read_text())
-    workers = Workers(cast(Any, None), LocalProver, "node", 1, 1.0)
+    prover = DaskProver(CryptoSection(dask_scheduler=sys.argv[2])) if sys.argv[2:] else LocalProver()
+    workers = Workers(cast(Any, None), lambda: prover, "node", 1, 1.0)
     workers.prover().verification_key()
     before = memory("VmRSS")
     workers._result(Claimed("job", request, lambda n: (folder / f"{n}.arrow").open("rb")), _Hand("worker"))

@@ -2,16 +2,15 @@
 
 import json
 import logging
-import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
-import distributed
 import pytest
 
 import zkp_nb as zkp
 from tests.server.conftest import client_of, serving, token
+from tests.server.dask_cluster import Dask
 from tests.server.test_jobs import UPLOAD, until
 from tests.server.work import SEED, commit_request, loans, task_of, verified
 from zkp_nb.errors import ProvingInterrupted, WorkersError
@@ -20,48 +19,18 @@ from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server import Settings, SettingsError, create_app
 from zkp_nb.server.jobs import dask_prover
 from zkp_nb.server.logs import JsonLines
-from zkp_nb.server.settings import NODE_MEMORY, CryptoSection
+from zkp_nb.server.settings import NODE_MEMORY
 from zkp_nb.srs import MAX_DEPTH, table_depth
 
 LARGE = loans(32_000)
 COMMIT = LARGE, MAX_DEPTH, bytes.fromhex(SEED)
 
 
-class Dask:
-    """A scheduler's address, at which a cluster can be started and stopped."""
-
-    def __init__(self):
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            self.port = probe.getsockname()[1]
-        self.setting = {"dask_scheduler": f"tcp://127.0.0.1:{self.port}"}
-        self.cluster = None
-
-    def start(self, n_workers=1, memory_limit=0):
-        self.cluster = distributed.LocalCluster(
-            n_workers=n_workers, threads_per_worker=1, processes=False, memory_limit=memory_limit,
-            protocol="tcp://", host="127.0.0.1", scheduler_port=self.port, dashboard_address="127.0.0.1:0",
-            scheduler_kwargs={"dashboard": False},
-        )  # fmt: skip
-
-    def stop(self):
-        if self.cluster:
-            self.cluster.close()
-
-    @property
-    def tasks_run(self):
-        return sum(each.state.executed_count for each in self.cluster.workers.values())
-
-    def prover(self):
-        return dask_prover.DaskProver(CryptoSection(**self.setting))
-
-
 @pytest.fixture
 def dask(monkeypatch):
     monkeypatch.setattr(dask_prover, "CONNECT_S", 1.0)
-    made = Dask()
-    yield made
-    made.stop()
+    with closing(Dask()) as made:
+        yield made
 
 
 @pytest.fixture(scope="module")
@@ -124,14 +93,10 @@ async def test_only_the_operator_learns_why_the_cluster_failed(
 
 def test_failed_connections_leave_no_threads(dask, monkeypatch):
     monkeypatch.setattr(dask_prover, "PATIENCE_S", 0.0)
-
-    def loops():
-        return {each for each in threading.enumerate() if each.name == "IO loop"}
-
-    before = loops()
+    before = set(threading.enumerate())
     with pytest.raises(WorkersError, match="cannot be reached"):
         dask.prover().commit(*COMMIT)
-    assert loops() <= before
+    assert set(threading.enumerate()) <= before
 
 
 def test_a_job_starts_again_on_a_new_scheduler(dask, points):
@@ -140,7 +105,7 @@ def test_a_job_starts_again_on_a_new_scheduler(dask, points):
 
     def restart(stage, done, total):
         if stage == "commit" and dask.cluster is first:
-            dask.stop()
+            dask.close()
             dask.start()
 
     assert dask.prover().commit(*COMMIT, restart) == points

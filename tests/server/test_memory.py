@@ -8,6 +8,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Callable
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -19,6 +20,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.server.conftest import client_of
+from tests.server.dask_cluster import Dask
 from tests.server.test_jobs import UPLOAD, until
 from tests.server.test_ledger_api import problem
 from tests.server.work import Gate, commit_request, loans, task_of
@@ -44,15 +46,18 @@ def keys(columns: int = 1) -> Table:
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells the peak of a process")
 @pytest.mark.parametrize(
-    ("table", "claim"),
+    ("table", "claim", "uses_dask"),
     [
-        (loans, zkp.unique("age")),
-        (keys, zkp.unique("c0")),
-        (partial(keys, 20), zkp.between("c3", 0, ROWS)),
+        (loans, zkp.unique("age"), False),
+        (keys, zkp.unique("c0"), False),
+        (partial(keys, 20), zkp.between("c3", 0, ROWS), False),
+        (partial(keys, 20), zkp.between("c3", 0, ROWS), True),
     ],
-    ids=["small", "dear", "wide"],
+    ids=["small", "dear", "wide", "wide-on-dask"],
 )
-def test_no_job_takes_more_than_was_told(table: Callable[[], Table], claim: Any, tmp_path: Path) -> None:
+def test_no_job_takes_more_than_was_told(
+    table: Callable[[], Table], claim: Any, uses_dask: bool, tmp_path: Path
+) -> None:
     task = task_of(LocalProver(), claim, "log", table())
     held = list(task.tables.values())
     request = ProveRequest.model_validate_json(
@@ -70,13 +75,18 @@ def test_no_job_takes_more_than_was_told(table: Callable[[], Table], claim: Any,
     for number, each in enumerate(held):
         (tmp_path / f"{number}.arrow").write_bytes(b"".join(table_chunks(each.table)))
     root = Path(__file__).parents[2]
-    ran = subprocess.run(
-        [sys.executable, str(Path(__file__).with_name("peak.py")), str(tmp_path)],
-        env=os.environ | {"PYTHONPATH": os.pathsep.join([str(root), os.environ.get("PYTHONPATH", "")])},
-        capture_output=True,
-    )
+    command = [sys.executable, str(Path(__file__).with_name("peak.py")), str(tmp_path)]
+    with closing(Dask()) as dask:
+        if uses_dask:
+            dask.start()
+            command.append(dask.setting["dask_scheduler"])
+        ran = subprocess.run(
+            command,
+            env=os.environ | {"PYTHONPATH": os.pathsep.join([str(root), os.environ.get("PYTHONPATH", "")])},
+            capture_output=True,
+        )
     assert ran.returncode == 0, ran.stderr.decode()
-    told, taken = memory_of(request), int(ran.stdout)
+    told, taken = memory_of(request, uses_dask), int(ran.stdout)
     assert taken <= told
     assert told <= 4 * taken + 2**26  # a bound that is far too high would keep jobs waiting for nothing
 

@@ -113,7 +113,8 @@ class Node:
         """
         backups = scheduler_for(settings)
         tracing = _tracing(settings)
-        prover = prover or _prover(settings)
+        uses_dask = prover is None and bool(settings.crypto.dask_scheduler)
+        prover = _dask_prover(settings) if uses_dask else prover or prove_here
         storage, crypto = open_storage(settings), settings.crypto
         metrics = Metrics(storage.failures)
         node = cls(
@@ -140,7 +141,7 @@ class Node:
                 memory=settings.memory_for_jobs,
                 tracing=tracing,
                 ended=metrics.job_ended,
-                uses_dask=bool(crypto.dask_scheduler),
+                uses_dask=uses_dask,
             ),
             threads=ThreadPoolExecutor(settings.performance.max_worker_threads, "zkp-node"),
             tracing=tracing,
@@ -267,9 +268,8 @@ class Node:
             self.tracing.close()
 
 
-def _prover(settings: Settings) -> Callable[[], Prover]:
-    if not settings.crypto.dask_scheduler:
-        return prove_here
+def _dask_prover(settings: Settings) -> Callable[[], Prover]:
+    """Made at once, so that a missing library or a damaged certificate stops the start."""
     made: Prover = optional_part("jobs.dask_prover", "Dask", "distributed").DaskProver(settings.crypto)
     return lambda: made
 

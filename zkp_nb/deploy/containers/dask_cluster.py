@@ -46,6 +46,7 @@ def _start(container: Container, role: str, *options: str) -> Start:
             "formatters": {"json": {"()": "zkp_nb.server.logs.JsonLines"}},
             "handlers": {"stderr": {"class": "logging.StreamHandler", "formatter": "json"}},
             "root": {"handlers": ["stderr"], "level": "INFO"},
+            "loggers": {"tornado.access": {"level": "WARNING"}},  # or every health check is a line
         },
     }
     text = yaml.safe_dump({"distributed": settings, "temporary-directory": str(container.path("/tmp"))})

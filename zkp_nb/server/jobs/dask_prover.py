@@ -10,7 +10,8 @@ from typing import Any, Final, TypeVar
 
 import dask
 import distributed
-from distributed.utils import LoopRunner
+from anyio.from_thread import start_blocking_portal
+from tornado.ioloop import IOLoop
 
 from zkp_nb.errors import ProvingInterrupted, WorkersError
 from zkp_nb.progress import Progress
@@ -92,15 +93,13 @@ class DaskProver(LocalProver):
         """Yields a client and the scheduler's id, once the cluster has a worker."""
         deadline = time.monotonic() + PATIENCE_S
         # A client that fails to connect would never stop an event loop of its own.
-        runner = LoopRunner()
-        runner.start()
-        try:
+        with start_blocking_portal() as portal:
             while True:
                 waiting()
                 try:
                     client = distributed.Client(
                         self._address,
-                        loop=runner.loop,
+                        loop=portal.call(IOLoop.current),
                         security=self._security,
                         timeout=CONNECT_S,
                         set_as_default=False,
@@ -124,8 +123,6 @@ class DaskProver(LocalProver):
                         why=fault,
                         todo="Check [crypto] dask_scheduler, the certificates, and that scheduler and workers run.",
                     )
-        finally:
-            runner.stop()
 
 
 def _security(settings: CryptoSection) -> Any:
