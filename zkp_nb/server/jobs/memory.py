@@ -18,10 +18,7 @@ _JOB: Final = 64 * 2**20
 """What a job takes however small it is."""
 
 _COPIES: Final = 2
-"""A table is there as it was read, and as the engine reads it."""
-
-_COPIES_FOR_DASK: Final = 3
-"""A table as it was read, one worker's rows of it, and those as a message."""
+"""A table is there as it was read, and as the engine reads it or as it is sent to Dask."""
 
 _MOST_PARTS: Final = 3
 """Parts of a column: of a text head, tail and whether it is null."""
@@ -39,9 +36,7 @@ def memory_of(request: AnyRequest, uses_dask: bool = False) -> int:
     Raises:
         StatementError: its statement is malformed, or does not fit its records.
     """
-    on_dask = uses_dask and _is_for_dask(request)
-    copies = _COPIES_FOR_DASK if on_dask else _COPIES
-    alike = _JOB + copies * _tables(request) + setup_of(request, uses_dask)
+    alike = _JOB + _COPIES * _tables(request) + setup_of(request, uses_dask)
     if not isinstance(request, ProveRequest):
         return alike
     from zkp_nb.statements import parse
@@ -51,6 +46,7 @@ def memory_of(request: AnyRequest, uses_dask: bool = False) -> int:
     statement = parse(dict(request.statement))
     programs = statement.programs(records, statement.layouts(records))
     # Unless the statement is row-local, the node computes the witness, which only the bound of the whole proof covers.
+    on_dask = uses_dask and _is_for_dask(request)
     if on_dask and (is_row_local(statement) or not any(each.aux for each in programs)):
         return alike
     # Proofs about large tables are made one after the other, and those about small ones at the same time.
