@@ -39,3 +39,17 @@ def test_a_step_is_exact(notebook, step):
     notebook.run(f"out = {step}")
     assert notebook.proven("receipt = %zkp_prove out\nreceipt")
     assert notebook.run("receipt").exact
+
+
+def test_new_columns_take_the_encoding_that_needs_no_conversion(notebook):
+    notebook.run(
+        "import pandas as pd\n"
+        "src = pd.DataFrame({'s': [f's{at}' for at in range(130)], 'h': [f'h{at}' for at in range(130)]})\n"
+        "%zkp_commit src --width s=8"
+    )
+    notebook.run("out = src.assign(copy=src.s, other=src.h, upper=src.s.str.upper(), label='new')")
+    assert notebook.proven("receipt = %zkp_prove out\nreceipt")
+    receipt = notebook.run("receipt")
+    (out,) = (each for each in receipt.file.records().values() if each.name == "out")
+    assert [each.name for each in out.columns if "length" in each.type] == ["s", "copy", "upper"]
+    assert receipt.exact

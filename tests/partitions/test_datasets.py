@@ -78,6 +78,12 @@ def test_declared_types_hold_for_later_proofs(project, tmp_path):
     )
 
 
+def test_strings_cannot_be_packed(project, tmp_path):
+    pq.write_table(pa.table({"s": ["a", "b", "c"]}), path := tmp_path / "s.parquet")
+    with pytest.raises(TableError, match="cannot be packed"):
+        project.commit(in_partitions(path, 2), "strings", widths={"s": 8})
+
+
 def test_files_may_differ_in_columns_and_types(project, tmp_path):
     (folder := tmp_path / "mixed").mkdir()
     pq.write_table(pa.table({"x": [2**62, 1]}), folder / "a.parquet")

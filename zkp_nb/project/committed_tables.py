@@ -37,6 +37,7 @@ from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
 from zkp_nb.table.hidden_names import as_recorded
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
+from zkp_nb.table.repacking import TEXT, derived_type
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
 from zkp_nb.verification.openings import typed
@@ -186,6 +187,12 @@ class CommittedTables:
         types |= _renamed(table, types, [self._held[name].table for name in sources])
         for record in known[0].record.columns if known else ():
             types.setdefault(record.name, ColumnType.from_json(record.type))
+        theirs = [column for name in sources for column in self._held[name].table.columns]
+        types |= {
+            it.name: derived_type(it, theirs)
+            for it in table.columns
+            if it.type == TEXT and it.name not in types
+        }
         for declared in [*(scales or ()), *(widths or ())]:
             types.pop(declared, None)
         if MIXED in types.values():

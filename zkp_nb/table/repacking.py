@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from threading import Lock
 from typing import Final
@@ -14,9 +15,12 @@ from zkp_nb.table import packed
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.columns import Column
 from zkp_nb.table.types import ColumnType
-from zkp_nb.table.vectors import groups
+from zkp_nb.table.vectors import groups, known
 
 TEXT: Final = ColumnType("text")
+
+_LABELS: Final = 128
+"""Up to this many distinct strings are more likely constants, which plans hash, than results of a function."""
 
 _origins: Final[WeakKeyDictionary[Column, Column]] = WeakKeyDictionary()
 """Each packed column with the hashes that it was made from. A frame is read again for every claim about it."""
@@ -44,13 +48,25 @@ def as_packed(column: Column, target: ColumnType) -> Column:
     """
     column = as_hashed(column)
     with _lock:
-        known = [
+        same = [
             each for each, origin in _origins.items() if origin.parts is column.parts and each.type == target
         ]
-    found = replace(known[0], name=column.name) if known else _packed(column, target)
+    found = replace(same[0], name=column.name) if same else _packed(column, target)
     with _lock:
         _origins[found] = column
     return found
+
+
+def derived_type(column: Column, parents: Sequence[Column]) -> ColumnType:
+    """The type for a new column of hashed strings that spares a plan over these columns from converting it."""
+    texts = sorted((each for each in parents if each.type.kind == "text"), key=lambda each: each.type.words)
+    if not texts or not texts[-1].type.words:
+        return TEXT
+    heads = column.data[0] if column.null is None else column.data[0][~column.null]
+    for each in texts:
+        if known(as_hashed(each).data[0], heads).all():
+            return each.type
+    return texts[-1].type if len(groups(heads).first) > _LABELS else TEXT
 
 
 def _packed(column: Column, target: ColumnType) -> Column:
@@ -58,8 +74,8 @@ def _packed(column: Column, target: ColumnType) -> Column:
     present = slice(None) if column.null is None else ~column.null
     heads = column.data[0][present]
     first, places, _ = groups(heads)
-    known = column.strings(heads[first])
-    texts = [known.get(each, b"") for each in heads[first].tolist()]
+    strings = column.strings(heads[first])
+    texts = [strings.get(each, b"") for each in heads[first].tolist()]
     if max(map(len, texts), default=0) > width:
         raise TableError(
             f"Column {column.name!r} holds strings of more than {width} bytes in UTF-8.",

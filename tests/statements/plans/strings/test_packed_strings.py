@@ -255,3 +255,10 @@ def test_a_conversion_through_the_symbol_256(monkeypatch):
     for part, cell in zip(("head", "tail"), memory.hash_scalar("text", b"\xff"), strict=True):
         hashed = edited(committed(hashed), "s", part, 0, cell)
     assert violated(select(T, S), rows, hashed) == [Nonnegative]
+
+
+def test_strings_with_equal_heads_have_no_proof_and_no_false_one(monkeypatch):
+    monkeypatch.setattr(packed, "weight", lambda _: 1)
+    rows, is_ab = strings("ba", k=[1]), select(where(T, "=", S, string("ab")), K)
+    assert violated(is_ab, rows, table(k=[1])) == [Zero]
+    assert violated(select(where(T, "starts_with", S, string("b")), K), rows, table(k=[1])) == []
