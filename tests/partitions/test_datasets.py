@@ -22,6 +22,7 @@ from zkp_nb.cli.commit import commit
 from zkp_nb.cli.prove import prove
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.notebook import session
+from zkp_nb.notebook.reporting import lineage_receipts
 from zkp_nb.project import Project
 from zkp_nb.project.partitions.tables import loaded
 from zkp_nb.proving import LocalProver
@@ -100,7 +101,9 @@ def test_files_may_differ_in_columns_and_types(project, tmp_path):
 def test_an_append_commits_and_type_checks_only_new_rows(project, folder):
     before = project.commit(in_partitions(folder))
     first = project.prove(before, [zkp.sum("shop")])
-    assert project.commit(in_partitions(folder)).id == before.id
+    assert project.commit(in_partitions(folder)).id == before.id == project.dataset(folder).id
+    assert [each.status for each in project.history(folder)] == ["committed", "proven"]
+    assert "25 rows in partitions (2 of 10, 1 of 5)" in str(first.disclosed)
     pq.write_table(sales_table(ROWS, ROWS + 3), folder / "c.parquet")
     after = project.commit(in_partitions(folder))
     assert after.record.partitions[:3] == before.record.partitions
@@ -186,6 +189,8 @@ def test_queries_are_written_to_disk_until_the_project_closes(tmp_path, folder, 
         assert (small.n_rows, len(small.record.partitions), len(large.record.partitions)) == (ROWS, 0, 2)
         assert zkp.of(large).prove(zkp.nulls("city")).sentence == "In `large` city has 1 null."
         assert len([*(tmp_path / "project").glob("spool-*")]) == 1
+        assert "large [committed]" in str(zkp.of(large).graph())
+        assert "In `large` city has 1 null." in str(zkp.trace(lineage_receipts(None)))
     finally:
         session.close()
     assert not [*(tmp_path / "project").glob("spool-*")]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass, field
+from itertools import groupby
 from typing import Any, Final, Literal
 
 from zkp_nb.disclosure.constants import constants_of
@@ -52,16 +53,20 @@ class DisclosedTable:
     Attributes:
         columns: name and type of each.
         intermediate: it was made for the proof alone.
+        partitions: the row count of each; empty if it is one table.
     """
 
     name: str
     rows: int
     columns: tuple[tuple[str, str], ...]
     intermediate: bool
+    partitions: tuple[int, ...] = ()
 
     def __str__(self) -> str:
         columns = ", ".join(f"{quoted(name)} ({type_})" for name, type_ in self.columns)
-        return f"{fenced(self.name)}, {count_of(self.rows, 'row')}: {columns}"
+        sizes = [f"{len([*same]):,} of {rows:,}" for rows, same in groupby(self.partitions)]
+        cut = f" in partitions ({', '.join(sizes)})" if sizes else ""
+        return f"{fenced(self.name)}, {count_of(self.rows, 'row')}{cut}: {columns}"
 
 
 @dataclass(frozen=True)
@@ -187,7 +192,13 @@ def _table(name: str, record: DatasetRecord) -> DisclosedTable:
         (each.name, ColumnType.from_json(each.type).describe() + (", nullable" if each.nullable else ""))
         for each in record.columns
     )
-    return DisclosedTable(name, record.n_rows, columns, record.made_for_a_proof)
+    return DisclosedTable(
+        name,
+        record.n_rows,
+        columns,
+        record.made_for_a_proof,
+        tuple(each.n_rows for each in record.partitions),
+    )
 
 
 def _bounds(

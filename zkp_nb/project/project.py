@@ -347,7 +347,7 @@ class Project:
             >>> project.commit(df, "loans").id == project.dataset(df).id
             True
         """
-        record = self._tables.find(self._streams.rows(frame), self.variable_of(frame))
+        record = self._streams.find(self.workspace, frame)
         return None if record is None else self._recorder.dataset(record)
 
     def opening(self, frame: object, progress: Progress | None = None) -> Opening:
@@ -594,9 +594,13 @@ class Project:
             >>> [each.status for each in project.history(loans)]
             ['committed']
         """
-        ids = (
-            [frame.id] if isinstance(frame, Dataset) else self._tables.datasets_of(self._streams.rows(frame))
-        )
+        with self._streams.reading_once():
+            if isinstance(frame, Dataset):
+                ids = [frame.id]
+            elif self._streams.is_large(frame):
+                ids = [record.id] if (record := self._streams.find(self.workspace, frame)) else []
+            else:
+                ids = self._tables.datasets_of(self._streams.rows(frame))
         if not ids:
             raise StatementError(
                 "This frame is not committed, so it has no history.", todo="Commit it first."

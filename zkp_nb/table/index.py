@@ -128,6 +128,8 @@ def with_index_of_rows(table: pa.Table, rows: range, size: int) -> pa.Table:
     """Some rows of a table of that size, with each RangeIndex in the metadata cut to them."""
     metadata = _metadata(table)
     levels = metadata.get("index_columns")
+    if levels == [{"kind": "range", "name": None, "start": 0, "stop": size, "step": 1}]:
+        return table  # plain row numbers, of which nothing is read or reported
     for level in levels if isinstance(levels, list) else ():
         with suppress(KeyError, TypeError, ValueError, OverflowError):
             if len(numbers := range(level["start"], level["stop"], level["step"])) == size:

@@ -1,5 +1,5 @@
-"""A project's partitioned datasets. The vault keeps each partition's record as soon as it is committed, so that
-neither an interruption nor an append commits it again.
+"""A project's partitioned datasets. The vault keeps each partition's record and seed as soon as it is committed,
+so that neither an interruption nor an append commits it again.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from zkp_nb.project.partitions.tables import (
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table import ColumnType, from_frame
 from zkp_nb.table.streams import Files, Slice
-from zkp_nb.vault.vault import FILE_NAME, Vault
+from zkp_nb.vault.vault import FILE_NAME, SEED_SIZE, Vault
 
 if TYPE_CHECKING:
     from zkp_nb.project.recorder import Recorder
@@ -65,6 +65,7 @@ class _Last(NamedTuple):
 
     record: DatasetRecord
     digests: Sequence[bytes]
+    seeds: Sequence[bytes]
     fingerprint: str
 
 
@@ -97,15 +98,13 @@ class Committer:
         if last is None or last.fingerprint != files.fingerprint():
             return None
         records, slices = last.record.partitions, files.cut([each.n_rows for each in last.record.partitions])
-        seeds = [seed for each in records if (seed := self._vault.opening(each.id))]
-        if (
-            [each.n_rows for each in slices] != [each.n_rows for each in records]
-            or len(seeds) < len(records)
-            or any(like.get(column, own) != own for column, (own, _) in schema_of(last.record).items())
+        if [each.n_rows for each in slices] != [each.n_rows for each in records] or any(
+            like.get(column, own) != own for column, (own, _) in schema_of(last.record).items()
         ):
             return None
-        self._recorder.append(DatasetEntry(record=last.record))
-        return PartitionedDataset(last.record, [*map(Partition, records, slices, last.digests, seeds)], files)
+        return PartitionedDataset(
+            last.record, [*map(Partition, records, slices, last.digests, last.seeds)], files
+        )
 
     def commit(
         self,
@@ -150,7 +149,10 @@ class Committer:
             is_new |= was_new
         record = DatasetRecord.of_partitions(name, [each.record for each in partitions])
         self._recorder.append(DatasetEntry(record=record))
-        note = [record.canonical().decode(), [each.digest.hex() for each in surveys], files.fingerprint()]
+        # The openings list the project's datasets. This one has no commitments of its own, and so needs no seed.
+        self._vault.put_opening(record.id, bytes(SEED_SIZE), bytes.fromhex(record.id), name)
+        secrets = [[each.digest.hex() for each in partitions], [each.seed.hex() for each in partitions]]
+        note = [record.canonical().decode(), *secrets, files.fingerprint()]
         self._vault.put_note(_key("partitioned name", name), record.id, json.dumps(note))
         if files.spool is None:
             self._vault.put_note(
@@ -164,10 +166,15 @@ class Committer:
     def _last(self, name: str) -> _Last | None:
         if (note := self._vault.note(_key("partitioned name", name))) is None:
             return None
-        text, digests, fingerprint = json.loads(note)
+        text, digests, seeds, fingerprint = json.loads(note)
         record = DatasetRecord.model_validate_json(text)
         is_usable = record.srs_id == srs_id_of(self._prover.verification_key())
-        return _Last(record, [*map(bytes.fromhex, digests)], fingerprint if is_usable else "")
+        return _Last(
+            record,
+            [*map(bytes.fromhex, digests)],
+            [*map(bytes.fromhex, seeds)],
+            fingerprint if is_usable else "",
+        )
 
     def _partition(
         self, name: str, at: int, rows: Slice, digest: bytes, schema: Schema, count: int
@@ -177,13 +184,15 @@ class Committer:
         # Shared with no other dataset or place, which would disclose that their rows are equal.
         key = _key("partition", name, at, digest.hex(), types, srs_id_of(self._prover.verification_key()))
         if note := self._vault.note(key):
-            record = DatasetRecord.model_validate_json(note)
-            if seed := self._vault.opening(record.id):
-                return Partition(record, rows, digest, seed), False
+            text, seed = json.loads(note)
+            return Partition(
+                DatasetRecord.model_validate_json(text), rows, digest, bytes.fromhex(seed)
+            ), False
         table = read_as(rows, digest, schema)
         held = committed(table, f"partition {at + 1}", self._prover, numbered(self._progress, at, count))
-        self._vault.put_opening(held.record.id, held.seed, bytes.fromhex(key), held.record.name)
-        self._vault.put_note(key, held.record.id, held.record.canonical().decode())
+        self._vault.put_note(
+            key, held.record.id, json.dumps([held.record.canonical().decode(), held.seed.hex()])
+        )
         return Partition(held.record, rows, digest, held.seed), True
 
 

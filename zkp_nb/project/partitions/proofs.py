@@ -26,6 +26,7 @@ from zkp_nb.project.partitions.work import Choices, Measured, Proving, measure, 
 from zkp_nb.project.recorder import PROVER
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.receipt import Receipt
+from zkp_nb.srs import MAX_DEPTH, MAX_SMALL_ROWS
 from zkp_nb.statements import BoundTable, Claim, Statement
 from zkp_nb.statements.bound_table import uncommitted
 from zkp_nb.statements.facts.distribution import MAX_LISTED
@@ -264,11 +265,18 @@ class PartitionedProof:
         rest: tuple[Statement, Sequence[CommittedTable]] | None,
     ) -> None:
         circuit = Circuit(WIDTHS[0], tables={})
-        circuit.space(len(sums)).wire(0, 0, lambda: np.array(sums, object))
+        # On the partitions' own grid it lets the engine use its fast path for sums.
+        is_deep = any(each.depth == MAX_DEPTH for each in outline.partitions)
+        cells = np.zeros(max(len(sums), (MAX_SMALL_ROWS + 1) * is_deep), object)
+        cells[: len(sums)] = sums
+        circuit.space(len(cells)).wire(0, 0, lambda: cells)
         (subject, *_) = (*outline.claim.outputs, *outline.claim.inputs)
         checksums = self._logged(circuit.witness_tables()[0], subject, "checksums")
         proof = Proof(
-            claim=outline.claim.document(), checksums=checksums, partitions=len(measured), totals=totals
+            claim=outline.claim.document(),
+            checksums=checksums,
+            sides=(len(measured), len(sums) - len(measured)),
+            totals=totals,
         )
         parts = outline.checksum_parts(proof, measured[0].factors, measured[0].copied)
         shared, ids = (
@@ -316,7 +324,7 @@ class PartitionedProof:
                     self._vault.put_note(key, large, note)
                 parts.append(PartProof.model_validate_json(note))
                 if len(parts) == 1:
-                    _check_size(note, each.proof.partitions, self._records)
+                    _check_size(note, each.proof.sides[0], self._records)
             if each.rest:
                 rest, witnesses = each.rest
                 held = [*(workspace.tables[it] for it in (*rest.inputs, *rest.outputs)), *witnesses]

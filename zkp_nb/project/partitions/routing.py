@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.errors import ParentMissing, StatementError, VaultError
-from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.ledger.records import DatasetEntry, DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim
@@ -103,9 +103,8 @@ class Streams:
             if not self.is_large(frame):
                 return self._opened(frame)
             raise StatementError(
-                "This is not supported for a partitioned dataset.",
-                why="It can be committed and proven on, but has no opening, and is never held in memory.",
-                todo="Use the dataset that commit() returns, or a filtered or grouped table that fits in memory.",
+                "A partitioned dataset has no opening, and is never held in memory.",
+                todo="Use a filtered or grouped table that fits in memory.",
             )
 
     def partitioned(
@@ -123,7 +122,6 @@ class Streams:
             declared: scales and widths. If they are given, even as None, all rows are read again.
             like: types that its columns take if these can hold them.
         """
-        from zkp_nb.ledger.records import DatasetEntry
         from zkp_nb.project.partitions.datasets import Committer, name_at
         from zkp_nb.table.streams import Files
 
@@ -132,8 +130,7 @@ class Streams:
                 raise VaultError(
                     f"The files of `{frame.name}` are not known here.", todo="Commit them again."
                 )
-            workspace.recorder.append(DatasetEntry(record=frame.record))  # for a dry run
-            return replace(self._datasets[frame.id], seconds=None)
+            return self._logged(workspace, replace(self._datasets[frame.id], seconds=None))
         files = self._opened(frame)
         assert isinstance(files, Files)
         variable = workspace.variable_of(files.stream.source)
@@ -142,9 +139,32 @@ class Streams:
         )
         committer = Committer(self._vault, self._prover, workspace.recorder, progress)
         found = None if declared else committer.find(files, name, like or {})
-        found = found or committer.commit(files, name, *(declared or (None, None)), like)
-        self._datasets[found.record.id] = found
-        return found
+        return self._logged(
+            workspace, found or committer.commit(files, name, *(declared or (None, None)), like)
+        )
+
+    def _logged(self, workspace: Workspace, dataset: PartitionedDataset) -> PartitionedDataset:
+        """The ledger of a dry run, or of another server, lacks a dataset that the vault knows."""
+        if workspace.ledger.index_of(entry := DatasetEntry(record=dataset.record)) is None:
+            workspace.recorder.append(entry)
+        self._datasets[dataset.record.id] = dataset
+        return dataset
+
+    def find(self, workspace: Workspace, frame: object) -> DatasetRecord | None:
+        """The record of a frame, a path or a query if it is committed; that of a partitioned dataset."""
+        with self.reading_once():
+            if not self.is_large(frame):
+                return workspace.tables.find(self._opened(frame), workspace.variable_of(frame))
+            if isinstance(frame, Dataset):
+                return frame.record
+            from zkp_nb.project.partitions.datasets import Committer, name_at
+
+            files: Any = self._opened(frame)
+            name = name_at(self._vault, files)
+            found = name and Committer(self._vault, self._prover, workspace.recorder, None).find(
+                files, name, {}
+            )
+            return self._logged(workspace, found).record if found else None
 
     def prove(
         self,

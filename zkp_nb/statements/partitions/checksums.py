@@ -18,7 +18,7 @@ from zkp_nb.table.cells import FIELD_MODULUS
 Cells: TypeAlias = "Integers | int"
 """One integer for each row, or one for all."""
 
-_BLOCK: Final = 16_384
+_BLOCK: Final = 2_048
 
 
 class Challenges(NamedTuple):
@@ -49,12 +49,15 @@ def folded(terms: Sequence[Term], challenge: int, constant: int = 0) -> Form:
 
 def checksum(rows: int, key: Sequence[Cells], amounts: Sequence[Cells], challenges: Challenges) -> int:
     """The checksum of that many rows, for the prover."""
-    total = 0
+    above, below = 0, 1  # One fraction, so that one inversion is enough.
     for start in range(0, rows, _BLOCK):
         block = slice(start, min(start + _BLOCK, rows))
-        above = _folded(amounts, challenges.delta, 0, block)
-        total += _sum(above, _folded(key, challenges.alpha, challenges.gamma, block))
-    return total % FIELD_MODULUS
+        numerators = _folded(amounts, challenges.delta, 0, block).tolist()
+        denominators = _folded(key, challenges.alpha, challenges.gamma, block).tolist()
+        for numerator, denominator in zip(numerators, denominators, strict=True):
+            above = (above * denominator + numerator * below) % FIELD_MODULUS
+            below = below * denominator % FIELD_MODULUS
+    return above * pow(below, -1, FIELD_MODULUS) % FIELD_MODULUS
 
 
 def _folded(columns: Sequence[Cells], challenge: int, constant: int, block: slice) -> Integers:
@@ -65,16 +68,3 @@ def _folded(columns: Sequence[Cells], challenge: int, constant: int, block: slic
         if not isinstance(cells, int):
             total += cells[block].astype(object) * power
     return total
-
-
-def _sum(above: Integers, below: Integers) -> int:
-    """Adds fractions in pairs, so that one inversion is enough."""
-    is_reduced = True
-    while len(below) > 1:
-        if len(below) % 2:
-            above, below = np.append(above, 0), np.append(below, 1)
-        above, below = above[::2] * below[1::2] + above[1::2] * below[::2], below[::2] * below[1::2]
-        is_reduced = not is_reduced
-        if is_reduced:  # A reduction costs more than it saves in the next product.
-            above, below = above % FIELD_MODULUS, below % FIELD_MODULUS
-    return int(above[0]) * pow(int(below[0]), -1, FIELD_MODULUS)

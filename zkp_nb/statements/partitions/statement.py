@@ -30,13 +30,13 @@ class Proof(DocumentModel):
 
     Attributes:
         checksums: one row for each partition of the input, then for each of the output or for the totals.
-        partitions: the number of those of the input.
+        sides: how many of its rows are for the input, and how many follow for the result. Further rows are padding.
         totals: of the claim's aggregate; None if it has none.
     """
 
     claim: dict[str, JsonValue]
     checksums: DatasetId
-    partitions: Annotated[int, Field(ge=1)]
+    sides: tuple[Annotated[int, Field(ge=1)], Annotated[int, Field(ge=0)]]
     totals: DatasetId | None
 
 
@@ -152,7 +152,7 @@ class Outline:
         if not isinstance(first, RowsChecksum):
             raise _wrong_parts()
         wanted = self.checksum_parts(proof, first.factors, first.copied)
-        if self._records[proof.checksums].n_rows != len(wanted) or proof.partitions != len(self.partitions):
+        if proof.sides != (len(self.partitions), len(wanted) - len(self.partitions)):
             raise _wrong_parts()
         given = chain([first], parts)
         for part in wanted:
@@ -255,10 +255,10 @@ class Partitioned(Statement):
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         def cancel(proof: Proof, builder: Builder) -> None:
-            source, count = builder.table(proof.checksums), proof.partitions
-            if count > source.extent.rows:
+            source = builder.table(proof.checksums)
+            if sum(proof.sides) > source.extent.rows:
                 raise _wrong_parts()
-            signs = 2 * builder.first(source, count) - 1
+            signs = 2 * builder.first(source, proof.sides[0]) - builder.first(source, sum(proof.sides))
             builder.sum(source, signs * builder.column(source.columns[0]), builder.constant(0))
 
         return [partial(cancel, each) for each in self.claims]
