@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import secrets
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -16,7 +17,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.ledger.records import ColumnRecord, DatasetRecord, utc_now
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
-from zkp_nb.srs import srs_id_of, table_depth
+from zkp_nb.srs import MAX_SMALL_ROWS, srs_id_of, table_depth
 from zkp_nb.table import Column, ColumnType, Table, from_frame
 from zkp_nb.table.natural import cast, empty
 from zkp_nb.table.streams import Slice
@@ -49,6 +50,12 @@ class Survey(NamedTuple):
     digest: bytes
     columns: Mapping[str, ColumnSurvey]
     omitted: Sequence[str]
+
+
+def release(rows: int) -> None:
+    """Frees the cells of earlier work. Circuits hold them in reference cycles, which Python collects too rarely."""
+    if rows > MAX_SMALL_ROWS:
+        gc.collect()
 
 
 def survey(rows: Slice, proposed: Mapping[str, Sequence[ColumnType]]) -> Survey:
@@ -112,6 +119,7 @@ def read_as(rows: Slice, digest: bytes, schema: Schema) -> Table:
     Raises:
         TableError: it is not the table with that digest, or a type cannot hold it.
     """
+    release(rows.n_rows)
     table = from_frame(rows.read())
     if table.digest != digest:
         raise TableError(

@@ -14,7 +14,7 @@ import numpy as np
 from zkp_nb.ledger.records import DatasetRecord, PartProof, TypeProof
 from zkp_nb.plan import operators as op
 from zkp_nb.progress import Progress
-from zkp_nb.project.partitions.tables import Partition, committed, loaded
+from zkp_nb.project.partitions.tables import Partition, committed, loaded, release
 from zkp_nb.project.partitions.totals import Extreme, Totals, added, groups_of
 from zkp_nb.proving import CommittedTable, Prover, Task
 from zkp_nb.proving.types import TypeProver
@@ -282,12 +282,13 @@ def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: 
         large: the id of the partition among them.
     """
     held = [*map(loaded, tables)]
-    circuit, _ = _lowered(least, held, large, part.lower)
+    circuit = _lowered(least, held, large, part.lower)[0]
     chosen = {"width": circuit.width, "narrow": least.narrow, "choices": tuple(circuit.choices)}
     witnesses = [
         committed(each, "witness", proving.prover, proving.progress) for each in circuit.witness_tables()
     ]
-    del circuit  # Its columns are large, and the prover has its own.
+    del circuit
+    release(max(each.record.n_rows for each in held))
     records = [each.record for each in witnesses]
     statement = part.model_copy(
         update={**chosen, "witnesses": (*part.witnesses, *(each.id for each in records))}
