@@ -86,6 +86,7 @@ def states_of(acceptor: Acceptor, symbols: Integers) -> list[Integers]:
 @lru_cache(maxsize=64)
 def acceptor_of(automaton: Automaton) -> Acceptor | None:
     """The minimal acceptor of a test, with its states in breadth-first order; None if it is too large."""
+    assert automaton.groups.count(0) == 1  # The end has a group of its own.
     following = _determinized(automaton)
     if following is None:
         return None
