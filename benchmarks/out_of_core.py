@@ -58,7 +58,10 @@ def write(folder: Path, rows: int) -> int:
         count = min(FILE_ROWS, rows - start)
         ranges = {"shop": 100, "units": 1_000, "amount": 1_000_000, "customer": 2**31}
         table = pa.table(
-            {name: random.integers(0, end, count, f"int{WIDTHS[name]}") for name, end in ranges.items()}
+            {
+                name: pa.array(random.integers(0, end, count, f"int{WIDTHS[name]}"))
+                for name, end in ranges.items()
+            }
         )
         pq.write_table(table, folder / "sales" / f"{start:012}.parquet")
         pq.write_table(

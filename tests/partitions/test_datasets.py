@@ -98,6 +98,15 @@ def test_files_may_differ_in_columns_and_types(project, tmp_path):
         project.commit(in_partitions(folder, 2))
 
 
+def test_no_partition_needs_to_have_the_values_of_a_fact(project, tmp_path):
+    pq.write_table(
+        pa.table({"a": [1, None, 3, None], "b": [None, None, 5, 9]}), path := tmp_path / "x.parquet"
+    )
+    with project.dry_run() as dry:
+        results = dry.prove(in_partitions(path, 2), [zkp.variance("a", "b")]).results
+    assert (results["variance", "a"], results["variance", "b"]) == (2, 8)
+
+
 def test_an_append_commits_and_type_checks_only_new_rows(project, folder):
     before = project.commit(in_partitions(folder))
     first = project.prove(before, [zkp.sum("shop")])

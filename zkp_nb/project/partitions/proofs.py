@@ -7,14 +7,14 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 import pyarrow as pa
 
-from zkp_nb.errors import ParentMissing, ReceiptError, StatementError, StatementFalse
+from zkp_nb.errors import ReceiptError, StatementError, StatementFalse
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES
 from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, PartProof, ProofEntry, TypeProof, sha256_hex
 from zkp_nb.plan import operators as op
@@ -31,7 +31,7 @@ from zkp_nb.statements import BoundTable, Claim, Statement
 from zkp_nb.statements.bound_table import uncommitted
 from zkp_nb.statements.facts.distribution import MAX_LISTED
 from zkp_nb.statements.partitions.checksums import Challenges, checksum
-from zkp_nb.statements.partitions.facts import TABLE, Aggregated, unsupported_claim
+from zkp_nb.statements.partitions.facts import CLAIMS, TABLE, Aggregated, unsupported_claim
 from zkp_nb.statements.partitions.parts import Part
 from zkp_nb.statements.partitions.splitting import totals_names
 from zkp_nb.statements.partitions.statement import Outline, Partitioned, Proof, partitions_of, plan_claim
@@ -113,7 +113,10 @@ class PartitionedProof:
             }
             fact = claim.state(replace(uncommitted(rows, record.name, sample), frame=texts))
         cells = (
-            [None if count == 0 else value for value, count in zip(it.value.tolist(), it.count, strict=True)]
+            [
+                None if count == 0 else value
+                for value, count in zip(it.value.tolist(), it.present, strict=True)
+            ]
             if isinstance(it, Extreme)
             else it.tolist()
             for it in totals.measures
@@ -125,29 +128,32 @@ class PartitionedProof:
 
     def _template(self, claim: Claim, record: DatasetRecord) -> tuple[Statement, BoundTable]:
         """The claim's statement with the results of some rows, and these rows."""
-        failure: StatementFalse | None = None
-        for rows in self._samples(record):
-            try:
-                fact = claim.state(rows)
-            except StatementFalse as error:  # as for the mean of nothing but nulls
-                failure = failure or error
-            except ParentMissing:
-                raise unsupported_claim() from None
-            else:
-                return fact.model_copy(update={"inputs": (record.id,)}), rows
-        assert failure is not None
-        raise StatementFalse(f"{claim.text} does not hold for `{record.name}`.", why=failure.why)
+        if claim.text.partition("(")[0] not in CLAIMS:
+            raise unsupported_claim()
+        partition = self._partitions[record.partitions[0].id]
+        table = loaded(partition).table
+        first = np.arange(_SAMPLE) // 2 % table.n_rows  # each twice, for a variance
+        like = BoundTable(partition.record.id, partition.record, table.take(first))
 
-    def _samples(self, record: DatasetRecord) -> Iterator[BoundTable]:
-        for each in record.partitions:
-            partition = self._partitions[each.id]
-            table, frame = loaded(partition).table, partition.rows.read()
-            for count in sorted({min(_SAMPLE, table.n_rows), table.n_rows}):
-                rows = uncommitted(
-                    table.take(np.arange(count)), record.name, BoundTable(each.id, each, table)
-                )
-                commit = lambda table, name, like=rows: uncommitted(table, name, like)  # noqa: E731
-                yield replace(rows, frame=frame.slice(0, count), commit=commit)
+        def commit(table: Table, name: str) -> BoundTable:
+            return uncommitted(table, name, like)
+
+        # With 0 in place of nulls, a claim such as a mean has the values that other partitions may hold.
+        filled = (
+            it.never_null() if it.null is not None and it.null.all() else it for it in like.table.columns
+        )
+        numbers = {it.name: it for it in filled if not it.type.is_hashed}
+        candidates = like.table, Table(_SAMPLE, tuple(numbers.get(it.name, it) for it in like.table.columns))
+        frame, failures = partition.rows.read().take(first), []
+        for each in candidates:
+            rows = replace(commit(each, record.name), frame=frame, commit=commit)
+            try:
+                return claim.state(rows).model_copy(update={"inputs": (record.id,)}), rows
+            except StatementFalse as error:
+                failures.append(error)
+        raise StatementFalse(
+            f"{claim.text} does not hold for the first rows of `{record.name}`.", why=failures[0].why
+        )
 
     def add_plan(self, plan: op.Plan, tables: Mapping[str, DatasetRecord], output: DatasetRecord) -> None:
         """Adds the claim that a dataset is the result of a plan. Raises as `add_fact`."""
@@ -199,16 +205,12 @@ class PartitionedProof:
         def of(at: int, least: Choices) -> Measured:
             self._report("read", at, len(ids))
             tables = [*map(self._table, outline.inputs(outline.each, ids[at]))]
-            return measure(outline.each, tables, ids[at], types, seed=seed, least=least)
+            typed = (found[0].types, found[0].factors) if found else (types, None)
+            return measure(outline.each, tables, ids[at], *typed, seed, least)
 
         ids, found, groups = [each.id for each in outline.partitions], list[Measured](), 0
         for at in range(len(ids)):
             found.append(own := of(at, found[-1].choices if found else Choices()))
-            if (own.types, own.factors, own.copied) != (found[0].types, found[0].factors, found[0].copied):
-                raise Unsupported(
-                    "A column that the query computes has different types in different partitions.",
-                    todo="Cast it to a decimal with a fixed scale.",
-                )
             if isinstance(own.result, Totals) and (groups := groups + own.result.rows) > MAX_PARTIAL_GROUPS:
                 raise Unsupported(
                     f"The partitions have more than {MAX_PARTIAL_GROUPS:,} groups together.",
@@ -278,7 +280,8 @@ class PartitionedProof:
             sides=(len(measured), len(sums) - len(measured)),
             totals=totals,
         )
-        parts = outline.checksum_parts(proof, measured[0].factors, measured[0].copied)
+        copied = tuple(at for at in measured[0].copied if all(at in each.copied for each in measured))
+        parts = outline.checksum_parts(proof, measured[0].factors, copied)
         shared, ids = (
             Choices.covering([each.choices for each in measured]),
             [it.id for it in outline.partitions],

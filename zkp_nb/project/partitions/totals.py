@@ -21,7 +21,7 @@ class Extreme(NamedTuple):
     is_least: bool
     value: Integers
     hits: Integers
-    count: Integers
+    present: Integers
 
 
 class Totals(NamedTuple):
@@ -44,7 +44,7 @@ class Totals(NamedTuple):
     def amounts(self) -> list[Integers]:
         """In the order of a checksum."""
         extremes = (
-            it for each in self.measures if isinstance(each, Extreme) for it in (each.hits, each.count)
+            it for each in self.measures if isinstance(each, Extreme) for it in (each.hits, each.present)
         )
         return [*(each for each in self.measures if not isinstance(each, Extreme)), *extremes]
 
@@ -63,12 +63,12 @@ def added(measure: Integers | Extreme, places: Places, groups: int) -> Integers 
     """A measure of rows, for their groups."""
     if not isinstance(measure, Extreme):
         return integers.totals(measure, places, groups)
-    present = measure.count > 0
+    known = measure.present > 0
     best = np.zeros(groups, measure.value.dtype)
-    best[places[present]] = measure.value[present]
-    (np.minimum if measure.is_least else np.maximum).at(best, places[present], measure.value[present])
+    best[places[known]] = measure.value[known]
+    (np.minimum if measure.is_least else np.maximum).at(best, places[known], measure.value[known])
     hits = integers.totals(_against(measure, best[places]).hits, places, groups)
-    return Extreme(measure.is_least, best, hits, integers.totals(measure.count, places, groups))
+    return Extreme(measure.is_least, best, hits, integers.totals(measure.present, places, groups))
 
 
 def _against(extreme: Extreme, best: Integers) -> Extreme:
@@ -125,9 +125,9 @@ def as_table(
         for at in range(0, len(totals.key), 3)
     ]
     columns += [
-        ([it.value], it.count == 0) if isinstance(it, Extreme) else ([it], None) for it in totals.measures
+        ([it.value], it.present == 0) if isinstance(it, Extreme) else ([it], None) for it in totals.measures
     ]
-    counts = [it for each in totals.measures if isinstance(each, Extreme) for it in (each.hits, each.count)]
+    counts = [it for each in totals.measures if isinstance(each, Extreme) for it in (each.hits, each.present)]
     columns += [([each], None) for each in counts]
     typed = zip(names, [*types, *[ColumnType.integer()] * len(counts)], columns, strict=True)
     return Table(totals.rows, tuple(_column(name, type_, *cells, strings) for name, type_, cells in typed))

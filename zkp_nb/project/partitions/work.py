@@ -235,7 +235,7 @@ def _for_extremes(choices: Choices, totals: Totals) -> Choices:
 
 
 def _strings(circuit: Circuit, totals: Totals, types: Sequence[ColumnType]) -> dict[int, str]:
-    found = {}
+    found: dict[int, str] = {}
     for heads, type_ in zip(totals.key[::3], types, strict=False):
         if type_.kind == "text" and len(heads) <= MAX_LISTED:
             for column in (each for each in circuit.columns() if each.type.kind == "text"):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.plan import operators as op
@@ -31,6 +31,12 @@ from zkp_nb.table import ColumnType
 
 TABLE: Final = "table"
 """What the aggregate of a fact calls its table."""
+
+CLAIMS: Final = (
+    "sum", "mean", "variance", "std", "count", "nulls", "not_null", "min", "minimum", "max", "maximum", "min_max",
+    "between", "share", "value_counts", "group_by",
+)  # fmt: skip
+"""The functions whose claims are such facts."""
 
 Totals: TypeAlias = Mapping[tuple[int, ...], Sequence[int | None]]
 """For the slots of each key, the cells of the measures."""
@@ -182,7 +188,7 @@ class Aggregated:
         """
         fact, source = self._fact, self._source
 
-        def results(key: Sequence[object] = ()) -> tuple[int, list[object]]:
+        def results(key: Sequence[object] = ()) -> tuple[int, list[Any]]:
             size, *cells = totals[self._slots(key)]
             return size or 0, [total.result(cell) for total, cell in zip(self._totals, cells, strict=True)]
 
@@ -216,7 +222,6 @@ def unsupported_claim() -> StatementError:
     """The error for a claim that has no proof over partitions."""
     return StatementError(
         "This claim cannot be proven about a partitioned dataset.",
-        why="Supported are sum, mean, variance, std, nulls, not_null, minimum, maximum, min_max, between, share, "
-        "value_counts, group_by, filter and query.",
+        why=f"Supported are {', '.join(CLAIMS)}, filter and query.",
         todo="Write it in SQL with zkp.query, or prove it about a filtered or grouped table that fits in memory.",
     )

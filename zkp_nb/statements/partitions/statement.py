@@ -121,7 +121,7 @@ class Outline:
             if isinstance(plan, op.Aggregate):
                 extremes = tuple(it.function in EXTREMES for it in plan.measures)
                 listed = self.fact.listed() if self.fact else None
-                own = {"keys": len(plan.keys), "extremes": extremes, "listed": listed}
+                own: dict[str, Any] = {"keys": len(plan.keys), "extremes": extremes, "listed": listed}
                 parts.append(TotalsChecksum(inputs=(each.id,), row=at, **own, **shared))
             else:
                 parts.append(rows(inputs=(each.id,), row=at, plan=op.Scan(table=TABLE)))

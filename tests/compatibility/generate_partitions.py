@@ -1,0 +1,39 @@
+"""Writes the receipts in `partitions/`: `python -m tests.compatibility.generate_partitions FOLDER`."""
+
+from __future__ import annotations
+
+import sys
+import tempfile
+from contextlib import closing
+from pathlib import Path
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+
+from zkp_nb.project import Project
+from zkp_nb.statements import claims as zkp
+from zkp_nb.table.streams import Stream
+
+SALES = pa.table({"shop": [1, 2, 1], "amount": [5, None, 20], "item": ["a", "b", "a"]})
+SHOPS = pa.table({"id": [1, 3], "staff": [7, 8]})
+JOINED = "SELECT staff, max(amount) AS top, avg(amount) AS mean FROM sales LEFT JOIN shops ON shop = id GROUP BY staff"
+
+
+def main(target: Path) -> None:
+    target.mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory() as work, closing(Project(Path(work, "project"))) as project:
+        pq.write_table(SALES, path := Path(work, "sales.parquet"))
+        sales = project.commit(Stream(path, partition_rows=2), widths={"shop": 8, "amount": 8})
+        shops = project.commit(SHOPS, "shops", widths={"id": 8, "staff": 8})
+        grouped = pa.table({"staff": [7, None], "top": [20, None], "mean": [12.5, None]})
+        receipts = {
+            "facts": project.prove(sales, [zkp.variance("amount"), zkp.value_counts("item")]),
+            "filter": project.prove(SALES.take([2]), [zkp.filter("amount > 5")], name="large", parents=sales),
+            "join": project.prove(grouped, [zkp.query(JOINED)], name="grouped", parents=[sales, shops]),
+        }
+    for name, receipt in receipts.items():
+        receipt.save(target / name)
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]))
