@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import claims
+from zkp_nb.statements.programs import compare
 
 from ..frames import Case, committed, edited
 
@@ -22,6 +23,18 @@ FRAME = pd.DataFrame(
         "x": [0.5, 1.25, None, 3.0, 4.0, 4.0],
     }
 )
+
+
+def test_kept_row_hashes_are_those_of_the_same_cells_only(monkeypatch) -> None:
+    monkeypatch.setattr(compare, "_FEWEST", 1)
+    parent = committed(FRAME)
+    shuffled = committed(FRAME.iloc[::-1], "child", [parent])
+    claims.same_rows().state(shuffled)
+    kept = [*compare._recent]
+    claims.same_rows().state(shuffled)
+    assert all(a is b for a, b in zip(kept, compare._recent, strict=True))
+    with pytest.raises(StatementFalse):
+        claims.same_rows().state(committed(FRAME.assign(id=FRAME.id + 1), "child", [parent]))
 
 
 def test_a_shuffle_takes_544_bytes() -> None:

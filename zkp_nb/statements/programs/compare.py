@@ -7,8 +7,10 @@ so data cannot be crafted to collide.
 from __future__ import annotations
 
 import secrets
+import weakref
+from collections import deque
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.table import vectors
@@ -18,6 +20,26 @@ from zkp_nb.table.vectors import Mask, Words, chosen, surplus
 __all__ = ["Mask", "chosen", "hash_rows", "surplus"]
 
 _KEY: Final = secrets.randbits(64)
+
+_FEWEST: Final = 1 << 16
+"""The hashes of shorter tables are not kept."""
+
+
+class _Hashed(NamedTuple):
+    """The row hashes of some read-only vectors, each with its factor."""
+
+    inputs: Sequence[tuple[weakref.ref[Cells] | None, int]]
+    hashes: Words
+
+    def is_of(self, inputs: Sequence[tuple[Cells | None, int]]) -> bool:
+        return len(inputs) == len(self.inputs) and all(
+            factor == own and (known is None if cells is None else known is not None and known() is cells)
+            for (cells, factor), (known, own) in zip(inputs, self.inputs, strict=True)
+        )
+
+
+_recent: Final[deque[_Hashed]] = deque(maxlen=2)
+"""The search tries several statements on the same parent and child, and a witness compares them once more."""
 
 
 def hash_rows(tables: Sequence[Sequence[SourceColumn]]) -> list[Words]:
@@ -39,9 +61,18 @@ def hash_rows(tables: Sequence[Sequence[SourceColumn]]) -> list[Words]:
                 absorbed[at].append((cells, units[at] % 2**64))
             absorbed[at].append((null, int(null is not None)))
     return [
-        vectors.hash_rows(_KEY, columns[0].source.extent.rows, each)
-        for columns, each in zip(tables, absorbed, strict=True)
+        _hashes(columns[0].source.extent.rows, each) for columns, each in zip(tables, absorbed, strict=True)
     ]
+
+
+def _hashes(rows: int, inputs: Sequence[tuple[Cells | None, int]]) -> Words:
+    if rows < _FEWEST:
+        return vectors.hash_rows(_KEY, rows, inputs)
+    found = next((each for each in _recent.copy() if each.is_of(inputs)), None)
+    if found is None:
+        weak = [(None if cells is None else weakref.ref(cells), factor) for cells, factor in inputs]
+        _recent.append(found := _Hashed(weak, vectors.hash_rows(_KEY, rows, inputs)))
+    return found.hashes.copy()
 
 
 def _parts(column: SourceColumn) -> tuple[tuple[Cells, ...], Cells | None]:
