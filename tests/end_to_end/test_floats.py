@@ -75,6 +75,12 @@ def test_a_column_without_a_decimal_copy_is_refused(local, extreme, message):
         dry.prove(pd.DataFrame({"x": [extreme, extreme / 3]}), [zkp.mean("x")])
 
 
+def test_the_step_to_the_copy_is_proven_once(local):
+    local.prove(PEOPLE, [zkp.mean("bmi")], name="people")
+    local.prove(PEOPLE, [zkp.variance("bmi")])
+    assert len([line for line in local.log() if "is exactly the result" in line.sentence]) == 1
+
+
 def test_an_explicit_formula_takes_floats(local):
     out = PEOPLE.assign(load=PEOPLE.bmi * PEOPLE.risk - 2.5)
     with local.dry_run() as dry:

@@ -38,7 +38,7 @@ class PlanConstants:
         Args:
             codes, places: see `Gate.private_literals`.
         """
-        screen, used = self._screen, Counter(self._planned.literals)
+        screen, used = self._screen, Counter[object](self._planned.literals)
         # The same constant may stand for a private value elsewhere in the plan.
         settings, ranks = (
             {each for each, count in Counter(uses).items() if count == used[each]}
@@ -58,7 +58,7 @@ class PlanConstants:
                 return text in screen.public or not (computed or screen.holds_private(text))
             return not computed or text in ("0", "1")
 
-        return [each for each in used if not is_public(each)]
+        return [each for each in dict.fromkeys(self._planned.literals) if not is_public(each)]
 
     def basis_of(self, value: str) -> Basis:
         """Why a constant that `private` let through is public."""

@@ -122,6 +122,7 @@ def require_within(
 
     (top, base, multiplier), count = _looked_up(rows, table, columns, places)
     ranged(rows, code - top * (1 << _LOW_BITS), _LOW_BITS)
+    # The interval is false for the top bits of 0, where the multiplier is 0. So it holds only of the product.
     significand = (code - base * IMPLICIT).within(-2 * IMPLICIT, 2 * IMPLICIT)
     residual = multiplier * significand - real.number * scale
     if residual.size >= LIMIT >> 1:
