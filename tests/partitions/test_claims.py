@@ -59,6 +59,7 @@ def test_both_verifiers_accept_several_claims(shared):
 QUERIES = [
     "SELECT shop, units * price AS total, city FROM sales WHERE units > 20",
     "SELECT units FROM sales WHERE units > 1000",
+    "SELECT price * 4 AS coarser FROM sales",
     "SELECT city, COUNT(*) AS n, SUM(bonus) AS b, MAX(bonus) AS top FROM sales WHERE shop < 4 GROUP BY city",
     "SELECT shop, AVG(units) AS mean FROM sales GROUP BY shop HAVING COUNT(*) > 3 ORDER BY shop DESC LIMIT 2",
     "SELECT SUM(units) AS total, MIN(units) AS least FROM sales WHERE shop > 9",

@@ -14,7 +14,7 @@ from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.project.partitions import proofs
 from zkp_nb.project.partitions.totals import Extreme, Totals, merged
 from zkp_nb.proving import LocalProver
-from zkp_nb.statements import parse
+from zkp_nb.statements import Statement, parse
 from zkp_nb.statements.conjunctions import Conjunction
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.table.cells import FIELD_MODULUS
@@ -199,3 +199,35 @@ def test_no_witness_reaches_a_denominator_outside_the_live_rows(shared):
         return len({value(below, each) for each in draws}) == 1
 
     assert sorted(each.kind for each in below.leaves if is_fixed_by(each)) == ["op", "op", "pub"]
+
+
+def test_factors_are_fixed_before_the_challenges(shared):
+    """Otherwise lattice reduction finds factors under which two different rows have one key."""
+    project, sales = shared
+    receipt = project.prove(pa.table({"units": [5, -8, 29]}), [zkp.filter("shop == 4")], parents=sales)
+    parts = [each.model_copy(deep=True) for each in receipt.file.entry.parts]
+    for each in parts:
+        each.statement["parameters"] |= {"factors": [3], "copied": []}
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(receipt, parts=tuple(parts))
+
+
+def test_a_checksum_of_witnesses_shares_no_program_with_their_lookups(shared):
+    project, sales = shared
+    sql = "SELECT units * shop AS product FROM sales WHERE shop = 4"
+    receipt = project.prove(pa.table({"product": [20, -32, 116]}), [zkp.query(sql)], parents=sales)
+    first, *others = receipt.file.entry.parts
+    records = receipt.file.records() | {each.id: each for each in (*sales.record.partitions, *first.records)}
+    packed = Statement.layouts(parse(first.statement), records)
+    assert len(packed) < len(first.layouts)
+    joined = first.model_copy(update={"layouts": packed, "proofs": first.proofs[: len(packed)]})
+    with pytest.raises(StatementError, match="a program of its own"):
+        check(receipt, parts=(joined, *others))
+
+
+def test_a_bound_that_the_type_decides_needs_the_type_proof(shared):
+    project, sales = shared
+    receipt = project.prove(sales, [zkp.between("shop", -32768, 32767)])
+    first, *others = receipt.file.entry.parts
+    with pytest.raises(ProofRejected, match="lacks a type proof"):
+        check(receipt, parts=(first.model_copy(update={"type_proofs": ()}), *others))

@@ -124,7 +124,9 @@ class PartitionedProof:
         slots = zip(*(each.tolist() for each in totals.key), strict=True) if keys else [()]
         found = dict(zip(slots, zip(*cells, strict=True), strict=True))
         fact = Aggregated(fact, Source(record.id, record)).with_results(found)
-        self._add_totals(fact, measured, partials, totals, self._logged(table, record.id, "totals"), None)
+        self._add_totals(
+            fact, measured, partials, totals, self._logged(table, record.id, _totals_name(outline)), None
+        )
 
     def _template(self, claim: Claim, record: DatasetRecord) -> tuple[Statement, BoundTable]:
         """The claim's statement with the results of some rows, and these rows."""
@@ -177,14 +179,17 @@ class PartitionedProof:
         state_plan(
             outline.rest, {**inputs, outline.large: uncommitted(table, "totals", subject)}, _trial(subject)
         )
-        logged = self._logged(table, output.id, "totals")
+        logged = self._logged(table, output.id, _totals_name(outline))
         rest = state_plan(outline.rest, {**inputs, outline.large: held.bound(logged)}, subject)
         whole = {name: getattr(claim, name) for name in ("inputs", "witnesses", "plan", "has_rowid")}
         self._add_totals(rest.model_copy(update=whole), measured, partials, totals, logged, (rest, witnesses))
 
     def _add_rows(self, outline: Outline, output: DatasetRecord) -> None:
-        seed, types = outline.seed(None), [type_ for type_, _ in schema_of(output).values()]
-        measured, shown = self._measured(outline, types, seed), partitions_of(output)
+        types, shown = [type_ for type_, _ in schema_of(output).values()], partitions_of(output)
+        # The challenges depend on the factors, which are 1 unless the output has fewer digits than the plan.
+        measured = self._measured(outline, types, seed := outline.seed(None, [1] * len(types)))
+        if seed != (seed := outline.seed(None, measured[0].factors)):
+            measured = self._measured(outline, types, seed)
         sums = [each.result for each in measured if isinstance(each.result, int)]
         for at, each in enumerate(shown):
             self._report("read the result", at, len(shown))
@@ -247,7 +252,7 @@ class PartitionedProof:
     ) -> None:
         outline = Outline(claim, self._records)
         challenges, sides = (
-            Challenges.of(outline.seed(logged)),
+            Challenges.of(outline.seed(logged, measured[0].factors)),
             [*partials, *([totals] if totals.rows else [])],
         )
         self._add(
@@ -367,6 +372,12 @@ class PartitionedProof:
             proofs = [*dict.fromkeys([*self._type_proofs(dataset), proof.model_dump_json()])]
             self._vault.put_note(self._type_key(dataset), dataset, json.dumps(proofs))
         return part
+
+
+def _totals_name(outline: Outline) -> str:
+    """Tables of one name and content are one dataset, which would show that two aggregates have equal totals."""
+    aggregate = outline.each.model_dump_json() + "".join(each.id for each in outline.tables.values())
+    return f"totals {sha256_hex(aggregate.encode())[:8]}"
 
 
 def _trial(subject: BoundTable) -> BoundTable:

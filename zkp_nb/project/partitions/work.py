@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple, TypeAlias, TypeVar
 
 import numpy as np
 
 from zkp_nb.ledger.records import DatasetRecord, PartProof, TypeProof
 from zkp_nb.plan import operators as op
+from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.progress import Progress
 from zkp_nb.project.partitions.tables import Partition, committed, loaded, release
 from zkp_nb.project.partitions.totals import Extreme, Totals, added, groups_of
@@ -22,6 +24,7 @@ from zkp_nb.statements import Statement
 from zkp_nb.statements.facts.distribution import MAX_LISTED
 from zkp_nb.statements.partitions.checksums import Cells, Challenges, checksum
 from zkp_nb.statements.partitions.columns import (
+    ROUND_FLOATS,
     PartitionLowering,
     Slots,
     as_cells,
@@ -30,7 +33,7 @@ from zkp_nb.statements.partitions.columns import (
 )
 from zkp_nb.statements.partitions.parts import Part, check_exact, check_width
 from zkp_nb.statements.partitions.splitting import EXTREMES
-from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans import floats, integers
 from zkp_nb.statements.plans.circuit import NARROW, SMALL, WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.constraints import Nonnegative
 from zkp_nb.statements.plans.integers import Integers, Places
@@ -92,6 +95,14 @@ class _Circuit(Circuit):
         return strategy if self._least.all_matched else min(strategy, Strategy.MATCH)
 
     def choose(self, options: int, pick: Callable[[], int]) -> int:
+        if pick.__module__.startswith(
+            floats.__name__
+        ):  # Its choices have no value that suits all partitions.
+            raise Unsupported(
+                "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
+                todo=ROUND_FLOATS,
+            )
+
         def covering() -> int:
             self._is_join = False
             wanted = pick()
@@ -288,6 +299,9 @@ def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: 
         committed(each, "witness", proving.prover, proving.progress) for each in circuit.witness_tables()
     ]
     del circuit
+    # Their own times would show how long each partition took, and so how many of its rows are live.
+    created = {"created": held[-1].record.created}
+    witnesses = [replace(each, record=each.record.model_copy(update=created)) for each in witnesses]
     release(max(each.record.n_rows for each in held))
     records = [each.record for each in witnesses]
     statement = part.model_copy(

@@ -11,8 +11,9 @@ import numpy as np
 from pydantic import Field, JsonValue, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.ledger.records import Layout
 from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.plan.expressions import Column, Unsupported, columns_of
 from zkp_nb.statements.partitions.checksums import Challenges, folded
 from zkp_nb.statements.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
 from zkp_nb.statements.partitions.splitting import EXTREMES
@@ -32,9 +33,10 @@ from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, lift, too_large
 from zkp_nb.statements.plans.values import of_column
 from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.packing import Task, joined, packed
+from zkp_nb.statements.programs.program import Program
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import BigInt, DatasetId, Statement, name_of, register
+from zkp_nb.statements.statement import BigInt, DatasetId, Records, Statement, name_of, register
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import FIELD_MODULUS
 
@@ -124,7 +126,32 @@ class Part(Statement):
             else:
                 compiler.add(constraint)
 
-        return [partial(task, each) for each in sorted(circuit.constraints, key=packing_order)]
+        others = sorted((each for each in circuit.constraints if each is not summed), key=packing_order)
+        return [partial(task, each) for each in (*others, summed)]
+
+    def _is_apart(self, records: Records) -> bool:
+        """Whether the checksum, which is the last task, needs a program of its own.
+
+        Lookups must fix the witnesses in its key before its denominators are known not to be 0. In one program
+        with them, a helper of 0/0 could absorb a failed lookup.
+        """
+        summed, _ = self.lower(Circuit(self.width, self.choices), Builder(records))
+        return not all(wire.dataset for term in summed.left[0].key for wire in term.wires())
+
+    def layouts(self, records: Records) -> tuple[Layout, ...]:
+        if not self._is_apart(records):
+            return super().layouts(records)
+        empty, widths = Builder(records), self._source(records).limb_widths
+        *others, last = self.tasks(empty)
+        alone = packed(empty, [last], widths)[0].layout().model_copy(update={"tasks": (len(others),)})
+        return (*(each.layout() for each in joined(packed(empty, others, widths), others)), alone)
+
+    def programs(self, records: Records, layouts: Sequence[Layout] = ()) -> tuple[Program, ...]:
+        layouts = layouts or self.layouts(records)
+        programs, last = super().programs(records, layouts), sum(len(each.tasks) for each in layouts) - 1
+        if self._is_apart(records) and all(each.tasks != (last,) for each in layouts):
+            raise StatementError("A checksum whose key reads a witness must have a program of its own.")
+        return programs
 
 
 def check_width(columns: Sized, types: Sized) -> None:
@@ -191,6 +218,9 @@ class RowsChecksum(Part):
         rows, columns = PartitionLowering(
             circuit, self.plan, dict(zip(names, sources, strict=False))
         ).computed()
+        for column in (it for each in sources[: len(names)] for it in each.columns):
+            if column.name in _operands(self.plan):
+                column.rely()  # Its type may decide a comparison, which then reads no cell.
         check_width(columns, self.types)
         check_width(columns, self.factors)
         types = [*map(ColumnType.from_json, self.types)]
@@ -222,6 +252,24 @@ class RowsChecksum(Part):
         read = {(wire.dataset, wire.column) for term in (rows.live, *others) for wire in term.wires()}
         copies = [each for each in copies if (each.source.dataset, each.number) not in read]
         return Summed(rows, [term for each in keys for term in each], [*amounts, *extremes], copies)
+
+
+def _operands(plan: op.Plan) -> set[str]:
+    """The names of all columns that a function reads, and those that they had before any renaming."""
+    found = set[str]()
+    for each in reversed([*op.operators_of(plan)]):
+        found |= columns_of(*(it for it in op.expressions_of(each) if not isinstance(it, Column)))
+        named = (
+            each.columns
+            if isinstance(each, op.Project)
+            else each.keys
+            if isinstance(each, op.Aggregate)
+            else ()
+        )
+        found |= columns_of(*(it.expr for it in named if it.name in found))
+        if isinstance(each, op.Aggregate):
+            found |= columns_of(*(it.arg for it in each.measures if it.name in found))
+    return found
 
 
 def reads_totals(plan: op.Plan) -> bool:

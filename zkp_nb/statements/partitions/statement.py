@@ -90,9 +90,10 @@ class Outline:
         """Those of the large table."""
         return partitions_of(self.tables[self.large])
 
-    def seed(self, totals: str | None) -> str:
+    def seed(self, totals: str | None, factors: Sequence[int]) -> str:
         """The seed of the challenges. It binds everything that the checksums depend on."""
-        return sha256_hex(b"zkp_nb/checksums/v1\x00" + self.claim.canonical() + (totals or "").encode())
+        rest = f"{totals or ''}:{','.join(map(str, factors))}"
+        return sha256_hex(b"zkp_nb/checksums/v1\x00" + self.claim.canonical() + rest.encode())
 
     def checksum_parts(self, proof: Proof, factors: tuple[int, ...], copied: tuple[int, ...]) -> list[Part]:
         """One part for each row of the checksums, without what its prover chooses.
@@ -108,7 +109,7 @@ class Outline:
         if isinstance(plan, op.Aggregate):
             columns = columns[: len(plan.keys) + len(plan.measures)]
             self._check_totals(plan, result, factors)
-        shared: dict[str, Any] = {"witnesses": (proof.checksums,), "seed": self.seed(totals)}
+        shared: dict[str, Any] = {"witnesses": (proof.checksums,), "seed": self.seed(totals, factors)}
         rows = partial(
             RowsChecksum, types=tuple(it.type for it in columns), factors=factors, copied=copied, **shared
         )
