@@ -30,3 +30,10 @@ def test_commit_filter_search_and_open(project, tmp_path):
     assert receipt.exact
     assert verify(receipt).ok
     assert b"haggle" not in receipt.to_bytes()
+
+
+def test_two_packed_columns_are_compared(project):
+    pairs = pd.DataFrame({"a": [LONG, LONG, "x"], "b": [LONG, LONG + "!", "x"]})
+    project.commit(pairs, "pairs", widths={"a": 50, "b": 50})
+    receipt = project.prove(pairs[pairs.a == pairs.b], [claims.filter("a == b")], parents=[pairs])
+    assert verify(receipt).ok

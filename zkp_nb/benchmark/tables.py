@@ -79,5 +79,5 @@ def lineitem_frame(rows: int) -> pd.DataFrame:
         elif pa.types.is_date(column.type):
             column = column.cast(pa.timestamp("us"))
         columns[name] = column
-    frame: pd.DataFrame = pa.table(columns).to_pandas()
+    frame: pd.DataFrame = pa.Table.from_arrays([*columns.values()], [*columns]).to_pandas()
     return frame

@@ -254,7 +254,10 @@ class ReceiptFile(Document):
 
     def _proven(self) -> list[ProofEntry | PartProof]:
         entries = (entry for entry in self.entries if isinstance(entry, ProofEntry))
-        return [each for entry in entries for each in (*entry.parts, entry)]
+        proven: list[ProofEntry | PartProof] = []
+        for entry in entries:
+            proven += [*entry.parts, entry]
+        return proven
 
     @property
     def type_proofs(self) -> tuple[bytes, ...]:

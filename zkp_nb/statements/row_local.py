@@ -42,7 +42,9 @@ def of_all_rows(statements: Sequence[Statement]) -> Statement | None:
     if all(isinstance(each, Filter) for each in statements):
         # Which columns are `near` depends on the values.
         near = [getattr(each, "near", ()) for each in statements]
-        common = {"near": tuple(name for name in near[0] if all(name in each for each in near))}
+        common: dict[str, Any] = {
+            "near": tuple(name for name in near[0] if all(name in each for each in near))
+        }
         first, *_ = statements = [
             Filter(**{name: getattr(each, name) for name in Filter.model_fields} | common)
             for each in statements
@@ -59,7 +61,7 @@ def _total(results: Sequence[Any]) -> int | str:
     """The sum of counts, or of decimal numbers with one scale and unit."""
     if isinstance(results[0], int):
         return int(sum(results))
-    number, blank, unit = results[0].partition(" ")
+    number, blank, unit = str(results[0]).partition(" ")
     scale = len(number.partition(".")[2])
     total = sum(decimal_number(each.partition(" ")[0], scale) for each in results)
     return decimal_text(total, scale) + blank + unit

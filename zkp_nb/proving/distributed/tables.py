@@ -64,7 +64,7 @@ class RemotePart(Part):
         vars(self).update(label=label, _fetch=fetch)
 
     @cached_property
-    def cells(self) -> Cells:  # type: ignore[override]
+    def cells(self) -> Cells:
         """The cells of all partitions."""
         cells = self._fetch()
         cells.flags.writeable = False

@@ -92,7 +92,7 @@ class Difference:
             tails = [(tuple((number, first) for number, _ in monomial), c) for monomial, c in self.terms]
             return self._sum(builder, "difference/tail", tails)
         ours, theirs = (tail_terms(builder, each) for each in self.columns)
-        return builder.operand("difference/tail", [*ours, *((-power, cell) for power, cell in theirs)])
+        return builder.operand("difference/tail", [*ours, *((0 - power, cell) for power, cell in theirs)])
 
     def _sum(self, builder: Builder, label: str, terms: Iterable[tuple[Monomial, int]]) -> Expr:
         """What is linear makes one operand; the rest is added behind it."""

@@ -68,7 +68,7 @@ def _address(table: Symbols, memory: Memory) -> Term:
     lengths = cache(lambda: np.count_nonzero(table.cells(), axis=1))
 
     def offset(at: int) -> Integers:
-        return np.minimum(lengths(), at)
+        return np.asarray(np.minimum(lengths(), at))
 
     start = column(space, addresses)
     states = [start, *(start + column(space, partial(offset, at + 1)) for at in range(len(table.columns)))]

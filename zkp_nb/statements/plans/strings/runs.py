@@ -90,7 +90,7 @@ class Runs:
     @classmethod
     def of(cls, memory: Memory) -> Runs:
         """The one of a memory."""
-        return memory.circuit.once((cls, memory), partial(cls, memory))
+        return memory.circuit.once((cls.__name__, memory), partial(cls, memory))
 
     def require_walks(self, queries: Sequence[Query]) -> None:
         """Requires these `Memory.walks`."""
