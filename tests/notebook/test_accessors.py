@@ -10,7 +10,7 @@ import polars as pl
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.notebook.accessors import register_accessors
 
 if TYPE_CHECKING:
@@ -37,9 +37,8 @@ def test_the_whole_way_in_polars(loans: pd.DataFrame) -> None:
 
 
 @pytest.mark.usefixtures("notebook")
-def test_a_lazy_frame_says_what_to_do(loans: pd.DataFrame) -> None:
-    with pytest.raises(TableError, match="collect it first"):
-        pl.from_pandas(loans).lazy().zkp.prove()  # type: ignore[attr-defined]
+def test_a_lazy_frame_is_committed_as_its_rows(loans: pd.DataFrame) -> None:
+    assert pl.from_pandas(loans).lazy().zkp.commit("loans").id == loans.zkp.commit().id
 
 
 def test_pandas_and_polars_frames_of_one_content_are_one_dataset(loans: pd.DataFrame) -> None:

@@ -84,7 +84,8 @@ def test_tracking_follows_datasets(sales: Notebook) -> None:
 
 def test_the_example_of_the_documentation_runs(notebook: Notebook) -> None:
     datasets.disable_progress_bars()
-    (code,) = re.findall(r"^```python\n(.*?)^```", TABLES.read_text("utf-8"), re.M | re.S)
+    blocks = re.findall(r"^```python\n(.*?)^```", TABLES.read_text("utf-8"), re.M | re.S)
+    (code,) = (each for each in blocks if "from datasets" in each)
     notebook.run(code)
     proven = [line.sentence for line in session.project().log() if line.status == "proven"]
     assert proven == [

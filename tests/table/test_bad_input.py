@@ -120,7 +120,8 @@ def test_columns(frame: object, says: str) -> None:
         ({"widths": {"x": "uint32"}}, "outside"),
         ({"widths": {"x": 24}}, "not known"),
         ({"widths": {"x": "int"}}, "not known"),
-        ({"widths": {"text": 32}}, "no width"),
+        ({"widths": {"endless": 32}}, "no width"),
+        ({"widths": {"text": "int32"}}, "number of bytes"),
     ],
 )
 def test_declarations(declared: dict[str, Any], says: str) -> None:

@@ -122,8 +122,11 @@ def set_prover(prover: Prover) -> Project:
     Call it before committing. For a server's ledger, set `$ZKP_NB_SERVER` or pass the prover to `connect`.
 
     Examples:
-        >>> from dask.distributed import Client  # doctest: +SKIP
-        >>> project = zkp.set_prover(zkp.Distributed(Client(n_workers=2)))  # doctest: +SKIP
+        >>> from dask.distributed import Client
+        >>> with Client(processes=False, dashboard_address="127.0.0.1:0") as client:
+        ...     project = zkp.set_prover(zkp.Distributed(client))
+        ...     pd.DataFrame({"id": range(50_000)}).zkp.commit("loans").n_rows
+        50000
     """
     if server := os.environ.get("ZKP_NB_SERVER"):
         return connect(server, os.environ.get("ZKP_NB_TOKEN") or None, prover=prover)

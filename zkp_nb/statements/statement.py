@@ -333,8 +333,7 @@ class Statement(DocumentModel):
         return _Source(self, {each: records[each] for each in named if each in records})
 
     def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Compiled:
-        source = self._source(records)
-        return compiled(source, tuple(layouts) or fastest(LayoutCacheKey(source)))
+        return compiled(self._source(records), tuple(layouts) or self.layouts(records))
 
 
 class ProgramTasks(NamedTuple):

@@ -7,7 +7,9 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementFalse, TableError
+from zkp_nb.notebook import session
 from zkp_nb.proving.distributed.tables import RemotePart
+from zkp_nb.table.streams import Stream
 
 
 @pytest.fixture
@@ -85,3 +87,21 @@ def test_a_partition_that_comes_back_with_other_rows_is_refused(client, project)
     client.restart_workers([*client.nthreads()])
     with pytest.raises(TableError, match="has other rows now"):
         table.columns[0].data  # noqa: B018
+
+
+def test_the_accessor_and_the_address_of_a_scheduler(client, loans, tmp_path, monkeypatch, nothing_fetched):
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "session"))
+    monkeypatch.setenv("ZKP_NB_PROVER", client.scheduler.address)
+    frame = dd.from_pandas(loans, npartitions=2)
+    try:
+        zkp.of(frame).commit("loans", widths={"age": 8})
+        assert zkp.of(frame).prove(zkp.sum("age")).results["sum"] == loans.age.sum()
+    finally:
+        session.close()
+
+
+def test_partitions_of_a_parquet_file_are_proven_on_the_workers(project, loans, tmp_path):
+    loans[["age"]].astype("int8").to_parquet(tmp_path / "loans.parquet")
+    stream = Stream(tmp_path / "loans.parquet", None, 35_000)
+    assert len(project.commit(stream, "loans").record.partitions) == 2
+    assert zkp.verify(project.prove(stream, [zkp.sum("age")])).results["sum"] == loans.age.sum()

@@ -49,8 +49,11 @@ class Distributed:
         WorkersError: the scheduler cannot be reached.
 
     Examples:
-        >>> from dask.distributed import Client  # doctest: +SKIP
-        >>> project = zkp.Project("audit", prover=zkp.Distributed(Client(n_workers=2)))  # doctest: +SKIP
+        >>> from dask.distributed import Client
+        >>> with Client(processes=False, dashboard_address="127.0.0.1:0") as client:
+        ...     project = zkp.Project("audit", prover=zkp.Distributed(client))
+        ...     project.commit(pd.DataFrame({"id": range(50_000)}), "loans").n_rows
+        50000
     """
 
     def __init__(self, client: distributed.Client | str) -> None:
