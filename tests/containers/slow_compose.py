@@ -211,7 +211,8 @@ def test_a_large_job_is_proven_on_a_dask_worker(stack, client, checkout, environ
     stack.start("dask-scheduler", "dask-worker", *NODES)
     client.prove("large", "remote", copies=7000)
     assert list(stack.volume("dask-cache").rglob("vk"))
-    assert stack.stop("dask-worker", "dask-scheduler") == [0, 0]
+    # One after the other: a Dask worker may hang if its scheduler closes while it handles SIGTERM.
+    assert stack.stop("dask-worker") + stack.stop("dask-scheduler") == [0, 0]
     workers(0)
     assert "dask-worker" not in stack.services
     assert stack.services[NODES[0]]["environment"]["ZKP_LEDGER_DASK_SCHEDULER"] == ""
