@@ -202,3 +202,17 @@ def test_lines_keep_their_numbers() -> None:
     (read,) = with_tables([cell])
     assert [each.lineno for each in ast.parse(read).body] == [each.lineno for each in ast.parse(cell).body]
     assert '""", sales)[0])' in read
+
+
+@pytest.mark.parametrize("join", ["LEFT JOIN quotes ON trades.t > quotes.t", "JOIN quotes USING (t)"])
+def test_an_asof_join_is_proven_but_leaves_ties_to_the_prover(notebook, join):
+    notebook.run(
+        "import duckdb, pandas as pd\n"
+        "trades, quotes = pd.DataFrame({'t': [1, 4, 9]}), pd.DataFrame({'t': [2, 4], 'bid': [7, 8]})\n"
+        "trades.zkp.commit()\nquotes.zkp.commit()"
+    )
+    query = f"SELECT trades.*, bid FROM trades ASOF {join}"
+    notebook.run(f"out = duckdb.sql({query!r}).df()\nreceipt = out.zkp.prove()")
+    receipt = notebook.shell.user_ns["receipt"]
+    assert receipt.verify().ok
+    assert "the prover could pick which come first" in " ".join(receipt.weaknesses)

@@ -210,8 +210,9 @@ class PartitionedProof:
         def of(at: int, least: Choices) -> Measured:
             self._report("read", at, len(ids))
             tables = [*map(self._table, outline.inputs(outline.each, ids[at]))]
-            typed = (found[0].types, found[0].factors) if found else (types, None)
-            return measure(outline.each, tables, ids[at], *typed, seed, least)
+            if found:
+                return measure(outline.each, tables, ids[at], found[0].types, found[0].factors, seed, least)
+            return measure(outline.each, tables, ids[at], types, None, seed, least)
 
         ids, found, groups = [each.id for each in outline.partitions], list[Measured](), 0
         for at in range(len(ids)):

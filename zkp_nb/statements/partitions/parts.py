@@ -244,9 +244,9 @@ class RowsChecksum(Part):
             ]
             if any(each.size * MAX_TERMS >= LIMIT for each in amounts):
                 raise too_large()
-            for at, column in enumerate(columns):
-                if column.function in EXTREMES:
-                    hits = _hits(rows, keys, slots[at], sources[-1], at, is_least=column.function == "min")
+            for at, own in enumerate(columns):
+                if own.function in EXTREMES:
+                    hits = _hits(rows, keys, slots[at], sources[-1], at, is_least=own.function == "min")
                     extremes += [hits, 1 - slots[at].null]
         others = [term for at, each in enumerate(slots) if at not in self.copied for term in each]
         read = {(wire.dataset, wire.column) for term in (rows.live, *others) for wire in term.wires()}
