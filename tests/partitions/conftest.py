@@ -52,13 +52,6 @@ def folder(tmp_path: Path) -> Path:
     return write_sales(tmp_path / "sales")
 
 
-@pytest.fixture
-def project(tmp_path: Path) -> Iterator[Project]:
-    opened = Project(tmp_path / "project")
-    yield opened
-    opened.close()
-
-
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple]:
     """A project with the committed table, so that tests share its type proofs."""
