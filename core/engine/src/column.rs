@@ -1,5 +1,6 @@
 //! Columns, stored in the narrowest type that holds their cells.
 
+use crate::commit::units;
 use crate::error::{argument, Result};
 use ark_ff::{AdditiveGroup, BigInt, Field, PrimeField};
 use rayon::prelude::*;
@@ -16,12 +17,25 @@ pub enum Cells {
     /// 0 or 1.
     Bool(Vec<u8>),
     Field(Vec<Fr>),
+    /// Field elements with few distinct values, such as the hashes of categories: an index into `values` for each row.
+    Coded {
+        codes: Vec<u16>,
+        values: Vec<Fr>,
+    },
+}
+
+/// The elements that some codes stand for.
+pub(crate) fn decoded(codes: &[u16], values: &[Fr]) -> Vec<Fr> {
+    codes.iter().map(|code| values[*code as usize]).collect()
 }
 
 impl Cells {
     /// Number of rows.
     pub fn len(&self) -> usize {
-        self.scalars().len()
+        match self {
+            Cells::Coded { codes, .. } => codes.len(),
+            _ => self.with_scalars(|scalars| scalars.len()),
+        }
     }
 
     /// Whether there is no row.
@@ -29,14 +43,23 @@ impl Cells {
         self.len() == 0
     }
 
-    /// All cells.
-    pub fn scalars(&self) -> Scalars<'_> {
+    /// Calls a function with all cells. Coded ones are decoded for the call.
+    pub fn with_scalars<T>(&self, function: impl FnOnce(Scalars<'_>) -> T) -> T {
         match self {
-            Cells::I64(v) => Scalars::I64(v),
-            Cells::U64(v) => Scalars::U64(v),
-            Cells::U16(v) => Scalars::U16(v),
-            Cells::Bool(v) => Scalars::Bool(v),
-            Cells::Field(v) => Scalars::Field(v),
+            Cells::I64(v) => function(Scalars::I64(v)),
+            Cells::U64(v) => function(Scalars::U64(v)),
+            Cells::U16(v) => function(Scalars::U16(v)),
+            Cells::Bool(v) => function(Scalars::Bool(v)),
+            Cells::Field(v) => function(Scalars::Field(v)),
+            Cells::Coded { codes, values } => function(Scalars::Field(&decoded(codes, values))),
+        }
+    }
+
+    /// Progress [`units`] of one cell in an MSM.
+    pub(crate) fn units(&self) -> u64 {
+        match self {
+            Cells::Coded { values, .. } => units(&Scalars::Field(values)),
+            _ => self.with_scalars(|scalars| units(&scalars)),
         }
     }
 
@@ -69,6 +92,10 @@ impl Cells {
                 .filter(|(_, x)| **x != 0)
                 .for_each(|(o, _)| *o += c),
             Cells::Field(v) => out.iter_mut().zip(&v[range]).for_each(|(o, x)| *o += c * x),
+            Cells::Coded { codes, values } => out
+                .iter_mut()
+                .zip(&codes[range])
+                .for_each(|(o, code)| *o += c * values[*code as usize]),
         }
     }
 
@@ -92,6 +119,7 @@ impl Cells {
             Cells::U16(v) => Cells::U16(spread(v, 0, from, to)),
             Cells::Bool(v) => Cells::Bool(spread(v, 0, from, to)),
             Cells::Field(v) => Cells::Field(spread(v, Fr::ZERO, from, to)),
+            Cells::Coded { codes, values } => Cells::Field(decoded(codes, values)).spread(from, to),
         }
     }
 
@@ -102,7 +130,7 @@ impl Cells {
             Cells::U64(v) => v.iter().fold(0, |all, x| all | x),
             Cells::U16(v) => v.iter().fold(0, |all, x| all | x).into(),
             Cells::Bool(_) => 1,
-            Cells::Field(_) => return Fr::MODULUS_BIT_SIZE,
+            Cells::Field(_) | Cells::Coded { .. } => return Fr::MODULUS_BIT_SIZE,
         };
         u64::BITS - all.leading_zeros()
     }
@@ -137,6 +165,9 @@ impl Cells {
             Cells::U16(v) => Cells::U16(transpose(v, 0, data, positions)),
             Cells::Bool(v) => Cells::Bool(transpose(v, 0, data, positions)),
             Cells::Field(v) => Cells::Field(transpose(v, Fr::ZERO, data, positions)),
+            Cells::Coded { codes, values } => {
+                Cells::Field(decoded(codes, values)).by_position(data, positions)
+            }
         }
     }
 }
@@ -158,10 +189,19 @@ pub type DepthSums = Vec<G1Affine>;
 
 impl Column {
     /// # Errors
-    /// [`crate::Error::Argument`] if a boolean cell is neither 0 nor 1.
+    /// [`crate::Error::Argument`] if a boolean cell is neither 0 nor 1, or a code has no value.
     pub fn new(cells: Cells) -> Result<Self> {
         if matches!(&cells, Cells::Bool(v) if v.iter().any(|x| *x > 1)) {
             return argument("a boolean cell is neither 0 nor 1");
+        }
+        if let Cells::Coded { codes, values } = &cells {
+            if codes
+                .iter()
+                .max()
+                .is_some_and(|code| *code as usize >= values.len())
+            {
+                return argument("a coded cell has no value");
+            }
         }
         Ok(Column {
             cells,

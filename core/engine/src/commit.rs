@@ -78,10 +78,10 @@ pub(crate) fn commit_cells(
     cells: &Cells,
 ) -> Result<G1Projective> {
     if depth == grid.depth {
-        return msm_rows_of(task, grid, cells.scalars());
+        return cells.with_scalars(|scalars| msm_rows_of(task, grid, scalars));
     }
     let spread = cells.spread(depth - BLINDING, grid.data());
-    msm_rows_of(task, grid, spread.scalars())
+    spread.with_scalars(|scalars| msm_rows_of(task, grid, scalars))
 }
 
 /// Cells whose depth sums are computed between two checks for cancellation.
@@ -112,8 +112,8 @@ pub(crate) fn depth_sums(
             start,
         };
         let cells = column.cells.by_position(data, positions);
-        sums.extend(msm_rows(&grid.bases, rows, cells.scalars()));
-        task.step(2 * cells.len() as u64 * units(&cells.scalars()))?;
+        sums.extend(cells.with_scalars(|scalars| msm_rows(&grid.bases, rows, scalars)));
+        task.step(2 * cells.len() as u64 * cells.units())?;
     }
     let sums = Arc::new(G1Projective::normalize_batch(&sums));
     column.keep_depth_sums(srs_id, grid.depth, sums.clone());
@@ -145,7 +145,7 @@ fn commit_group(bases: &Bases, columns: &[&Cells], group: &Group) -> Vec<G1Proje
         let found = commit_group(&joined, &values, &group);
         (group.columns.iter().zip(found)).for_each(|(k, sum)| sums[*k] = Some(sum));
     }
-    let plain = |cells: &Cells| msm_bases(&joined, 0..cells.len(), cells.scalars());
+    let plain = |cells: &Cells| cells.with_scalars(|all| msm_bases(&joined, 0..all.len(), all));
     let sums = sums.into_iter().zip(values);
     sums.map(|(sum, cells)| sum.unwrap_or_else(|| plain(cells)))
         .collect()
@@ -164,7 +164,7 @@ fn commit_repeated(
         let found = commit_group(&grid.bases, &cells, &group);
         for (k, sum) in group.columns.iter().zip(found) {
             *sums[*k] = Some(sum);
-            task.step(cells[*k].len() as u64 * units(&cells[*k].scalars()))?;
+            task.step(cells[*k].len() as u64 * cells[*k].units())?;
         }
     }
     Ok(())
@@ -205,7 +205,7 @@ pub fn commit(
     let missing = columns.iter().zip(&sums).filter(|(_, sum)| sum.is_none());
     task.expect(
         missing
-            .map(|(c, _)| c.rows() as u64 * units(&c.cells.scalars()))
+            .map(|(c, _)| c.rows() as u64 * c.cells.units())
             .sum(),
     );
     commit_repeated(task, &grid, columns, &mut sums)?;
@@ -216,7 +216,7 @@ pub fn commit(
             Some(sum) => sum,
             // Their depth sums cost little more than one MSM, and halve the work of the first proof of a fact.
             None if column.cells.bits() < 8 => {
-                task.expect(column.rows() as u64 * units(&column.cells.scalars()));
+                task.expect(column.rows() as u64 * column.cells.units());
                 depth_sums(task, srs.id(), &grid, column)?.iter().sum()
             }
             None => commit_cells(task, &grid, depth, &column.cells)?,
@@ -275,6 +275,10 @@ mod tests {
             Cells::I64((0..rows as i64).map(|i| i % 211 - 100).collect()),
             Cells::Bool((0..rows).map(|i| u8::from(i % 3 == 0)).collect()),
             Cells::U16((0..rows - 1).map(|i| (i % 3) as u16).collect()),
+            Cells::Coded {
+                codes: (0..rows).map(|i| (i % 6) as u16).collect(),
+                values: [&values[..], &[Fr::ZERO]].concat(),
+            },
         ];
         let columns = cells.map(|cells| Column::new(cells).unwrap());
         let columns: Vec<&Column> = columns.iter().collect();
@@ -282,7 +286,10 @@ mod tests {
         let mut sums = vec![None; columns.len()];
         commit_repeated(&task, &grid, &columns, &mut sums).unwrap();
         let known: Vec<bool> = sums.iter().map(Option::is_some).collect();
-        assert_eq!(known, [false, true, true, false, true, true, true, false]);
+        assert_eq!(
+            known,
+            [false, true, true, false, true, true, true, false, true]
+        );
         for (column, sum) in columns.iter().zip(sums) {
             let plain = commit_cells(&task, &grid, 8, &column.cells).unwrap();
             assert_eq!(sum.unwrap_or(plain), plain);

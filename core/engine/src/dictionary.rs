@@ -4,7 +4,7 @@
 //! distinct values then need full-size scalars. Several columns share that addition if their rows have few distinct
 //! combinations.
 
-use crate::column::Cells;
+use crate::column::{decoded, Cells};
 use ark_ff::AdditiveGroup;
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
@@ -38,21 +38,26 @@ pub(crate) struct Group {
 
 /// Partitions the low-cardinality columns into few groups, by first-fit decreasing. Other columns are in none.
 pub(crate) fn groups(columns: &[&Cells]) -> Vec<Group> {
-    // The tail of a hash follows its head, and is checked faster than it is encoded.
-    let follows = |k: usize| k > 0 && matches!(columns[k], Cells::Field(_));
-    let encode = |k: usize| (!follows(k)).then(|| Dictionary::of_cells(columns[k]))?;
-    let encoded: Vec<_> = (0..columns.len()).into_par_iter().map(encode).collect();
-    let mut single: Vec<Group> = Vec::new();
-    for (k, dictionary) in encoded.into_iter().enumerate() {
-        let determines = |group: &&mut Group| group.dictionary.determines(columns[k]);
-        if !follows(k) {
-            single.extend(dictionary.map(|d| Group::of(d, k)));
-        } else if let Some(group) = single.last_mut().filter(determines) {
-            group.columns.push(k);
-        } else {
-            single.extend(Dictionary::of_cells(columns[k]).map(|d| Group::of(d, k)));
+    // The head of a hash precedes its tail, and is checked against the tail's codes faster than it is encoded.
+    let is_head = |k: usize| {
+        matches!(
+            columns[k..],
+            [Cells::U64(_), Cells::Field(_) | Cells::Coded { .. }, ..]
+        )
+    };
+    let alone = |k: usize| Dictionary::of_cells(columns[k]).map(|d| Group::of(d, k));
+    let with_head = |k: usize| {
+        let (mut group, head) = (alone(k), k.checked_sub(1).filter(|k| is_head(*k)));
+        match (&mut group, head) {
+            (Some(group), Some(k)) if group.dictionary.determines(columns[k]) => {
+                group.columns.insert(0, k)
+            }
+            _ => return [head.and_then(alone), group],
         }
-    }
+        [None, group]
+    };
+    let others = (0..columns.len()).into_par_iter().filter(|k| !is_head(*k));
+    let mut single: Vec<Group> = others.flat_map_iter(with_head).flatten().collect();
     single.sort_by_key(|group| Reverse(group.dictionary.len()));
     let mut groups: Vec<Group> = Vec::new();
     for next in single {
@@ -99,6 +104,10 @@ impl Dictionary {
             Cells::U16(v) => Self::of_integers(v, u64::from, cells.bits()),
             Cells::Bool(v) => Self::of_integers(v, u64::from, cells.bits()),
             Cells::Field(v) => Self::of(v),
+            Cells::Coded { codes, values } => {
+                let key = |code: &u16| Some(*code as usize).filter(|k| values[*k] != Fr::ZERO);
+                Self::indexed(codes.iter().map(key), values.len())
+            }
         }
     }
 
@@ -202,18 +211,19 @@ impl Dictionary {
             Cells::U16(v) => Cells::U16(self.different(v)),
             Cells::Bool(v) => Cells::Bool(self.different(v)),
             Cells::Field(v) => Cells::Field(self.different(v)),
+            Cells::Coded { codes, values } => Cells::Field(decoded(&self.different(codes), values)),
         }
     }
 
-    /// Whether rows with the same code have the same field element, which is zero for code 0.
+    /// Whether rows with the same code have the same unsigned integer, which is zero for code 0.
     fn determines(&self, cells: &Cells) -> bool {
-        let Cells::Field(cells) = cells else {
+        let Cells::U64(cells) = cells else {
             return false;
         };
         if cells.len() != self.codes.len() {
             return false;
         }
-        let values = [vec![Fr::ZERO], self.different(cells)].concat();
+        let values = [vec![0], self.different(cells)].concat();
         let mut rows = self.codes.iter().zip(cells);
         rows.all(|(code, cell)| *cell == values[*code as usize])
     }
@@ -238,11 +248,11 @@ mod tests {
         );
         let heads = Cells::U64(rows.iter().map(|k| *k as u64 + 7).collect());
         assert!(matches!(dictionary.values(&heads), Cells::U64(v) if v == [9, 7, 8]));
-        let mut other: Vec<Fr> = rows.iter().map(|k| Fr::from(*k as u64)).collect();
-        assert!(dictionary.determines(&Cells::Field(other.clone())));
-        other[39] += Fr::from(1);
-        assert!(!dictionary.determines(&Cells::Field(other[..39].to_vec())));
-        assert!(!dictionary.determines(&Cells::Field(other)));
+        let mut other: Vec<u64> = rows.iter().map(|k| *k as u64).collect();
+        assert!(dictionary.determines(&Cells::U64(other.clone())));
+        other[39] += 1;
+        assert!(!dictionary.determines(&Cells::U64(other[..39].to_vec())));
+        assert!(!dictionary.determines(&Cells::U64(other)));
     }
 
     #[test]
@@ -274,7 +284,7 @@ mod tests {
             (dictionary.len(), &dictionary.codes[..4]),
             (3, &[0, 1, 2, 3][..])
         );
-        let of = |zero: u64| Cells::Field((0..40).map(|i| [zero, 5, 6, 7][i % 4].into()).collect());
+        let of = |zero: u64| Cells::U64((0..40).map(|i| [zero, 5, 6, 7][i % 4]).collect());
         assert!(dictionary.determines(&of(0)));
         assert!(!dictionary.determines(&of(1)));
     }

@@ -187,7 +187,7 @@ impl QuotientPlan {
     fn of(table: &OpenedTable, srs_id: &[u8; 32]) -> Self {
         let missing = |c: &&&Column| c.known_depth_sums(srs_id, table.depth).is_none();
         let sums = table.columns.iter().filter(missing);
-        let apart: u64 = sums.map(|c| 2 * units(&c.cells.scalars())).sum();
+        let apart: u64 = sums.map(|c| 2 * c.cells.units()).sum();
         let together = units(&Scalars::Field(&[]));
         QuotientPlan {
             by_position: apart <= together,

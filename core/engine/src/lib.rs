@@ -4,6 +4,7 @@
 pub mod ceremony;
 pub mod column;
 pub mod commit;
+mod compact;
 mod dictionary;
 pub mod domain;
 pub mod encoding;

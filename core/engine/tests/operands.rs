@@ -69,3 +69,29 @@ fn columns_that_differ_are_added_up() {
     other[1][ROWS - 1] += 1;
     equal_sums(&table(), &other).is_false();
 }
+
+#[test]
+fn coded_columns_equal_their_plain_form() {
+    // Few values are scaled before they are looked up, and many after.
+    let cycle = |modulus: i64| (0..ROWS as i64).map(|row| row % modulus - 1).collect();
+    let plain: Vec<Vec<i64>> = [table(), vec![cycle(3), cycle(70)]].concat();
+    let coded = |cells: &Vec<i64>| {
+        let least = *cells.iter().min().unwrap();
+        let codes = cells.iter().map(|cell| (cell - least) as u16).collect();
+        let values = (least..=*cells.iter().max().unwrap())
+            .map(Into::into)
+            .collect();
+        Column::new(Cells::Coded { codes, values }).unwrap()
+    };
+    let case = |other: &[Vec<i64>]| {
+        let mut case = equal_sums(&plain, other);
+        case.columns.splice(plain.len().., other.iter().map(coded));
+        case
+    };
+    case(&plain).holds();
+    for column in 0..plain.len() {
+        let mut other = plain.clone();
+        other[column][ROWS - 1] += 1;
+        case(&other).is_false();
+    }
+}

@@ -185,8 +185,6 @@ impl<P: FieldBackend> Shard<'_, P> {
                 .is_none()
         });
         let rows = |c: &Column| c.rows().next_multiple_of(self.grid.data()) as u64;
-        missing
-            .map(|c| 2 * rows(c) * units(&c.cells.scalars()))
-            .sum()
+        missing.map(|c| 2 * rows(c) * c.cells.units()).sum()
     }
 }

@@ -3,7 +3,7 @@
 
 use super::constant_lanes::{common, ConstantLane};
 use super::shard::Shard;
-use crate::column::Cells;
+use crate::column::{decoded, Cells};
 use crate::domain::BLINDING;
 use crate::program::Extent;
 use ark_ff::{AdditiveGroup, Field};
@@ -55,6 +55,9 @@ impl Term<'_> {
             _ if rows.is_empty() => Fr::ZERO,
             Source::Computed(v) => common(&v[rows])?,
             Source::Witness(Cells::Field(v)) => common(&v[rows])?,
+            Source::Witness(Cells::Coded { codes, values }) => {
+                values[common(&codes[rows])? as usize]
+            }
             Source::Witness(Cells::I64(v)) => common(&v[rows])?.into(),
             Source::Witness(Cells::U64(v)) => common(&v[rows])?.into(),
             Source::Witness(Cells::U16(v)) => common(&v[rows])?.into(),
@@ -149,6 +152,9 @@ impl<P: FieldBackend> LaneReader<P> {
         match &term.cells {
             Source::Computed(v) => self.add_elements(&v[rows], c, lane),
             Source::Witness(Cells::Field(v)) => self.add_elements(&v[rows], c, lane),
+            Source::Witness(Cells::Coded { codes, values }) => {
+                self.add_coded(&codes[rows], values, c, lane);
+            }
             Source::Witness(Cells::I64(v)) => {
                 self.add_integers(&v[rows], |x| x as u64, true, c, lane);
             }
@@ -179,6 +185,15 @@ impl<P: FieldBackend> LaneReader<P> {
         rest.fill(0);
         self.backend
             .add_scaled_integers(&mut lane[..packs], words, signed, c);
+    }
+
+    /// Scales the distinct values instead of the cells, if they are much fewer.
+    fn add_coded(&mut self, codes: &[u16], values: &[Fr], c: Fr, lane: &mut [P::Pack]) {
+        if values.len() * P::WIDTH > codes.len() {
+            return self.add_elements(&Zeroizing::new(decoded(codes, values)), c, lane);
+        }
+        let scaled = Zeroizing::new(values.iter().map(|x| c * x).collect::<Vec<Fr>>());
+        self.add_elements(&Zeroizing::new(decoded(codes, &scaled)), Fr::ONE, lane);
     }
 
     fn add_elements(&mut self, cells: &[Fr], c: Fr, lane: &mut [P::Pack]) {

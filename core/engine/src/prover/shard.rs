@@ -120,7 +120,7 @@ impl<'a, P: FieldBackend> Shard<'a, P> {
                     true => extent.rows,
                     false => extent.rows.div_ceil(extent.data()) * data,
                 };
-                terms as u64 * units(&column.cells.scalars())
+                terms as u64 * column.cells.units()
             });
         let full_msm = self.cells_in_use() as u64 * units(&Scalars::Field(&[]));
         let last_msm = match self.uses_depth_sums(witness) {

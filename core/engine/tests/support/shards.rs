@@ -18,6 +18,10 @@ fn rows_in(columns: &[Column], extents: &[Extent], lanes: &[usize]) -> Vec<Colum
         Cells::U16(v) => Cells::U16(take(v, extent, lanes)),
         Cells::Bool(v) => Cells::Bool(take(v, extent, lanes)),
         Cells::Field(v) => Cells::Field(take(v, extent, lanes)),
+        Cells::Coded { codes, values } => Cells::Coded {
+            codes: take(codes, extent, lanes),
+            values: values.clone(),
+        },
     };
     let cells = columns.iter().zip(extents).map(own);
     cells.map(|cells| Column::new(cells).unwrap()).collect()
