@@ -217,6 +217,12 @@ def kernels() -> str:
 # -- long vectors (zkp_nb/table/vectors.py says what they do). Keys are uint64 of shape (n,); cells int64, uint64
 # or bool of shape (n,), or uint8 of shape (n, 32). Contiguous, else TypeError or CoreError.
 
+def sha256_prefers_batches() -> bool:
+    """Whether the processor lacks SHA instructions, so that even a few long messages are hashed faster together."""
+
+def sha256_batch(messages: Sequence[Sequence[npt.NDArray[np.uint8]]]) -> list[bytes]:
+    """The SHA-256 digests of messages that each come in three pieces."""
+
 def hash_values(
     tag: bytes,
     data: npt.NDArray[np.uint8],

@@ -2,28 +2,21 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Collection, Iterable, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cached_property
-from hashlib import sha256
-from typing import Any, ClassVar, Final
-from weakref import WeakKeyDictionary
+from typing import Any, ClassVar
 
 import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.column_cache import same_values
 from zkp_nb.table.columns import Column
-from zkp_nb.table.natural import cast, natural
+from zkp_nb.table.digests import column_digests, table_digest
+from zkp_nb.table.natural import cast
 from zkp_nb.table.rounding import fitting
 from zkp_nb.table.types import MAX_SCALE, ColumnType
 from zkp_nb.util.suggestions import column_advice
-
-_COLUMN_TAG: Final = b"zkp_nb/column/v1\x00"
-_TABLE_TAG: Final = b"zkp_nb/table/v1\x00"
 
 
 @dataclass(frozen=True, eq=False)
@@ -68,14 +61,7 @@ class Table:
 
         SHA-256 over the natural form (natural.py): equal values have equal digests.
         """
-        if self.n_rows < 65_536:
-            return tuple(map(_digest_of, self.columns))
-        known = [*filter(None, (each() for each in _digests.keyrefs()))]
-        new = [column for column in self.columns if not _is_known(column, known)]
-        if new:
-            with ThreadPoolExecutor() as pool:  # hashing a large buffer releases the GIL
-                list(pool.map(_digest_of, new))
-        return tuple(map(_digest_of, self.columns))
+        return column_digests(self.columns)
 
     @cached_property
     def digest(self) -> bytes:
@@ -85,10 +71,7 @@ class Table:
         the data came in nor on declared scales, widths and nullability. It is no commitment: without
         blinding, data that can be guessed can be confirmed by it, so it stays with the owner.
         """
-        state = sha256(_TABLE_TAG + _u64(self.n_rows) + _u64(len(self.columns)))
-        for name, digest in zip(map(str.encode, self.names), self.column_digests, strict=True):
-            state.update(_u64(len(name)) + name + digest)
-        return state.digest()
+        return table_digest(self.n_rows, self.names, self.column_digests)
 
     def schema_json(self) -> list[dict[str, Any]]:
         """The columns' names, types and nullability, in order."""
@@ -162,39 +145,3 @@ class Table:
             for each in self.columns
         )
         return Table(self.n_rows, tuple(columns))
-
-
-def _is_known(column: Column, known: Iterable[Column]) -> bool:
-    """Whether its digest is known, if only of another column with the same cells: comparing is faster than hashing."""
-    for other in known:
-        if column is other or same_values(column, other):
-            _digests[column] = _digests[other]
-            return True
-    return False
-
-
-def _digest_of(column: Column) -> bytes:
-    """The digest of a column, calculated once: tables in between share their columns."""
-    found = _digests.get(column)
-    if found is None:
-        found = _digests[column] = _column_digest(column)
-    return found
-
-
-_digests: Final[WeakKeyDictionary[Column, bytes]] = WeakKeyDictionary()
-
-
-def _column_digest(column: Column) -> bytes:
-    column = natural(column)
-    schema = {"type": column.type.to_json(), "nullable": column.nullable}
-    # Sorted keys, no blanks: for the ASCII keys, integers and strings of a schema this is RFC 8785.
-    header = json.dumps(schema, sort_keys=True, separators=(",", ":"), ensure_ascii=False).encode()
-    state = sha256(_COLUMN_TAG + _u64(len(header)) + header)
-    for part in column.parts:
-        state.update(_u64(part.cells.nbytes))
-        state.update(part.cells.astype(part.cells.dtype.newbyteorder("<"), copy=False).data)
-    return state.digest()
-
-
-def _u64(number: int) -> bytes:
-    return number.to_bytes(8, "big")

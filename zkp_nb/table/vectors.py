@@ -7,6 +7,8 @@ need it.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from hashlib import sha256
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, TypeVar
 
 import numpy as np
@@ -147,6 +149,31 @@ def hash_rows(key: int, rows: int, columns: Sequence[tuple[npt.NDArray[Any] | No
     """
     found: Words = _core().hash_rows(key, rows, list(columns))
     return found
+
+
+def sha256_all(messages: Sequence[Sequence[Bytes]]) -> list[bytes]:
+    """The SHA-256 digests of long messages, each given in pieces."""
+    sizes = [sum(map(len, pieces)) for pieces in messages]
+    # A batch takes about twice as long as its longest message would alone.
+    if sum(sizes) > 2 * max(sizes, default=0) and _core().sha256_prefers_batches():
+        found: list[bytes] = _core().sha256_batch([*map(_around_longest, messages)])
+        return found
+    with ThreadPoolExecutor() as pool:  # hashing a large buffer releases the GIL
+        return [*pool.map(sha256_of, messages)]
+
+
+def sha256_of(pieces: Sequence[Bytes]) -> bytes:
+    """The SHA-256 digest of one message."""
+    state = sha256()
+    for piece in pieces:
+        state.update(piece.data)
+    return state.digest()
+
+
+def _around_longest(pieces: Sequence[Bytes]) -> list[Bytes]:
+    """The same message in three pieces. The longest one is not copied."""
+    at, nothing = max(range(len(pieces)), key=lambda at: len(pieces[at])), np.empty(0, np.uint8)
+    return [np.concatenate([nothing, *pieces[:at]]), pieces[at], np.concatenate([nothing, *pieces[at + 1 :]])]
 
 
 def hash_values(

@@ -10,6 +10,7 @@ pub mod limbs;
 pub mod multiset;
 mod partition;
 pub mod row_hash;
+pub mod sha256;
 pub mod sort;
 pub mod string_hash;
 pub mod sums;

@@ -1,14 +1,14 @@
 //! Encodes strings and bytes as cells: two slices of their SHA-256 digest (docs/tables.md, "Text and bytes").
 
+use crate::sha256::{digests, Message};
 use crate::{PIECE, WIDE};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
-use sha2::{Digest, Sha256};
 
 /// The digest's bytes 8 to 30, big-endian, are the tail.
 const TAIL: std::ops::Range<usize> = 8..31;
 
-/// Distinct values of a piece whose digests are kept. Looking one up takes a twentieth of the time of hashing it.
+/// Distinct values of a piece that are hashed only once.
 const REMEMBERED: usize = 1 << 12;
 
 /// The two cells of each value.
@@ -56,33 +56,34 @@ pub fn hash_values(
     if null.is_some_and(|null| null.len() != n) {
         return None;
     }
-    let tagged = Sha256::new_with_prefix(tag);
     let (mut heads, mut tails) = (vec![0; n], vec![0; n * WIDE]);
     let pieces = heads
         .par_chunks_mut(PIECE)
         .zip(tails.par_chunks_mut(PIECE * WIDE))
         .enumerate();
     let done = pieces.map(|(piece, (heads, tails))| {
-        let mut digests = FxHashMap::default();
-        let cells = heads.iter_mut().zip(tails.chunks_exact_mut(WIDE));
-        for (at, (head, tail)) in (piece * PIECE..).zip(cells) {
-            if null.is_some_and(|null| null[at]) {
+        let rows = (piece * PIECE..).take(heads.len());
+        let (mut known, mut messages) = (FxHashMap::default(), Vec::new());
+        // For each row that is not null, its index in the piece and that of its message.
+        let mut places = Vec::with_capacity(heads.len());
+        for (place, row) in rows.enumerate() {
+            if null.is_some_and(|null| null[row]) {
                 continue;
             }
-            let value = offsets.value(data, at)?;
-            let digest = digests.get(value).copied().unwrap_or_else(|| {
-                let digest = tagged.clone().chain_update(value).finalize();
-                if digests.len() < REMEMBERED {
-                    digests.insert(value, digest);
+            let value = offsets.value(data, row)?;
+            let number = known.get(value).copied().unwrap_or_else(|| {
+                if known.len() < REMEMBERED {
+                    known.insert(value, messages.len());
                 }
-                digest
+                messages.push(Message::prefixed(tag, value));
+                messages.len() - 1
             });
-            *head = digest[..TAIL.start]
-                .iter()
-                .fold(0, |head, byte| head << 8 | u64::from(*byte));
-            tail.iter_mut()
-                .zip(digest[TAIL].iter().rev())
-                .for_each(|(t, d)| *t = *d);
+            places.push((place, number));
+        }
+        let cells: Vec<_> = digests(&messages).iter().map(cells_of).collect();
+        let tails = tails.as_chunks_mut::<WIDE>().0;
+        for (place, number) in places {
+            (heads[place], tails[place]) = cells[number];
         }
         Some(())
     });
@@ -90,9 +91,18 @@ pub fn hash_values(
     Some(Hashes { heads, tails })
 }
 
+fn cells_of(digest: &[u8; 32]) -> (u64, [u8; WIDE]) {
+    let head = u64::from_be_bytes(std::array::from_fn(|i| digest[i]));
+    let mut tail = [0; WIDE];
+    tail[..TAIL.len()].copy_from_slice(&digest[TAIL]);
+    tail[..TAIL.len()].reverse();
+    (head, tail)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use sha2::{Digest, Sha256};
 
     #[test]
     fn cells_are_parts_of_the_digest() {

@@ -6,9 +6,11 @@ use numpy::{
     PyUntypedArrayMethods,
 };
 use pyo3::prelude::*;
+use pyo3::types::PyBytes;
 use pyo3::types::PyList;
 use zkp_cells::limbs::limbs as cut;
 use zkp_cells::row_hash::{self, Column};
+use zkp_cells::sha256;
 use zkp_cells::string_hash::{self, Offsets};
 use zkp_cells::{counts, field, multiset, sort, sums, Cells, WIDE};
 
@@ -96,6 +98,28 @@ fn hash_values<'py>(
     })?;
     let found = found.ok_or_else(|| refused("the offsets do not lie in order within the data"))?;
     Ok((found.heads.into_pyarray(py), wide(py, found.tails)?))
+}
+
+#[pyfunction]
+fn sha256_prefers_batches() -> bool {
+    sha256::prefers_batches()
+}
+
+#[pyfunction]
+fn sha256_batch<'py>(
+    py: Python<'py>,
+    messages: Vec<[PyReadonlyArray1<'py, u8>; 3]>,
+) -> PyResult<Vec<Bound<'py, PyBytes>>> {
+    let messages = messages.iter().map(|[a, b, c]| {
+        Ok(sha256::Message::pair(
+            a.as_slice()?,
+            b.as_slice()?,
+            c.as_slice()?,
+        ))
+    });
+    let messages = messages.collect::<PyResult<Vec<_>>>()?;
+    let digests = run(py, usize::MAX, || sha256::digests(&messages))?;
+    Ok(digests.iter().map(|d| PyBytes::new(py, d)).collect())
 }
 
 #[pyfunction]
@@ -292,6 +316,8 @@ fn inverses<'py>(
 /// Adds the functions to the module.
 pub fn register(m: &Bound<'_, PyModule>) -> PyResult<()> {
     m.add_function(wrap_pyfunction!(hash_values, m)?)?;
+    m.add_function(wrap_pyfunction!(sha256_prefers_batches, m)?)?;
+    m.add_function(wrap_pyfunction!(sha256_batch, m)?)?;
     m.add_function(wrap_pyfunction!(hash_rows, m)?)?;
     m.add_function(wrap_pyfunction!(argsort, m)?)?;
     m.add_function(wrap_pyfunction!(distances, m)?)?;
