@@ -41,7 +41,7 @@ MAX_TEXTS: Final = 128
 _SHORT: Final = 48
 """Letters of a text that may be a number or a date."""
 
-_DIGITS: Final = str.maketrans("123456789", "0" * 9)
+_DIGITS: Final = bytes.maketrans(b"123456789", b"0" * 9)
 
 _BLOCK: Final = 64
 _BLOCKS: Final = 256
@@ -320,7 +320,7 @@ def _with_heads(data: pa.ChunkedArray[Any], heads: Cells) -> dict[int, bytes]:
 def some_of(texts: Iterable[str]) -> tuple[str, ...]:
     """A few short texts: one of each kind that looks the same but for its digits, and then others."""
     short = [text for text in texts if len(text) <= _SHORT]
-    looks = {text.translate(_DIGITS): text for text in reversed(short)}
+    looks = {text.encode(errors="replace").translate(_DIGITS): text for text in reversed(short)}
     return tuple([*dict.fromkeys([*looks.values(), *short])][:MAX_TEXTS])
 
 

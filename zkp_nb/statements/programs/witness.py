@@ -101,7 +101,9 @@ def _value(expr: Expr, given: Mapping[Expr, Words]) -> Words | np.uint64:
                 return a + b
             return a - b if node.kind == "-" else a * b
 
-    return value(expr)
+    found = value(expr)
+    known.clear()  # the two functions form a cycle, which would keep every block's values until a collection
+    return found
 
 
 def multiplicities(looked_up: Sequence[Limb], bits: int, passed_over: int = 0) -> npt.NDArray[np.int64]:
