@@ -5,7 +5,6 @@ What must not be lost is written first: the opening is stored before its dataset
 
 from __future__ import annotations
 
-import secrets
 import time
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -19,14 +18,13 @@ from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import (
     MADE_FOR_A_PROOF,
     AssertedEntry,
-    ColumnRecord,
     DatasetEntry,
     DatasetRecord,
     ProofEntry,
-    utc_now,
 )
 from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
+from zkp_nb.project.committing import committed
 from zkp_nb.project.setup_change import note_recommit
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.srs import srs_id_of, table_depth
@@ -166,8 +164,8 @@ class CommittedTables:
 
         A frame's inferred types depend on its rows: the prices that a filter leaves may all be whole numbers.
         """
-        if self._read_on_workers and is_dask(frame):
-            return self._read_in_place(self._read_on_workers(frame), scales, widths, sources, variable)
+        if natural := self._on_workers(frame):
+            return self._read_in_place(natural, scales, widths, sources, variable)
         frame = at_hand(frame)
         table = from_frame(frame, scales=scales, widths=widths)
         # What is declared may round: a frame is known by what it holds.
@@ -201,6 +199,10 @@ class CommittedTables:
             types = {name: type_ for name, type_ in types.items() if type_ != MIXED or name in untyped}
         return Content(table.aligned(types), known, digest)
 
+    def _on_workers(self, frame: object) -> Natural | None:
+        """A Dask DataFrame as the prover's workers read it; None for other frames and provers."""
+        return self._read_on_workers(frame) if self._read_on_workers and is_dask(frame) else None
+
     def _read_in_place(
         self,
         natural: Natural,
@@ -228,8 +230,8 @@ class CommittedTables:
         """Finds and loads the dataset with a frame's content: that of the variable that holds it, or else the
         newest.
         """
-        if self._read_on_workers and is_dask(frame):
-            content = self._read_in_place(self._read_on_workers(frame), variable=variable)
+        if natural := self._on_workers(frame):
+            content = self._read_in_place(natural, variable=variable)
             return next((each.record for each in content.known if self._hold(content, each)), None)
         table = from_frame(frame)
         known = self._meant(table.digest, variable)
@@ -243,8 +245,8 @@ class CommittedTables:
 
     def datasets_of(self, frame: object) -> list[str]:
         """Ids of all datasets with a frame's content, in whatever types."""
-        read = self._read_on_workers if self._read_on_workers and is_dask(frame) else from_frame
-        return [each.record.id for each in self._known(read(frame).digest, made_for_a_proof=False)]
+        digest = (self._on_workers(frame) or from_frame(frame)).digest
+        return [each.record.id for each in self._known(digest, made_for_a_proof=False)]
 
     def commit(
         self,
@@ -327,27 +329,8 @@ class CommittedTables:
     def _commit(
         self, content: Content, name: str | None, labels: Mapping[str, str], progress: Progress | None
     ) -> Known:
-        table = content.table
-        seed = secrets.token_bytes(32)
-        depth = table_depth(table.n_rows)
-        commitments = self._prover.commit(table, depth, seed, progress)
-        record = DatasetRecord(
-            name=self._free_name(name, content.digest),
-            n_rows=table.n_rows,
-            depth=depth,
-            srs_id=self._srs_id(),
-            columns=tuple(
-                ColumnRecord(
-                    name=column.name,
-                    type=column.type.to_json(),
-                    nullable=column.nullable,
-                    commitments={part: point.hex() for part, point in points.items()},
-                )
-                for column, points in zip(table.columns, commitments, strict=True)
-            ),
-            created=utc_now(),
-            labels=dict(labels),
-        )
+        made = committed(content.table, self._free_name(name, content.digest), self._prover, progress, labels)
+        record, seed = made.record, made.seed
         check_receipt_size(self._prover.verification_key(), [record])
         self._vault.put_opening(record.id, seed, content.digest, record.name)
         return Known(record, seed)

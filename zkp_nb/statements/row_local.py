@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
-from zkp_nb.statements.rows.filters import Filter
 from zkp_nb.statements.statement import Statement, decimal_number, decimal_text, parse
 
 _ADDITIVE: Final = frozenset({"sum", "mean", "variance", "null-count"})
@@ -39,16 +38,7 @@ def of_all_rows(statements: Sequence[Statement]) -> Statement | None:
         for result, total in zip(document["results"]["columns"], totals, strict=True):
             result.update(total)
         return parse(document)
-    if all(isinstance(each, Filter) for each in statements):
-        # Which columns are `near` depends on the values.
-        near = [getattr(each, "near", ()) for each in statements]
-        common: dict[str, Any] = {
-            "near": tuple(name for name in near[0] if all(name in each for each in near))
-        }
-        first, *_ = statements = [
-            Filter(**{name: getattr(each, name) for name in Filter.model_fields} | common)
-            for each in statements
-        ]
+    first, *_ = statements = [each.in_common_with(statements) for each in statements]
     same = all(each.canonical() == first.canonical() for each in statements)
     return (
         first

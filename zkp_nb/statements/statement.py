@@ -190,6 +190,10 @@ class Statement(DocumentModel):
             dict.fromkeys(each for part in self.parts for each in part.outputs if each not in part.inputs)
         )
 
+    def in_common_with(self, others: Sequence[Statement]) -> Statement:
+        """The same claim, without those choices in its `circuit_fields` that the others' rows do not allow."""
+        return self
+
     def document(self) -> dict[str, Any]:
         """The statement as JSON values: version, kind, inputs, outputs, witnesses, parameters, results."""
         fields = self.model_dump(mode="json", by_alias=True)

@@ -19,13 +19,11 @@ from zkp_nb.errors import TableError
 from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, sha256_hex
 from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
+from zkp_nb.project.committing import committed
 from zkp_nb.project.partitions.tables import (
-    ColumnSurvey,
     Partition,
     Schema,
     Survey,
-    committed,
-    common_type,
     numbered,
     read_as,
     schema_of,
@@ -34,6 +32,7 @@ from zkp_nb.project.partitions.tables import (
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table import ColumnType, from_frame
 from zkp_nb.table.streams import Files, Slice
+from zkp_nb.table.surveys import ColumnSurvey, common_type
 from zkp_nb.vault.vault import FILE_NAME, SEED_SIZE, Vault
 
 if TYPE_CHECKING:
@@ -214,13 +213,12 @@ def _schema(
     declared, schema = from_frame(nothing, scales=scales, widths=widths).types(), {}
     for name in names:
         columns = [each.columns.get(name, ColumnSurvey(None, True)) for each in surveys]
-        type_, own = common_type(name, columns), declared[name]
+        is_declared = name in (scales or ()) or name in (widths or ())
+        wanted = () if is_declared else (each[name] for each in preferred if name in each)
+        type_, own = common_type(name, columns, wanted), declared[name]
         if name in (scales or ()):
             type_ = ColumnType.rounded_to(own.scale or 0, own.bits or 64) if type_.kind == "float64" else own
         elif name in (widths or ()):
             type_ = type_.with_bits(own.bits or 64, signed=bool(own.signed))
-        else:
-            wanted = (each[name] for each in preferred if name in each)
-            type_ = next((it for it in wanted if not any(it in each.refused for each in columns)), type_)
         schema[name] = type_, any(each.nullable for each in columns)
     return schema

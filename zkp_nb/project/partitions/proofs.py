@@ -20,7 +20,8 @@ from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, PartProof, ProofE
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.progress import Progress
-from zkp_nb.project.partitions.tables import Partition, committed, loaded, numbered, schema_of
+from zkp_nb.project.committing import committed
+from zkp_nb.project.partitions.tables import Partition, loaded, numbered, schema_of
 from zkp_nb.project.partitions.totals import Extreme, Totals, as_table, merged
 from zkp_nb.project.partitions.work import Choices, Measured, Proving, measure, prove_part
 from zkp_nb.project.recorder import PROVER

@@ -3,45 +3,24 @@
 from __future__ import annotations
 
 import gc
-import secrets
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
-from fractions import Fraction
 from typing import NamedTuple, TypeAlias
 
 import numpy as np
-import pyarrow as pa
 
 from zkp_nb.errors import TableError
-from zkp_nb.ledger.records import ColumnRecord, DatasetRecord, utc_now
+from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.progress import Progress
-from zkp_nb.proving import CommittedTable, Prover
-from zkp_nb.srs import MAX_SMALL_ROWS, srs_id_of, table_depth
+from zkp_nb.proving import CommittedTable
+from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Column, ColumnType, Table, from_frame
 from zkp_nb.table.natural import cast, empty
 from zkp_nb.table.streams import Slice
-from zkp_nb.table.types import UNITS
+from zkp_nb.table.surveys import ColumnSurvey, surveyed
 
 Schema: TypeAlias = Mapping[str, tuple[ColumnType, bool]]
 """The type of each column, and whether it is nullable."""
-
-
-class ColumnSurvey(NamedTuple):
-    """A column of one partition.
-
-    Attributes:
-        type: its natural type; None if all of it is null.
-        largest: the greatest magnitude of its numbers.
-        refused: the proposed types that cannot hold it.
-        stored: the integer type of its file, if that is narrower than 64 bits.
-    """
-
-    type: ColumnType | None
-    nullable: bool
-    largest: Fraction = Fraction(0)
-    refused: tuple[ColumnType, ...] = ()
-    stored: ColumnType | None = None
 
 
 class Survey(NamedTuple):
@@ -62,55 +41,12 @@ def survey(rows: Slice, proposed: Mapping[str, Sequence[ColumnType]]) -> Survey:
     """Reads a partition, and tries some types for its columns."""
     omitted: list[str] = []
     frame = rows.read(omitted)
-    table, columns = from_frame(frame), {}
-    for column in table.columns:
-        stored, cells, largest = frame.schema.field(column.name).type, column.data[0], Fraction(0)
-        if column.type.kind in ("int", "decimal") and not column.type.wide:
-            largest = Fraction(max(-int(cells.min()), int(cells.max())), 10 ** (column.type.scale or 0))
-        columns[column.name] = ColumnSurvey(
-            None if column.null is not None and column.null.all() else column.type,
-            column.nullable,
-            largest,
-            tuple(each for each in proposed.get(column.name, ()) if not _holds(each, column)),
-            ColumnType.integer(stored.bit_width, signed=pa.types.is_signed_integer(stored))
-            if pa.types.is_integer(stored) and stored.bit_width < 64
-            else None,
-        )
+    table = from_frame(frame)
+    columns = {
+        each.name: surveyed(each, proposed.get(each.name, ()), frame.schema.field(each.name).type)
+        for each in table.columns
+    }
     return Survey(table.digest, columns, omitted)
-
-
-def _holds(type_: ColumnType, column: Column) -> bool:
-    with suppress(TableError):
-        cast(column, type_)
-        return True
-    return False
-
-
-def common_type(name: str, columns: Sequence[ColumnSurvey]) -> ColumnType:
-    """The narrowest type that holds a column of all partitions.
-
-    Raises:
-        TableError: there is none.
-    """
-    types = {each.type for each in columns if each.type}
-    kinds, stored = {each.kind for each in types}, {each.stored for each in columns if each.type}
-    if len(stored) == 1 and (narrow := stored.pop()):
-        return narrow
-    if len(types) <= 1:
-        return types.pop() if types else ColumnType.integer()
-    if kinds <= {"int", "decimal", "float64"}:
-        if "float64" in kinds:
-            return ColumnType("float64")
-        scale = max(each.scale or 0 for each in types)
-        if any(each.wide for each in types) or max(each.largest for each in columns) * 10**scale >= 2**63:
-            return ColumnType.decimal(scale, 128)
-        return ColumnType.decimal(scale)
-    if len({(each.kind, each.zone) for each in types}) == 1:
-        return max(types, key=lambda each: UNITS[each.unit or "s"])
-    raise TableError(
-        f"Column {name!r} is {' in some rows and '.join(sorted({it.describe() for it in types})[:2])} in others.",
-        todo="Convert it to one type in all files, or declare one with --type.",
-    )
 
 
 def read_as(rows: Slice, digest: bytes, schema: Schema) -> Table:
@@ -136,20 +72,6 @@ def read_as(rows: Slice, digest: bytes, schema: Schema) -> Table:
         return found
 
     return Table(table.n_rows, tuple(column(name, *each) for name, each in schema.items()))
-
-
-def committed(table: Table, name: str, prover: Prover, progress: Progress | None = None) -> CommittedTable:
-    """Commits a table with a fresh seed. Nothing is stored."""
-    seed, depth = secrets.token_bytes(32), table_depth(table.n_rows)
-    columns = tuple(
-        ColumnRecord(**column.schema_json(), commitments={part: it.hex() for part, it in points.items()})
-        for column, points in zip(table.columns, prover.commit(table, depth, seed, progress), strict=True)
-    )
-    setup = srs_id_of(prover.verification_key())
-    record = DatasetRecord(
-        name=name, n_rows=table.n_rows, depth=depth, srs_id=setup, columns=columns, created=utc_now()
-    )
-    return CommittedTable(record, table, seed)
 
 
 @dataclass(frozen=True)

@@ -16,7 +16,8 @@ from zkp_nb.ledger.records import DatasetRecord, PartProof, TypeProof
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.progress import Progress
-from zkp_nb.project.partitions.tables import Partition, committed, loaded, release
+from zkp_nb.project.committing import committed
+from zkp_nb.project.partitions.tables import Partition, loaded, release
 from zkp_nb.project.partitions.totals import Extreme, Totals, added, groups_of
 from zkp_nb.proving import CommittedTable, Prover, Task
 from zkp_nb.proving.types import TypeProver

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import ClassVar, Literal
+from typing import Any, ClassVar, Literal
 
 from pydantic import Field
 
@@ -33,7 +33,7 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
-from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
 
 
 @register
@@ -57,6 +57,11 @@ class Filter(RowsStatement):
     @property
     def format_version(self) -> Literal[1, 4]:
         return 4 if self.near else 1
+
+    def in_common_with(self, others: Sequence[Statement]) -> Filter:
+        near = tuple(name for name in self.near if all(name in getattr(each, "near", ()) for each in others))
+        fields: dict[str, Any] = {name: getattr(self, name) for name in Filter.model_fields}
+        return Filter(**fields | {"near": near})
 
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
