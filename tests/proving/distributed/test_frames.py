@@ -8,7 +8,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.errors import StatementFalse, TableError
 from zkp_nb.notebook import session
-from zkp_nb.proving.distributed.tables import RemotePart
+from zkp_nb.proving.distributed.tables import RemotePart, RemoteTable
 from zkp_nb.table.streams import Stream
 
 
@@ -30,6 +30,31 @@ def test_row_local_claims_about_parquet_files_fetch_no_rows(project, loans, tmp_
     assert str(adults).startswith("`adults` is exactly the rows of `loans` with age >= 18")
     older = project.prove(frame.assign(next=frame.age + 1), [zkp.derive(next="age + 1")], parents=dataset)
     assert all(zkp.verify(each).ok for each in (total, adults, older))
+
+
+def test_a_derived_frame_joins_its_parents_lanes_so_that_proofs_move_no_rows(project, loans, monkeypatch):
+    # Enough lanes for the range table, which would otherwise add some.
+    frame = dd.from_pandas(pd.concat([loans, loans], ignore_index=True), npartitions=5)
+    parent, adults = project.commit(frame), frame[frame.age >= 18]
+    project.commit(adults)
+    tables = [*project._prover._holders]
+    assert tables[0].workers() == tables[1].workers()
+    monkeypatch.setattr(RemoteTable, "slices", lambda *_: pytest.fail("rows were moved"))
+    assert project.prove(adults, [zkp.filter("age >= 18")], parents=parent).verify().ok
+    assert project.prove(adults, [zkp.sum("age")]).verify().ok
+
+
+def test_a_frame_that_is_derived_by_a_shuffle_is_committed(project, loans):
+    frame = dd.from_pandas(loans, npartitions=3)
+    parent = project.commit(frame)
+    ordered = frame.sort_values("id").reset_index(drop=True)
+    dataset = project.commit(ordered)
+    assert dataset.id != parent.id
+    assert zkp.verify(
+        dataset.receipt,
+        table=loans.sort_values("id").reset_index(drop=True),
+        opening=project.opening(dataset),
+    ).ok
 
 
 def test_other_claims_fetch_their_columns_and_the_opening_fits_the_plain_frame(project, loans):
@@ -59,6 +84,8 @@ def test_partitions_get_the_types_of_the_whole_frame(project, tmp_path):
         (it.type, it.nullable) for it in plain.columns
     ]
     assert project.prove(frame[frame.score > 3], [zkp.filter("score > 3")], parents=dataset).verify().ok
+    single = dd.from_pandas(whole, npartitions=1)
+    assert project.prove(single, [zkp.nulls("price")]).verify().ok
 
 
 def test_bad_frames_are_explained_without_their_cells(project, tmp_path):
@@ -70,7 +97,7 @@ def test_bad_frames_are_explained_without_their_cells(project, tmp_path):
         project.commit(frame.map_partitions(fail, meta={"x": int}))
     assert "secret" not in str(error.value)
     mixed = dd.from_map(lambda value: pd.DataFrame({"x": [value]}), [1, True], enforce_metadata=False)
-    with pytest.raises(TableError, match="no type that holds its values in all partitions"):
+    with pytest.raises(TableError, match="is bool in some rows and int64 in others"):
         project.commit(mixed)
     local = zkp.Project(tmp_path / "local")
     with pytest.raises(TableError, match=r"zkp\.Distributed"):

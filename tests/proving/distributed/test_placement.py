@@ -4,7 +4,7 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zkp_nb.proving.distributed.placement import STRIPE, placed, rows_in
+from zkp_nb.proving.distributed.placement import STRIPE, holders_in, placed, rows_in
 from zkp_nb.statements.programs.program import Extent
 
 
@@ -13,7 +13,8 @@ def test_every_lane_has_one_worker_and_none_has_much_more_than_its_share(count, 
     placement = placed([str(each) for each in range(count)], holders)
     assert sorted(lane for lanes in placement.values() for lane in lanes) == [*range(len(holders))]
     assert all([*lanes] == sorted(lanes) for lanes in placement.values())
-    assert max(map(len, placement.values())) <= len(holders) / count + 2 * STRIPE
+    assert max(map(len, placement.values())) <= len(holders) / count + STRIPE
+    assert placed([str(each) for each in range(count)], holders_in(placement)) == placement
 
 
 def test_balanced_partitions_stay():

@@ -30,21 +30,22 @@ def stated_in_place(claim: Claim, subject: BoundTable) -> Statement | None:
     for some in ([], *([each] for each in parents)):
         pairs = [(subject, table), *some]
         records = [(each.dataset_id, each.record) for each, _ in pairs]
-        futures = [
-            table.cluster.client.submit(
-                _stated, claim, records, *(each.partitions[at] for _, each in pairs), pure=False
-            )
+        partitions = [
+            [each.partitions[at] for _, each in pairs]
             for at, outline in enumerate(pairs[-1][1].outlines)
             if outline.n_rows or table.outlines[at].n_rows
         ]
-        statements = table.cluster.gather(futures)
-        if statements and all(each is not None for each in statements):
-            return of_all_rows(statements)
+        # The first partition rules out most choices of a parent.
+        statements = table.cluster.each(_stated, partitions[:1], claim, records)
+        if statements and statements[0] is not None:
+            statements += table.cluster.each(_stated, partitions[1:], claim, records)
+            if all(each is not None for each in statements):
+                return of_all_rows(statements)
     return None
 
 
 def _stated(
-    claim: Claim, records: Sequence[tuple[str, DatasetRecord]], *partitions: Table
+    partitions: Sequence[Table], claim: Claim, records: Sequence[tuple[str, DatasetRecord]]
 ) -> Statement | None:
     subject, *parents = (
         BoundTable(dataset, with_rows(record, table.n_rows), table)

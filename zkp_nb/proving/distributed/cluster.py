@@ -60,9 +60,17 @@ class Cluster:
             raise WorkerLost from error
         return future
 
+    def map(
+        self, function: Callable[..., Any], futures: Sequence[Future], *arguments: object
+    ) -> list[Future]:
+        """Starts a function of each future, wherever Dask runs it."""
+        return [
+            *self.client.map(function, futures, *([each] * len(futures) for each in arguments), pure=False)
+        ]
+
     def each(self, function: Callable[..., Any], futures: Sequence[Future], *arguments: object) -> list[Any]:
-        """The results of a function of each future, wherever Dask runs it; raises as `gather`."""
-        return self.gather([self.client.submit(function, each, *arguments, pure=False) for each in futures])
+        """The results of `map`; raises as `gather`."""
+        return self.gather(self.map(function, futures, *arguments))
 
     def gather(self, futures: Sequence[Future]) -> list[Any]:
         """Waits for tasks that any worker may run, and that Dask repeats if one is lost.

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
-from typing import Any, Final, NamedTuple
+from typing import Any, NamedTuple
+
+from dask.optimization import cull
 
 from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.proving.distributed.cluster import Cluster, Future
-from zkp_nb.proving.distributed.tables import RemoteTable, digest_of, outline_of
+from zkp_nb.proving.distributed.tables import Lineage, RemoteTable, digest_of, outline_of
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.table.frames import declared
 from zkp_nb.table.natural import cast
-
-_FLOAT: Final = ColumnType("float64")
+from zkp_nb.table.surveys import ColumnSurvey, common_type, surveyed
 
 
 class Natural(NamedTuple):
@@ -23,6 +23,7 @@ class Natural(NamedTuple):
     cluster: Cluster
     partitions: Sequence[Future]
     digest: bytes
+    lineage: Lineage
 
     def typed(
         self,
@@ -36,40 +37,28 @@ class Natural(NamedTuple):
         Raises:
             TableError: the partitions have different columns, or a column has no such type.
         """
-        schemas = self.cluster.each(_schema, self.partitions)
-        if len({(*each,) for each in schemas}) > 1:
+        surveys = self.cluster.each(_survey, self.partitions, preferred)
+        if len({(*each,) for each in surveys}) > 1:
             raise TableError(
                 "The partitions of the frame have different columns.", todo="Select the same in all."
             )
-        candidates = {
-            name: _candidates(preferred.get(name), [each[name][0] for each in schemas]) for name in schemas[0]
-        }
-        fitting, types = self.cluster.each(_fitting, self.partitions, candidates), {}
-        for name, some in candidates.items():
-            common = [type_ for type_ in some if all(type_ in each[name] for each in fitting)]
-            if not common:
-                raise TableError(
-                    f"Column {name!r} has no type that holds its values in all partitions.",
-                    why=f"They are {', '.join(each.describe() for each in some)}.",
-                    todo="Convert it with astype.",
-                )
-            types[name] = common[0]
-        nullable = [name for name in types if any(each[name][1] for each in schemas)]
-        partitions = [
-            self.cluster.client.submit(_typed, each, types, nullable, scales, widths)
-            for each in self.partitions
-        ]
-        return RemoteTable.of(self.cluster, partitions, self.partitions)
+        columns = {name: [each[name] for each in surveys] for name in surveys[0]}
+        types = {name: common_type(name, each, _proposed(preferred, name)) for name, each in columns.items()}
+        nullable = [name for name, each in columns.items() if any(it.nullable for it in each)]
+        partitions = self.cluster.map(_typed, self.partitions, types, nullable, scales, widths)
+        return RemoteTable.of(self.cluster, partitions, self.partitions, self.lineage)
 
 
-def read_frame(cluster: Cluster, frame: Any) -> Natural:
-    """Computes the frame on the cluster.
+def read_frame(cluster: Cluster, frame: Any, known: Sequence[RemoteTable]) -> Natural:
+    """Computes the frame on the cluster, next to the partitions of a known table that it is derived from.
 
     Raises:
         TableError: it cannot be computed or committed, or has more rows than a grid.
     """
     try:
-        partitions = cluster.client.map(from_frame, cluster.client.compute(frame.to_delayed()))
+        lineage = Lineage.of(frame)
+        parents = [each for each in known if each.lineage.name in lineage.sources]
+        partitions = cluster.client.map(from_frame, _computed(cluster, frame.to_delayed(), parents))
         outlines = cluster.each(outline_of, partitions)
     except ZkpError:
         raise
@@ -84,37 +73,34 @@ def read_frame(cluster: Cluster, frame: Any) -> Natural:
             f"The Dask DataFrame has {rows:,} rows, and one grid holds {MAX_ROWS:,}.",
             todo="Write it with to_parquet, and commit that folder as a partitioned dataset: zkp.of(path).",
         )
-    return Natural(cluster, partitions, digest_of(outlines))
+    return Natural(cluster, partitions, digest_of(outlines), lineage)
 
 
-def _candidates(preferred: ColumnType | None, found: Sequence[ColumnType | None]) -> list[ColumnType]:
-    """The types to try for a column, in order. The partitions' own are narrowest for their rows only."""
-    own = sorted(
-        dict.fromkeys(filter(None, found)), key=lambda each: (each == _FLOAT, each.wide, each.scale or 0)
-    )
-    wider = [ColumnType.decimal(max(each.scale or 0 for each in own), 128), _FLOAT] if len(own) > 1 else []
-    return [*dict.fromkeys([*filter(None, [preferred]), *(own or [ColumnType.integer()]), *wider])]
+def _computed(cluster: Cluster, tasks: Sequence[Any], parents: Sequence[RemoteTable]) -> list[Future]:
+    """Starts the tasks. A claim is checked on each partition and its parent's, which should not have to move."""
+    parent = next((each for each in parents if len(each.partitions) == len(tasks)), None)
+    if parent is None or not _are_independent(tasks[:2]):
+        return [*cluster.client.compute(tasks)]
+    workers, futures = parent.workers(), dict[int, Future]()
+    for worker in {*workers}:
+        own = [at for at, each in enumerate(workers) if each == worker]
+        wish = {"workers": [worker], "allow_other_workers": True} if worker else {}
+        futures.update(zip(own, cluster.client.compute([tasks[at] for at in own], **wish), strict=True))
+    return [futures[at] for at in range(len(tasks))]
 
 
-def _schema(table: Table) -> dict[str, tuple[ColumnType | None, bool]]:
-    """Each column's type, or None if it has no value, and whether it has nulls."""
-    return {
-        each.name: (
-            each.type if table.n_rows and (each.null is None or not each.null.all()) else None,
-            each.nullable,
-        )
-        for each in table.columns
-    }
+def _are_independent(tasks: Sequence[Any]) -> bool:
+    """Whether they need no task in common. Those of a shuffle do, and Dask must be free to place them."""
+    needed = [cull(dict(each.dask), [each.key])[0] for each in tasks]
+    return sum(map(len, needed)) == len({key for each in needed for key in each})
 
 
-def _fitting(table: Table, candidates: Mapping[str, Sequence[ColumnType]]) -> dict[str, list[ColumnType]]:
-    fitting: dict[str, list[ColumnType]] = {name: [] for name in candidates}
-    for name, types in candidates.items():
-        for type_ in types:
-            with suppress(TableError):
-                cast(table.column(name), type_)
-                fitting[name].append(type_)
-    return fitting
+def _proposed(preferred: Mapping[str, ColumnType], name: str) -> list[ColumnType]:
+    return [preferred[name]] if name in preferred else []
+
+
+def _survey(table: Table, preferred: Mapping[str, ColumnType]) -> dict[str, ColumnSurvey]:
+    return {each.name: surveyed(each, _proposed(preferred, each.name)) for each in table.columns}
 
 
 def _typed(
@@ -124,4 +110,5 @@ def _typed(
     scales: Mapping[str, int] | None,
     widths: Mapping[str, int | str] | None,
 ) -> Table:
-    return declared(table.aligned(types), scales, widths, nullable)
+    columns = tuple(cast(each, types[each.name]) for each in table.columns)
+    return declared(Table(table.n_rows, columns), scales, widths, nullable)

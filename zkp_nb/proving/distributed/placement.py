@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final, TypeAlias
 
 import numpy as np
@@ -32,9 +32,18 @@ def placed(workers: Sequence[str], holders: Sequence[str | None]) -> dict[str, L
             lanes[holder].append(lane)
         else:
             free.append(lane)
-    for start in range(0, len(free), STRIPE):
-        min(lanes.values(), key=len).extend(free[start : start + STRIPE])
+    while free:
+        fewest = min(lanes.values(), key=len)
+        count = min(STRIPE, share - len(fewest))
+        fewest += free[:count]
+        del free[:count]
     return {worker: tuple(sorted(own)) for worker, own in lanes.items() if own}
+
+
+def holders_in(placement: Mapping[str, Lanes]) -> list[str]:
+    """The worker of each lane."""
+    workers = {lane: worker for worker, lanes in placement.items() for lane in lanes}
+    return [workers[lane] for lane in range(len(workers))]
 
 
 def lanes_with_rows(lanes: Lanes, extent: Extent) -> Lanes:

@@ -16,7 +16,7 @@ from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.distributed import worker as on_worker
 from zkp_nb.proving.distributed.cluster import Cluster, Future, WorkerLost
 from zkp_nb.proving.distributed.frames import Natural, read_frame
-from zkp_nb.proving.distributed.placement import Lanes, lanes_with_rows, placed, rows_in
+from zkp_nb.proving.distributed.placement import Lanes, holders_in, lanes_with_rows, placed, rows_in
 from zkp_nb.proving.distributed.setup_files import provide_setup
 from zkp_nb.proving.distributed.tables import RemoteTable
 from zkp_nb.proving.local import LocalProver, share_of, translated
@@ -63,6 +63,7 @@ class Distributed:
         self._local = LocalProver()
         # By id(), as in `LocalProver`.
         self._rows: dict[int, dict[str, tuple[Lanes, Future]]] = {}
+        self._holders: weakref.WeakKeyDictionary[RemoteTable, list[str]] = weakref.WeakKeyDictionary()
 
     def verification_key(self) -> bytes:
         """The encoded verification key of this process's trusted setup, which the workers use too."""
@@ -105,7 +106,7 @@ class Distributed:
             WorkersError: the cluster has no worker.
         """
         self._retried(self._cluster.workers)
-        return read_frame(self._cluster, frame)
+        return read_frame(self._cluster, frame, [*self._holders])
 
     def close(self) -> None:
         """Releases the rows on the workers. A client that the caller made stays open."""
@@ -136,13 +137,28 @@ class Distributed:
         check_grid(srs, depth, lanes)
         threads = self._cluster.workers(progress)
         remote = [each for each in tables if isinstance(each, RemoteTable)]
-        holders = max(remote, key=lambda each: each.n_rows).holders() if remote else []
-        placement = placed([*threads], [*holders, *[None] * lanes][:lanes])
+        holders = self._holders_of(max(remote, key=lambda each: each.n_rows)) if remote else []
+        placement = placed([*threads], [*holders, *[None] * (lanes - len(holders))])
+        self._holders.update(dict.fromkeys(remote, holders_in(placement)))
+        placement = {worker: own for worker, own in placement.items() if own[0] < lanes}
         folders = provide_setup(self._cluster, srs, depth, placement, stage(progress, "set-up"))
         return {
             worker: on_worker.Share(folders[worker], srs.srs_id, own, threads[worker])
             for worker, own in placement.items()
         }
+
+    def _holders_of(self, table: RemoteTable) -> Sequence[str | None]:
+        """The worker that should have each lane: the one that has it already, or else the one that has that lane of a
+        frame that the table is derived from. A proof about both needs them together, and they share the setup's points.
+        """
+        if table in self._holders:
+            return self._holders[table]
+        parents = [
+            each
+            for each in [*self._holders]
+            if each.lineage.name in table.lineage.sources and each.n_rows >= table.n_rows
+        ]
+        return self._holders[min(parents, key=lambda each: each.n_rows)] if parents else table.holders()
 
     def _rows_on(self, worker: str, lanes: Lanes, table: Table) -> Future:
         """The table's rows in these lanes, in the worker's memory. They stay there as long as the table lives."""

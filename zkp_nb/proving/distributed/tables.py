@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from hashlib import sha256
 from itertools import accumulate, chain
-from typing import ClassVar, Final, NamedTuple
+from typing import Any, ClassVar, Final, NamedTuple
 
 import numpy as np
 
@@ -35,6 +35,19 @@ class Outline(NamedTuple):
     n_rows: int
     columns: Sequence[tuple[str, ColumnType, bool, Sequence[Label], tuple[str, ...]]]
     digests: Sequence[bytes]
+
+
+class Lineage(NamedTuple):
+    """The name of a frame in Dask's task graph, and the names of all that it is computed from, its own included."""
+
+    name: object
+    sources: frozenset[object]
+
+    @classmethod
+    def of(cls, frame: Any) -> Lineage:
+        """The lineage of a Dask DataFrame."""
+        names = (key[0] if isinstance(key, tuple) else key for key in frame.__dask_graph__())
+        return cls(frame.__dask_keys__()[0][0], frozenset(names))
 
 
 def outline_of(table: Table) -> Outline:
@@ -91,9 +104,12 @@ class RemoteTable(Table):
     partitions: Sequence[Future]
     outlines: Sequence[Outline] = field(repr=False)
     sources: Sequence[Future]
+    lineage: Lineage = field(repr=False)
 
     @classmethod
-    def of(cls, cluster: Cluster, partitions: Sequence[Future], sources: Sequence[Future]) -> RemoteTable:
+    def of(
+        cls, cluster: Cluster, partitions: Sequence[Future], sources: Sequence[Future], lineage: Lineage
+    ) -> RemoteTable:
         """The table of these futures."""
         outlines = cluster.each(outline_of, partitions)
 
@@ -119,7 +135,13 @@ class RemoteTable(Table):
             texts = Texts(some, partial(strings, number)) if type_.is_hashed else ()
             columns.append(Column(name, type_, nullable, parts, texts))
         return cls(
-            sum(each.n_rows for each in outlines), tuple(columns), cluster, partitions, outlines, sources
+            sum(each.n_rows for each in outlines),
+            tuple(columns),
+            cluster,
+            partitions,
+            outlines,
+            sources,
+            lineage,
         )
 
     @cached_property
@@ -127,14 +149,16 @@ class RemoteTable(Table):
         """See `digest_of`."""
         return digest_of(self.outlines)
 
+    def workers(self) -> list[str | None]:
+        """For each partition, a worker that has it."""
+        where = self.cluster.client.who_has(self.partitions)
+        return [min(where.get(each.key, ()), default=None) for each in self.partitions]
+
     def holders(self) -> list[str | None]:
         """For each lane, a worker that has its first row."""
-        where, extent = self.cluster.client.who_has(self.partitions), self._extent
         holders: list[str | None] = []
-        for partition, stop in zip(self.partitions, self._starts[1:], strict=True):
-            holders += [min(where.get(partition.key, ()), default=None)] * (
-                -(-stop // extent.data) - len(holders)
-            )
+        for worker, stop in zip(self.workers(), self._starts[1:], strict=True):
+            holders += [worker] * (-(-stop // self._extent.data) - len(holders))
         return holders
 
     def slices(self, lanes: Lanes) -> list[Future]:

@@ -216,7 +216,7 @@ def _register(name: str, job: Job) -> Job:
 
 @lru_cache(maxsize=2)
 def _setup(share: Share) -> _core.Srs:
-    """Cached, because it keeps the points of these lanes. Committing the output of a filter takes a second set."""
+    """Cached, because it keeps the points of these lanes."""
     srs = _core.Srs.installed(share.setup)
     if srs.srs_id != share.srs_id:
         raise StateLost
