@@ -61,7 +61,8 @@ class Filter(RowsStatement):
     def in_common_with(self, others: Sequence[Statement]) -> Filter:
         near = tuple(name for name in self.near if all(name in getattr(each, "near", ()) for each in others))
         fields: dict[str, Any] = {name: getattr(self, name) for name in Filter.model_fields}
-        return Filter(**fields | {"near": near})
+        fields["near"] = near
+        return Filter(**fields)
 
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
