@@ -3,17 +3,20 @@
     python benchmarks/distributed_proving.py --rows 4000000 --workers 1 2 8
 
 For each number of workers, a new cluster reads a table from Parquet in place and commits it and its filtered rows.
-Then the filter is proven, type proofs included, and that call is measured. Needs the extra `distributed`, and Linux.
+Then the filter is proven, type proofs included, and that call is measured. Of several runs, taken in turns, the
+fastest counts. Needs the extra `distributed`, and Linux.
 """
 
 from __future__ import annotations
 
 import argparse
+import logging
 import tempfile
 import time
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import dask
 import dask.dataframe as dd
 import numpy as np
 import pandas as pd
@@ -25,6 +28,10 @@ import zkp_nb as zkp
 FILES = 32
 WARM_UP_ROWS = 70_000
 MIB = 1024**2
+
+# Work stealing would move partitions between workers. The profiler samples by wall time, so it would charge workers
+# for the time in which they wait for a core.
+SETTINGS = {"distributed.scheduler.work-stealing": False, "distributed.worker.profile.enabled": False}
 
 
 class Usage(NamedTuple):
@@ -89,12 +96,19 @@ def write_table(folder: Path, rows: int) -> Path:
 
 def measure(folder: Path, rows: int, workers: int, work: Path) -> Row:
     """Memory counts from after a small warm-up proof, which loads the libraries."""
-    options = {"host": "127.0.0.1", "dashboard_address": "127.0.0.1:0", "memory_limit": None}
+    options = {
+        "host": "127.0.0.1",
+        "dashboard_address": "127.0.0.1:0",
+        "memory_limit": None,
+        "silence_logs": logging.CRITICAL,
+    }
     with (
+        dask.config.set(SETTINGS),
+        tempfile.TemporaryDirectory(dir=work) as project_folder,
         LocalCluster(n_workers=workers, threads_per_worker=1, **options) as cluster,
         Client(cluster) as client,
     ):
-        project = zkp.Project(work / f"project-{rows}-{workers}", prover=zkp.Distributed(client))
+        project = zkp.Project(project_folder, prover=zkp.Distributed(client))
 
         def committed(path: Path) -> tuple[Any, Any]:
             frame = dd.read_parquet(path)
@@ -136,6 +150,7 @@ def main() -> None:
     )
     parser.add_argument("--rows", type=int, nargs="+", default=[4_000_000])
     parser.add_argument("--workers", type=int, nargs="+", default=[1, 2, 8])
+    parser.add_argument("--runs", type=int, default=1)
     options = parser.parse_args()
     print(
         "| Rows | Workers | Wall time (s) | Speed-up | Processor time of a worker (s) | Memory of a worker (MiB) "
@@ -146,12 +161,15 @@ def main() -> None:
         work = Path(temporary)
         write_table(work / "warm-up", WARM_UP_ROWS)
         for rows in options.rows:
-            folder, first = write_table(work / str(rows), rows), None
-            for workers in options.workers:
-                row = measure(folder, rows, workers, work)
-                first = first or row
+            folder = write_table(work / str(rows), rows)
+            runs = [
+                [measure(folder, rows, each, work) for each in options.workers] for _ in range(options.runs)
+            ]
+            best = [min(each, key=lambda row: row.wall) for each in zip(*runs, strict=True)]
+            first = best[0]
+            for row in best:
                 print(
-                    f"| {rows:,} | {workers} | {row.wall:.1f} | {first.wall / row.wall:.2f} "
+                    f"| {rows:,} | {row.workers} | {row.wall:.1f} | {first.wall / row.wall:.2f} "
                     f"| {row.seconds:.1f} ({row.seconds / first.seconds:.2f}) "
                     f"| {row.memory / MIB:.0f} ({row.memory / first.memory:.2f}) "
                     f"| {row.traffic / MIB:.1f} | {row.commit_traffic / MIB:.1f} | {row.client_seconds:.1f} |",
