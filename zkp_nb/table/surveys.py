@@ -11,6 +11,7 @@ import pyarrow as pa
 
 from zkp_nb.errors import TableError
 from zkp_nb.table.columns import Column
+from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
 from zkp_nb.table.types import UNITS, ColumnType
 
@@ -23,6 +24,7 @@ class ColumnSurvey(NamedTuple):
         largest: the greatest magnitude of its numbers.
         refused: the proposed types that cannot hold it.
         stored: the integer type of its file, if that is narrower than 64 bits.
+        has_negatives: whether any of its numbers is below zero.
     """
 
     type: ColumnType | None
@@ -30,6 +32,7 @@ class ColumnSurvey(NamedTuple):
     largest: Fraction = Fraction(0)
     refused: tuple[ColumnType, ...] = ()
     stored: ColumnType | None = None
+    has_negatives: bool = False
 
 
 def surveyed(
@@ -41,14 +44,16 @@ def surveyed(
         proposed: types to try; `common_type` may prefer only these.
         stored: the type in its file.
     """
-    cells, largest, narrow = column.data[0], Fraction(0), None
+    cells, least, largest, narrow = column.data[0], 0, Fraction(0), None
     has_values = len(cells) > 0 and (column.null is None or not column.null.all())
     if has_values and column.type.kind in ("int", "decimal") and not column.type.wide:
-        largest = Fraction(max(-int(cells.min()), int(cells.max())), 10 ** (column.type.scale or 0))
+        least = int(cells.min())
+        largest = Fraction(max(-least, int(cells.max())), 10 ** (column.type.scale or 0))
     if stored is not None and pa.types.is_integer(stored) and stored.bit_width < 64:
         narrow = ColumnType.integer(stored.bit_width, signed=pa.types.is_signed_integer(stored))
     refused = tuple(each for each in proposed if not _holds(each, column))
-    return ColumnSurvey(column.type if has_values else None, column.nullable, largest, refused, narrow)
+    type_ = column.type if has_values else None
+    return ColumnSurvey(type_, column.nullable, largest, refused, narrow, least < 0)
 
 
 def _holds(type_: ColumnType, column: Column) -> bool:
@@ -75,6 +80,10 @@ def common_type(
         return narrow
     if len(types) <= 1:
         return types.pop() if types else ColumnType.integer()
+    if MIXED in types:
+        return MIXED
+    if kinds == {"int"} and not any(each.has_negatives for each in columns):
+        return ColumnType.integer(64, signed=False)
     if kinds <= {"int", "decimal", "float64"}:
         if "float64" in kinds:
             return ColumnType("float64")
