@@ -2,11 +2,12 @@
 
 import json
 import os
+import random
 import socket
 import ssl
 import subprocess
 import sys
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import httpx
@@ -32,10 +33,16 @@ LARGE = loans(140_000)
 """Enough lanes for two workers."""
 
 
+PORTS = iter(random.sample(range(20_000, 32_000), 1000))
+"""Below the ephemeral range, from which any socket may take a port before Dask has started and bound it."""
+
+
 def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+    for port in PORTS:
+        with socket.socket() as probe, suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            return port
+    pytest.fail("no port is free")
 
 
 class Cluster:
