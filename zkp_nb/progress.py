@@ -16,6 +16,8 @@ from contextlib import contextmanager
 from html import escape
 from typing import Any, Final, Protocol
 
+from zkp_nb.util.modules import imported
+
 DELAY_S: Final = 0.5
 """Work shorter than this shows no bar."""
 
@@ -79,7 +81,7 @@ def time_left(elapsed_s: float, done: int, total: int) -> str:
 
 
 def _surface() -> type[_Bar] | None:
-    ipython = sys.modules.get("IPython")
+    ipython = imported("IPython")
     shell: Any = ipython.get_ipython() if ipython is not None else None
     if shell is not None and getattr(shell, "kernel", None) is not None:
         return _NotebookBar

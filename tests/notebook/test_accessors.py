@@ -96,6 +96,36 @@ def test_the_accessor_is_there_whichever_is_imported_first(library: str) -> None
         subprocess.run([sys.executable, "-c", code], check=True)
 
 
+WHILE_IMPORTING = """
+import sys, zkp_nb
+from concurrent.futures import ThreadPoolExecutor
+from zkp_nb.notebook import change_detection, registration
+from zkp_nb.table.exports import is_of
+import numpy
+
+def use():
+    registration.refresh()
+    change_detection.exposed_arrays({"cells": numpy.zeros(1)})
+    return is_of(None, library, "DataFrame")
+
+def on_import(event, arguments):
+    if event == "import" and arguments[0].startswith(library + "."):
+        uses.append(pool.submit(use))
+        uses[-1].exception()
+
+library, uses, pool = sys.argv[1], [], ThreadPoolExecutor(1)
+sys.addaudithook(on_import)
+frame = __import__(library).DataFrame({"a": [1]})
+assert len(uses) > 100 and not any(each.result() for each in uses)
+frame.zkp.commit
+"""
+
+
+@pytest.mark.parametrize("library", ["pandas", "polars"])
+def test_a_library_that_another_thread_is_importing_is_left_alone(library: str) -> None:
+    subprocess.run([sys.executable, "-c", WHILE_IMPORTING, library], check=True, timeout=120)
+
+
 def test_importing_the_package_imports_no_data_library() -> None:
     heavy = "{'pandas', 'polars', 'IPython', 'numpy'}"
     code = f"import sys, zkp_nb, zkp_nb.notebook; assert not {heavy} & set(sys.modules)"

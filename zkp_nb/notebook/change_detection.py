@@ -20,6 +20,7 @@ import numpy as np
 from numpy.lib.array_utils import byte_bounds
 
 from zkp_nb.table.exports import is_of
+from zkp_nb.util.modules import imported
 
 _PAST_COPY_ON_WRITE: Final = re.compile(
     r"\.(?:array|setflags|writeable|_mgr|_values|_data|data_ptr)\b|\bctypes\b"
@@ -86,7 +87,7 @@ def exposed_arrays(variables: dict[str, Any]) -> set[Span]:
 
 def _storage(array: Any) -> list[Any]:
     """An array, and of an extension array of pandas also those that hold its values."""
-    pandas = sys.modules.get("pandas")
+    pandas = imported("pandas")
     if pandas is None or not issubclass(type(array), pandas.api.extensions.ExtensionArray):
         return [array]
     return [array, *(getattr(array, name) for name in _STORAGE if hasattr(array, name))]

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import sys
-import warnings
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final
+
+from zkp_nb.util.modules import imported
 
 if TYPE_CHECKING:
     from importlib.machinery import ModuleSpec
@@ -23,7 +24,7 @@ class _Watch:
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        if name not in ("pandas", "polars"):
+        if name not in _ADD_ACCESSOR:
             return None
         others = (finder for finder in sys.meta_path if finder is not self)
         spec = next(filter(None, (finder.find_spec(name, path, target) for finder in others)), None)
@@ -35,7 +36,7 @@ class _Watch:
             # The loader is itself again before it runs: it may load the library's other modules, too.
             vars(loader).pop("exec_module", None)
             loader.exec_module(module)
-            refresh()
+            _register_with(module)
 
         loader.exec_module = exec_module
         return spec
@@ -55,24 +56,31 @@ def refresh() -> None:
     """Registers with the libraries that were loaded since the last call; otherwise does nothing."""
     if _WATCH not in sys.meta_path:
         sys.meta_path.insert(0, _WATCH)
-    pandas: Any = sys.modules.get("pandas")
-    # A module still being imported has no `api` yet; the next call finds it.
-    if pandas is not None and hasattr(pandas, "api") and not _has(pandas.DataFrame):
-        pandas.api.extensions.register_dataframe_accessor(NAMESPACE)(_accessor)
-        pandas.api.extensions.register_series_accessor(NAMESPACE)(_accessor)
-    polars: Any = sys.modules.get("polars")
-    if polars is not None and hasattr(polars, "api") and not _has(polars.DataFrame):
-        with warnings.catch_warnings():
-            warnings.simplefilter("error", UserWarning)
-            polars.api.register_dataframe_namespace(NAMESPACE)(_accessor)
-            polars.api.register_series_namespace(NAMESPACE)(_accessor)
-            # It cannot be committed, and says why and what to do.
-            polars.api.register_lazyframe_namespace(NAMESPACE)(_accessor)
-    if "marimo" in sys.modules:
+    for library in _ADD_ACCESSOR:
+        if (module := imported(library)) is not None:
+            _register_with(module)
+    if imported("marimo") is not None:
         from zkp_nb.notebook.views.formatters import show_in_marimo
 
         show_in_marimo()
 
 
-def _has(frame_type: type) -> bool:
-    return hasattr(frame_type, NAMESPACE)
+def _register_with(library: ModuleType) -> None:
+    # A user's own file may have the library's name.
+    if hasattr(library, "api") and not hasattr(library.DataFrame, NAMESPACE):
+        _ADD_ACCESSOR[library.__name__](library)
+
+
+def _add_to_pandas(pandas: ModuleType) -> None:
+    pandas.api.extensions.register_dataframe_accessor(NAMESPACE)(_accessor)
+    pandas.api.extensions.register_series_accessor(NAMESPACE)(_accessor)
+
+
+def _add_to_polars(polars: ModuleType) -> None:
+    polars.api.register_dataframe_namespace(NAMESPACE)(_accessor)
+    polars.api.register_series_namespace(NAMESPACE)(_accessor)
+    # It cannot be committed, and says why and what to do.
+    polars.api.register_lazyframe_namespace(NAMESPACE)(_accessor)
+
+
+_ADD_ACCESSOR: Final = {"pandas": _add_to_pandas, "polars": _add_to_polars}

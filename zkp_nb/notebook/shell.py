@@ -9,6 +9,7 @@ from types import FrameType, SimpleNamespace
 from typing import Any
 
 from zkp_nb.notebook.code.marimo import cells_of
+from zkp_nb.util.modules import imported
 
 _cells: list[str] = []
 _script: Any = None
@@ -59,13 +60,13 @@ def is_cell(frame: FrameType, variables: Mapping[str, Any] | None) -> bool:
 
 def current_shell() -> Any:
     """The IPython shell or its stand-in; None in plain Python."""
-    ipython = sys.modules.get("IPython")
+    ipython = imported("IPython")
     return shell_of(None if ipython is None else ipython.get_ipython()) or _marimo()
 
 
 def _marimo() -> Any:
     """Stands for a shell in a marimo notebook, whose file has the code of its cells."""
-    marimo = sys.modules.get("marimo")
+    marimo = imported("marimo")
     if marimo is None or not marimo.running_in_notebook():
         return None
     main = vars(sys.modules["__main__"])

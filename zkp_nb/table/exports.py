@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import os
-import sys
 from typing import Any, Final
 
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
+from zkp_nb.util.modules import imported
 
 _EXPORTS: Final = ("__arrow_c_stream__", "__arrow_c_array__")
 _BATCH: Final = 65_536
@@ -17,7 +17,8 @@ _BATCH: Final = 65_536
 
 def is_of(obj: object, library: str, *names: str) -> bool:
     """Whether it is an instance of such a class of a library that the user has imported."""
-    classes = (getattr(sys.modules.get(library), name, None) for name in names)
+    module = imported(library)
+    classes = (getattr(module, name, None) for name in names)
     return any(isinstance(cls, type) and isinstance(obj, cls) for cls in classes)
 
 

@@ -66,5 +66,5 @@ def _end() -> None:
     """Has them found as usual from now on."""
     if _FINDER in sys.meta_path:
         sys.meta_path.remove(_FINDER)
-    for name in [name for name, module in sys.modules.items() if type(module) is _Deferred]:
+    for name in [name for name, module in sys.modules.copy().items() if type(module) is _Deferred]:
         del sys.modules[name]
