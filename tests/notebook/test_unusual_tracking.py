@@ -25,3 +25,21 @@ def test_they_stay_in_the_lineage(notebook):
         assert versions[name].parents == (versions["src"],)
         assert versions[name].dataset is not None
     assert {versions[name].state for name in ("large", "none", "both", "table")} == {"proven"}
+
+
+def test_a_failing_listener_is_reported_and_stops_nothing(notebook):
+    def redraw():
+        raise KeyError("a cell value")
+
+    notebook.run("%zkp_track on")
+    tracker, told = tracking.current(), []
+    tracker.listeners += [redraw, lambda: told.append(tracker.status().counts["proven"])]
+    for cell in (*CELLS.strip().splitlines()[:2], "%zkp_track wait"):
+        notebook.run(cell)
+    assert tracker.status().troubles == ("The graph could not be redrawn (KeyError).",)
+    assert told[-1] == 1
+
+    tracker.listeners.remove(redraw)
+    for cell in ("small = src[src.n < 5]", "%zkp_track wait"):
+        notebook.run(cell)
+    assert repr(tracker.status()) == "Tracking is on: 1 committed, 2 proven."

@@ -109,6 +109,7 @@ class Tracker:
         self._watcher = reads.Watcher()
         self._silent = False
         self._unread = ""
+        self._undrawn = ""
         self.on = False
         self.listeners: list[Callable[[], None]] = []
 
@@ -179,12 +180,12 @@ class Tracker:
         counts = Counter(version.state for version in self.versions())
         failed = [f"{each.name}: {each.trouble}" for each in self.versions() if each.state == "failed"]
         skipped = [f"{name}: {why}" for name, why in self._troubles.items()]
-        unread = (self._unread,) if self._unread else ()
+        notes = filter(None, (self._unread, self._undrawn))
         again = ("%zkp_track wait tries again what could not be written.",) if self._worker.unwritten else ()
         proven = (each.receipt for each in self.versions() if each.state == "proven" and each.receipt)
         weak = sum(not each.exact for each in proven)
         return TrackingStatus(
-            self.on, counts, (*failed, *again, *skipped, *self._worker.unlogged, *unread), weak
+            self.on, counts, (*failed, *again, *skipped, *self._worker.unlogged, *notes), weak
         )
 
     def _hooks(self) -> tuple[tuple[str, Callable[..., None]], ...]:
@@ -436,8 +437,13 @@ class Tracker:
         return {name: each for name, each in followed if not name.startswith("_")}
 
     def _tell(self) -> None:
+        trouble = ""
         for listener in list(self.listeners):
-            listener()
+            try:
+                listener()
+            except Exception as error:  # noqa: BLE001 - a view must not lose a frame or end the worker's thread
+                trouble = f"The graph could not be redrawn ({type(error).__name__})."
+        self._undrawn = trouble
 
     def _digest(self, frame: object) -> tuple[bytes | None, str]:
         """The digest of a frame's content, and what stands in the way of one."""
