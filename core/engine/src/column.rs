@@ -4,6 +4,7 @@ use crate::commit::units;
 use crate::error::{argument, Result};
 use ark_ff::{AdditiveGroup, BigInt, Field, PrimeField};
 use rayon::prelude::*;
+use std::convert::identity;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 use zkp_kernels::{Fr, G1Affine, G1Projective, Scalars};
@@ -138,10 +139,13 @@ impl Cells {
     /// The cells at some positions of lanes of `data` rows, transposed to position-major order. The last lane is
     /// padded with zeros.
     pub fn by_position(&self, data: usize, positions: Range<usize>) -> Cells {
-        fn transpose<T>(v: &[T], zero: T, data: usize, positions: Range<usize>) -> Vec<T>
-        where
-            T: Copy + Send + Sync,
-        {
+        fn transpose<S: Copy + Sync, T: Copy + Send>(
+            v: &[S],
+            value: impl Fn(S) -> T + Sync,
+            zero: T,
+            data: usize,
+            positions: Range<usize>,
+        ) -> Vec<T> {
             // Neighbouring positions together: their cells share cache lines.
             const TOGETHER: usize = 16;
             let lanes = v.len().div_ceil(data);
@@ -154,19 +158,20 @@ impl Cells {
                     let end = positions.end.min(cells.len());
                     let cells = cells.get(positions.start..end).unwrap_or(&[]);
                     let to = out.iter_mut().skip(j).step_by(lanes);
-                    to.zip(cells).for_each(|(to, cell)| *to = *cell);
+                    to.zip(cells).for_each(|(to, cell)| *to = value(*cell));
                 }
             });
             out
         }
         match self {
-            Cells::I64(v) => Cells::I64(transpose(v, 0, data, positions)),
-            Cells::U64(v) => Cells::U64(transpose(v, 0, data, positions)),
-            Cells::U16(v) => Cells::U16(transpose(v, 0, data, positions)),
-            Cells::Bool(v) => Cells::Bool(transpose(v, 0, data, positions)),
-            Cells::Field(v) => Cells::Field(transpose(v, Fr::ZERO, data, positions)),
+            Cells::I64(v) => Cells::I64(transpose(v, identity, 0, data, positions)),
+            Cells::U64(v) => Cells::U64(transpose(v, identity, 0, data, positions)),
+            Cells::U16(v) => Cells::U16(transpose(v, identity, 0, data, positions)),
+            Cells::Bool(v) => Cells::Bool(transpose(v, identity, 0, data, positions)),
+            Cells::Field(v) => Cells::Field(transpose(v, identity, Fr::ZERO, data, positions)),
             Cells::Coded { codes, values } => {
-                Cells::Field(decoded(codes, values)).by_position(data, positions)
+                let value = |code: u16| values[usize::from(code)];
+                Cells::Field(transpose(codes, value, Fr::ZERO, data, positions))
             }
         }
     }
@@ -272,6 +277,18 @@ mod tests {
                 let expected = expected.map(|(i, j)| cell(i, j).map_or(0, |row| row + 1));
                 assert_eq!(found, expected.collect::<Vec<u64>>());
             }
+        }
+    }
+
+    #[test]
+    fn coded_cells_by_position_are_padded_with_zeros() {
+        // No code stands for zero.
+        let values: Vec<Fr> = (5..8u64).map(Fr::from).collect();
+        let codes: Vec<u16> = (0..390).map(|row| row % 3).collect();
+        let plain = Cells::Field(decoded(&codes, &values));
+        let coded = Cells::Coded { codes, values };
+        for positions in [0..40, 3..21, 39..40] {
+            assert!(coded.by_position(40, positions.clone()) == plain.by_position(40, positions));
         }
     }
 }
