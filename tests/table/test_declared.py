@@ -171,3 +171,9 @@ def test_select_and_take() -> None:
             table.take(rows)
     with pytest.raises(TableError, match="no part 'head'"):
         table.column("a").part("head")
+
+
+def test_a_column_declared_nullable_keeps_its_strings():
+    column = table_of(["a", "b", "a"], nullable=["x"]).column("x")
+    assert column.nullable
+    assert column.known_texts() == ["a", "b", "a"]

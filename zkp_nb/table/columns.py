@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, cast
 
 import numpy as np
@@ -78,6 +78,13 @@ class Column:
     def never_null(self) -> Column:
         """The same values in a column that can have no null; this one has none."""
         return Column.of(self.name, self.type, self.data, None, self.texts)
+
+    def as_nullable(self) -> Column:
+        """The same values in a column that can have nulls."""
+        if self.nullable:
+            return self
+        null = Part("null", np.zeros(len(self.data[0]), np.bool_))
+        return replace(self, nullable=True, parts=(*self.parts, null))
 
     def known_texts(self) -> list[str | None] | None:
         """The text in each row, None where null; None where a row has one that is not kept."""

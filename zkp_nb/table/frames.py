@@ -9,7 +9,6 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, TypeAlias
 
-import numpy as np
 import pyarrow as pa
 
 from zkp_nb.errors import TableError, reporting_memory
@@ -153,9 +152,7 @@ def declared(
             column = _with_scale(column, check_scale(name, scales[name]))
         if name in widths:
             column = _with_width(column, widths[name])
-        if name in nullable and not column.nullable:
-            column = Column.of(name, column.type, column.data, np.zeros(len(column.data[0]), np.bool_))
-        columns.append(column)
+        columns.append(column.as_nullable() if name in nullable else column)
     return Table(table.n_rows, tuple(columns))
 
 

@@ -67,9 +67,7 @@ def read_as(rows: Slice, digest: bytes, schema: Schema) -> Table:
         if name not in table.names:
             return empty(name, type_, np.ones(table.n_rows, np.bool_))
         found = cast(table.column(name), type_)
-        if nullable and not found.nullable:
-            return Column.of(name, type_, found.data, np.zeros(table.n_rows, np.bool_), found.texts)
-        return found
+        return found.as_nullable() if nullable else found
 
     return Table(table.n_rows, tuple(column(name, *each) for name, each in schema.items()))
 
