@@ -17,7 +17,7 @@ from zkp_nb.proving import LocalProver
 from zkp_nb.server import Settings, create_app
 from zkp_nb.srs import MAX_DEPTH, MIN_DEPTH
 from zkp_nb.statements import claims
-from zkp_nb.statements.statement import names_of
+from zkp_nb.statements.wording import names_of
 from zkp_nb.verification.verdict import verify
 
 if TYPE_CHECKING:

@@ -25,7 +25,7 @@ from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import Claim, claims, statement
+from zkp_nb.statements import Claim, claims, compilation
 from zkp_nb.statements.programs import packing
 from zkp_nb.statements.programs.packing import Pack
 
@@ -332,7 +332,7 @@ def test_what_was_tried_is_not_put_together_again(
         put_together.append(packing.packed(*given))
         return put_together[-1]
 
-    monkeypatch.setattr(statement, "packed", packed)
+    monkeypatch.setattr(compilation, "packed", packed)
     project.commit(people, "people")
     ranked = people.assign(place=people.age.rank(method="first"))
     receipt = project.prove(ranked, [claims.rank("age", method="first", into="place")], name="ranked")

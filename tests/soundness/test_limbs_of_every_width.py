@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 import pandas as pd
 import pytest
 
-from zkp_nb.statements import BoundTable, claims, statement
+from zkp_nb.statements import BoundTable, claims, compilation
 from zkp_nb.statements.programs.ranges import MAX_WIDTH, limb_widths
 from zkp_nb.verifiers.reference.field import ORDER, inverse
 
@@ -25,7 +25,7 @@ Limbs = Sequence[int]
 def bits(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, always_compiled: None) -> int:
     """Of the limbs of all ranges."""
     width: int = request.param
-    monkeypatch.setattr(statement, "limb_widths", lambda _: [width])
+    monkeypatch.setattr(compilation, "limb_widths", lambda _: [width])
     return width
 
 

@@ -12,10 +12,10 @@ import pytest
 from zkp_nb.errors import StatementError
 from zkp_nb.statements import BoundTable, Claim, Statement, claims, col, parse
 from zkp_nb.statements.columns.derive import Derive, Derived
+from zkp_nb.statements.decimals import RESULT_LIMIT
 from zkp_nb.statements.groups.aggregates import Aggregate
 from zkp_nb.statements.groups.tables import GroupTable
 from zkp_nb.statements.rows.subsets import SameRows
-from zkp_nb.statements.statement import RESULT_LIMIT
 from zkp_nb.statements.windows.shifting import RunningSum, Shift
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import wide_from_ints

@@ -25,7 +25,7 @@ from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
 from tests.statements import model
 from zkp_nb.srs import MIN_DEPTH
-from zkp_nb.statements import statement
+from zkp_nb.statements import compilation
 from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.programs import builder
 from zkp_nb.table import Table, from_frame
@@ -77,7 +77,7 @@ def test_no_statement_is_forged(
     name: str, variant: str, compiled_anew: None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if variant == "plain":  # With the limbs and constraints of large tables.
-        monkeypatch.setattr(statement, "limb_widths", lambda rows: [16])
+        monkeypatch.setattr(compilation, "limb_widths", lambda rows: [16])
         monkeypatch.setattr(builder, "LARGEST", MIN_DEPTH)
     assert_no_forgery(target_of(name, variant), f"{name}/{variant}")
 

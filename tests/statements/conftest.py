@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from zkp_nb.srs import MIN_DEPTH
-from zkp_nb.statements import statement
+from zkp_nb.statements import compilation
 from zkp_nb.statements.programs import builder
 
 
@@ -17,7 +17,7 @@ def _anew(compiled_anew: None) -> None:
 @pytest.fixture
 def wide_limbs(monkeypatch: pytest.MonkeyPatch) -> None:
     """Small tables get the programs that tables of a million rows have: limbs of 16 bits."""
-    monkeypatch.setattr(statement, "limb_widths", lambda depths: [16])
+    monkeypatch.setattr(compilation, "limb_widths", lambda depths: [16])
 
 
 @pytest.fixture

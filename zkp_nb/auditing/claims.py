@@ -15,7 +15,8 @@ from zkp_nb.provenance import Table, Trace
 from zkp_nb.results import Result, Results
 from zkp_nb.results.readers import results_of
 from zkp_nb.statements.naming import fenced
-from zkp_nb.statements.statement import Statement, listed, name_of, quoted, value_text
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import listed, name_of, quoted, value_text
 from zkp_nb.verification.edges import ProvenanceEdge
 
 _SYMMETRIC: Final = ("disjoint-keys", "class-balance")

@@ -9,7 +9,7 @@ from typing import Any, Literal, TypeAlias
 from zkp_nb.auditing.endorsements import Endorsement
 from zkp_nb.auditing.policy import AuditPolicy
 from zkp_nb.provenance import Trace
-from zkp_nb.statements.statement import count_of
+from zkp_nb.statements.wording import count_of
 from zkp_nb.util.text import printable
 
 Rule: TypeAlias = Literal[

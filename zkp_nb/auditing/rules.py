@@ -17,7 +17,7 @@ from zkp_nb.ledger.records import DatasetEntry
 from zkp_nb.provenance import Answer, Table, Trace, trace
 from zkp_nb.provenance.words import complaint
 from zkp_nb.statements.naming import fenced
-from zkp_nb.statements.statement import count_of, listed, name_of
+from zkp_nb.statements.wording import count_of, listed, name_of
 from zkp_nb.verification.trust import TRUSTED, trust_in
 from zkp_nb.verification.verdict import AnyReceipt, Verifier
 

@@ -39,10 +39,10 @@ from zkp_nb.proving import LocalProver, Task
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import current_srs, table_depth
 from zkp_nb.statements import claims as zkp
+from zkp_nb.statements.compilation import compiled
 from zkp_nb.statements.facts.types import ColumnTypes
 from zkp_nb.statements.programs.program import Extent
 from zkp_nb.statements.programs.witness import LIMB_BITS
-from zkp_nb.statements.statement import compiled
 from zkp_nb.verification.verdict import verify
 
 VERIFY_RUNS: Final = 5

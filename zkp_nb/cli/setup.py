@@ -90,7 +90,7 @@ def redo(files: Sequence[Path], out: Path, reading: FileOptions, folder: Path, q
     from zkp_nb.progress import progress_bar
     from zkp_nb.project import is_project, setup_change
     from zkp_nb.srs import current_srs
-    from zkp_nb.statements.statement import count_of
+    from zkp_nb.statements.wording import count_of
 
     if not is_project(folder):
         raise ZkpError(f"There is no project in {folder}.", todo="Name one with --project.")
@@ -131,7 +131,7 @@ def _offer_redo(srs_id: str, folder: Path) -> None:
     from zkp_nb.project import is_project
     from zkp_nb.project.setup_change import under_other_setups
     from zkp_nb.statements.naming import fenced
-    from zkp_nb.statements.statement import listed
+    from zkp_nb.statements.wording import listed
 
     names: list[str] = []
     with suppress(ZkpError, OSError):  # this is only advice

@@ -28,7 +28,8 @@ from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.claim import Claim
 from zkp_nb.statements.exactness import parts_of
 from zkp_nb.statements.naming import fenced
-from zkp_nb.statements.statement import Statement, count_of, parse
+from zkp_nb.statements.statement import Statement, parse
+from zkp_nb.statements.wording import count_of
 from zkp_nb.table import Table
 from zkp_nb.vault import Vault
 

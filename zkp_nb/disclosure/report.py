@@ -10,7 +10,8 @@ from typing import Any, Final, Literal
 from zkp_nb.disclosure.constants import constants_of
 from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
 from zkp_nb.statements.naming import fenced, spelled
-from zkp_nb.statements.statement import Statement, count_of, listed, names_of, parse, quoted
+from zkp_nb.statements.statement import Statement, parse
+from zkp_nb.statements.wording import count_of, listed, names_of, quoted
 from zkp_nb.table.types import ColumnType
 
 FEW_ROWS: Final = 10

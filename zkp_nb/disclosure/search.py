@@ -24,7 +24,8 @@ from zkp_nb.statements.inference.direct import vetoing
 from zkp_nb.statements.inference.empty import empty_origin
 from zkp_nb.statements.inference.paths import path
 from zkp_nb.statements.rows.filters import Filter
-from zkp_nb.statements.statement import Statement, count_of, listed, quoted
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import count_of, listed, quoted
 from zkp_nb.table import Table
 
 _ROUNDS: Final = 4

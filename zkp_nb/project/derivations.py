@@ -22,7 +22,8 @@ from zkp_nb.planner.search import Fit, Search
 from zkp_nb.planner.selection import selected
 from zkp_nb.statements import Claim
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
-from zkp_nb.statements.statement import Statement, quoted
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import quoted
 from zkp_nb.table import Table, from_frame
 
 MAX_CONSTANTS: Final = 64

@@ -12,7 +12,7 @@ from zkp_nb.ledger.embedded import embedded_receipts, is_html
 from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, SUFFIX, ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance.tables import Checked, Trace
-from zkp_nb.statements.statement import names_of
+from zkp_nb.statements.wording import names_of
 from zkp_nb.util.files import beginning
 from zkp_nb.verification.edges import ordered, read
 from zkp_nb.verification.verdict import AnyReceipt, Verifier, read_receipt, verify_together

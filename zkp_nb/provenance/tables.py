@@ -19,7 +19,7 @@ from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance import words
 from zkp_nb.statements.lineage import Step, broken
 from zkp_nb.statements.naming import poses
-from zkp_nb.statements.statement import name_of
+from zkp_nb.statements.wording import name_of
 from zkp_nb.verification.edges import Order, ProvenanceEdge, ordered
 from zkp_nb.verification.verdict import Verdict
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.statements.naming import printable
-from zkp_nb.statements.statement import count_of, listed, name_of, quoted
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.verification.edges import ProvenanceEdge
 
 if TYPE_CHECKING:

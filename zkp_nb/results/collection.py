@@ -10,7 +10,8 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.results.result import Result, Value, json_value
 from zkp_nb.results.tables import ResultTable, tables_of
-from zkp_nb.statements.statement import Statement, names_of, parse
+from zkp_nb.statements.statement import Statement, parse
+from zkp_nb.statements.wording import names_of
 
 if TYPE_CHECKING:
     import pandas as pd

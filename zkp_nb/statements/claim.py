@@ -9,7 +9,8 @@ from typing import Any
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.expressions.formula import Formula, Predicate
-from zkp_nb.statements.statement import Statement, count_of
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import count_of
 from zkp_nb.table import Column
 
 Keys = str | Sequence[str]

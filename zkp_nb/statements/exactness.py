@@ -18,7 +18,8 @@ from enum import Enum, auto
 from typing import Any, Final
 
 from zkp_nb.ledger.records import ProofEntry
-from zkp_nb.statements.statement import Records, listed, name_of, names_of, parse, quoted
+from zkp_nb.statements.statement import Records, parse
+from zkp_nb.statements.wording import listed, name_of, names_of, quoted
 
 Document = Mapping[str, Any]
 

@@ -14,7 +14,8 @@ from zkp_nb.statements.expressions.formula import Compare, IsIn
 from zkp_nb.statements.expressions.literals import value_of
 from zkp_nb.statements.expressions.range_analysis import TableBounds, follow
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.statement import Records, Statement, listed, name_of, quoted
+from zkp_nb.statements.statement import Records, Statement
+from zkp_nb.statements.wording import listed, name_of, quoted
 
 
 def check_no_overflow(statement: Statement, records: Records) -> None:

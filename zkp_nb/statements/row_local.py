@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
-from zkp_nb.statements.statement import Statement, decimal_number, decimal_text, parse
+from zkp_nb.statements.decimals import decimal_number, decimal_text
+from zkp_nb.statements.statement import Statement, parse
 
 _ADDITIVE: Final = frozenset({"sum", "mean", "variance", "null-count"})
 """Their results for a table are the sums of those for its parts."""

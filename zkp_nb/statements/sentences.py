@@ -15,7 +15,8 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.statements.expressions.number_format import unit_text
 from zkp_nb.statements.programs.sources import FloatColumn
-from zkp_nb.statements.statement import Records, Statement, listed, name_of, names_of, quoted
+from zkp_nb.statements.statement import Records, Statement
+from zkp_nb.statements.wording import listed, name_of, names_of, quoted
 from zkp_nb.table import ColumnType
 
 if TYPE_CHECKING:

@@ -2,15 +2,14 @@
 
 A statement is a small public document. With it and the records of the datasets that it names, anybody can
 derive its programs and verify its proofs. Making the proofs also needs the data.
+
+The names of `decimals` and `wording` are re-exported because released programs import them from here.
 """
 
 from __future__ import annotations
 
-import re
-from collections import Counter
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
-from decimal import Decimal
-from functools import cached_property, lru_cache
+from functools import cached_property
 from importlib import import_module
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self, TypeVar
 
@@ -27,13 +26,23 @@ from zkp_nb.ledger.records import (
     first_complaint,
     is_canonical_json_of,
 )
+from zkp_nb.statements.compilation import Compiled, LayoutCacheKey, Source, compiled, fastest
+from zkp_nb.statements.decimals import RESULT_LIMIT as RESULT_LIMIT
+from zkp_nb.statements.decimals import Digits as Digits
+from zkp_nb.statements.decimals import decimal_number as decimal_number
+from zkp_nb.statements.decimals import decimal_text as decimal_text
 from zkp_nb.statements.kinds import MODULE_OF
-from zkp_nb.statements.naming import fenced, is_plain, poses, spelled
 from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.packing import Task, joined, packed
+from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import Program
-from zkp_nb.statements.programs.ranges import limb_widths
 from zkp_nb.statements.programs.usage import TypeUsage
+from zkp_nb.statements.wording import count_of as count_of
+from zkp_nb.statements.wording import listed as listed
+from zkp_nb.statements.wording import name_of as name_of
+from zkp_nb.statements.wording import names_of as names_of
+from zkp_nb.statements.wording import quoted as quoted
+from zkp_nb.statements.wording import taken_text as taken_text
+from zkp_nb.statements.wording import value_text as value_text
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 
@@ -41,8 +50,6 @@ if TYPE_CHECKING:
     from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 
 VERSION: Final = 1
-
-_DECIMAL: Final = re.compile(r"-?[0-9]{1,200}(\.[0-9]{1,100})?", re.ASCII)
 
 ROLES: Final = ("inputs", "outputs", "witnesses")
 
@@ -66,14 +73,6 @@ def _write_integer(value: int) -> int | str:
 
 BigInt = Annotated[int, BeforeValidator(_read_integer), PlainSerializer(_write_integer)]
 """An integer of any size in a document."""
-
-RESULT_LIMIT: Final = 2**252
-"""Two numbers below it, of either sign, are less than r apart: a sum modulo r is one of them at most."""
-
-Digits = Annotated[str, Field(pattern=r"^-?[0-9]{1,200}(\.[0-9]{1,100})?( s)?$")]
-"""An exact decimal number, or a number of seconds, as text. Bounded: `1e999999999` takes forever to read."""
-
-_PLAIN_VALUE: Final = re.compile(r"[\w.:+-]+( s)?")
 
 DatasetId = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 
@@ -332,110 +331,12 @@ class Statement(DocumentModel):
         """Adds the statement's constraints to the builder. Statements with several tasks override `tasks` instead."""
         raise NotImplementedError
 
-    def _source(self, records: Records) -> _Source:
+    def _source(self, records: Records) -> Source:
         named = (*self.inputs, *self.outputs, *self.witnesses)
-        return _Source(self, {each: records[each] for each in named if each in records})
+        return Source(self, {each: records[each] for each in named if each in records})
 
     def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Compiled:
         return compiled(self._source(records), tuple(layouts) or self.layouts(records))
-
-
-class ProgramTasks(NamedTuple):
-    """The tasks of one program, kept for computing its witness."""
-
-    tasks: Sequence[Task]
-    limb_bits: int
-
-
-class Compiled(NamedTuple):
-    """The programs of a statement, each with the tasks that it was built from."""
-
-    programs: Sequence[tuple[Program, ProgramTasks]]
-    usage: TypeUsage
-
-
-class _Source:
-    """What programs are derived from. Two are equal if they have the same canonical JSON and the same records."""
-
-    def __init__(self, statement: Statement, records: Records) -> None:
-        self.statement = statement
-        self.records = records
-
-    def __eq__(self, other: object) -> bool:
-        return (
-            isinstance(other, _Source)
-            and self.statement.canonical() == other.statement.canonical()
-            and self.records == other.records
-        )
-
-    def __hash__(self) -> int:
-        return hash(self.statement.canonical())
-
-    @property
-    def limb_widths(self) -> Sequence[int]:
-        """The allowed limb widths."""
-        return limb_widths({record.n_rows for record in self.records.values()})
-
-
-_SHAPE: Final[dict[str, Any]] = {
-    "n_rows": True,
-    "depth": True,
-    "columns": {"__all__": {"name", "type", "nullable"}},
-}
-"""What of a record layouts depend on."""
-
-
-class LayoutCacheKey:
-    """A source that equals all others that differ only in ids and commitments, which have the same layouts.
-
-    So layouts are searched once, although a statement is tried before its witness tables are committed.
-    """
-
-    def __init__(self, source: _Source) -> None:
-        self.source = source
-
-    @cached_property
-    def _key(self) -> tuple[bytes, ...]:
-        text, shapes = self.source.statement.canonical(), []
-        for number, (dataset, record) in enumerate(self.source.records.items()):
-            text = text.replace(dataset.encode(), b"%d" % number)
-            shapes.append(canonical_json(record.model_dump(mode="json", include=_SHAPE)))
-        return text, *shapes
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, LayoutCacheKey) and self._key == other._key
-
-    def __hash__(self) -> int:
-        return hash(self._key)
-
-
-@lru_cache(maxsize=64)
-def fastest(alike: LayoutCacheKey) -> tuple[Layout, ...]:
-    """The layouts that a prover uses; for large tables they are refined with the detailed cost model."""
-    empty = Builder(alike.source.records)
-    tasks = alike.source.statement.tasks(empty)
-    packs = packed(empty, tasks, alike.source.limb_widths, alike.source.statement.kind == "plan")
-    return tuple(pack.layout() for pack in joined(packs, tasks))
-
-
-@lru_cache(maxsize=16)
-def compiled(source: _Source, layouts: tuple[Layout, ...]) -> Compiled:
-    """Cached, because a statement is compiled to check that it fits, to prove it, and to verify it."""
-    empty = Builder(source.records)
-    tasks = source.statement.tasks(empty)
-    said = sorted(number for layout in layouts for number in layout.tasks)
-    if said != list(range(len(tasks))) or not all(layout.tasks for layout in layouts):
-        raise StatementError("The programs do not say what the statement says, each part of it once.")
-    if not {layout.limb_bits for layout in layouts}.issubset(source.limb_widths):
-        raise StatementError("The limb width of the range checks is not available for these tables.")
-    programs = []
-    for layout in layouts:
-        builder = empty.other(layout.limb_bits)
-        told = ProgramTasks([tasks[number] for number in layout.tasks], layout.limb_bits)
-        for task in told.tasks:
-            task(builder)
-        programs.append((builder.build(layout.helpers), told))
-    return Compiled(programs, empty.usage)
 
 
 S = TypeVar("S", bound=type[Statement])
@@ -501,75 +402,3 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
         raise StatementError("The statement is not in the form in which this version writes it.")
     vars(statement)["_canonical"] = canonical  # programs are found by it
     return statement
-
-
-def name_of(names: Mapping[str, str], dataset: str) -> str:
-    """The name of a dataset in a sentence."""
-    return fenced(names.get(dataset, dataset[:12]))
-
-
-def names_of(records: Records) -> dict[str, str]:
-    """Names for sentences; datasets with the same name are distinguished by the first digits of their ids."""
-    often = Counter(record.name for record in records.values())
-    names = {
-        dataset: record.name
-        if often[record.name] == 1 and not poses(record.name, dataset)
-        else f"{record.name} {dataset[:8]}"
-        for dataset, record in records.items()
-    }
-    digits = 8
-    while len(set(names.values())) < len(names):
-        # A name imitates a disambiguated one, or ids were brute-forced to share a prefix.
-        digits += 1
-        names = {dataset: f"{record.name} {dataset[:digits]}" for dataset, record in records.items()}
-    return names
-
-
-def quoted(column: str) -> str:
-    """A column's name in a sentence, in backticks if it could be mistaken for words of the sentence."""
-    return column if column.isidentifier() and is_plain(column) else fenced(column)
-
-
-def taken_text(name: str, column: str) -> str:
-    """The wording for an output column that is copied from an input, possibly under another name."""
-    return quoted(name) if name == column else f"{quoted(name)} = {quoted(column)}"
-
-
-def value_text(value: object) -> str:
-    """A literal in a sentence; a string is quoted if it could be mistaken for words of the sentence."""
-    if not isinstance(value, str) or (_PLAIN_VALUE.fullmatch(value) and is_plain(value)):
-        return str(value)
-    return spelled(value)
-
-
-def listed(words: Iterable[str], last: str = "and") -> str:
-    """`a`, `a and b`, `a, b and c`."""
-    *head, tail = list(words)
-    return f"{', '.join(head)} {last} {tail}" if head else tail
-
-
-def count_of(number: int, noun: str) -> str:
-    """`1 row`, `1,200 rows`."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
-
-
-def decimal_text(number: int, scale: int) -> str:
-    """number / 10^scale with exactly that many digits after the point."""
-    return (
-        f"{Decimal((int(number < 0), tuple(map(int, str(abs(number)))), -scale)):f}" if scale else str(number)
-    )
-
-
-def decimal_number(text: str, scale: int) -> int:
-    """The inverse of `decimal_text`.
-
-    Raises:
-        StatementError: the text is not such a number, or is too large for a proof to distinguish from others.
-    """
-    if _DECIMAL.fullmatch(text):
-        number = int(text.replace(".", ""))
-        if abs(number) >= RESULT_LIMIT:
-            raise StatementError("A result of the statement is larger than any that is proven.")
-        if decimal_text(number, scale) == text:
-            return number
-    raise StatementError("A result of the statement is not written with the digits that its type has.")

@@ -17,7 +17,8 @@ from zkp_nb.ledger.records import Layout, PartProof, ProofEntry, TypeProof
 from zkp_nb.statements.facts.types import MAX_COLUMNS, ColumnTypes
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import ColumnUse, Properties, Property, required
-from zkp_nb.statements.statement import ColumnSum, Records, Statement, name_of, parse, quoted
+from zkp_nb.statements.statement import ColumnSum, Records, Statement, parse
+from zkp_nb.statements.wording import name_of, quoted
 from zkp_nb.table import ColumnType
 
 

@@ -18,8 +18,9 @@ from zkp_nb.statements.overflow import doubt
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.programs.usage import Properties
 from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import Statement, name_of, parse
+from zkp_nb.statements.statement import Statement, parse
 from zkp_nb.statements.type_safety import coverage, well_typed
+from zkp_nb.statements.wording import name_of
 
 Records = Mapping[str, DatasetRecord]
 Names = Mapping[str, str]

@@ -14,13 +14,9 @@ from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.overflow import check_no_overflow
 from zkp_nb.statements.programs.usage import Properties
 from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import (
-    Statement,
-    count_of,
-    names_of,
-    parse,
-)
+from zkp_nb.statements.statement import Statement, parse
 from zkp_nb.statements.type_safety import assumption_text, check_results, coverage, type_statement
+from zkp_nb.statements.wording import count_of, names_of
 from zkp_nb.verification.edges import ordered, read
 from zkp_nb.verifiers import Claim, Verifier, verify_all
 

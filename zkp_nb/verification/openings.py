@@ -185,7 +185,7 @@ def typed(frame: object, record: DatasetRecord) -> Table:
         ProofRejected: it has other columns, another number of rows, or values that these types do not hold.
         TableError: the file cannot be read.
     """
-    from zkp_nb.statements.statement import listed, quoted
+    from zkp_nb.statements.wording import listed, quoted
     from zkp_nb.table import from_frame
     from zkp_nb.table.files import read
     from zkp_nb.table.hidden_names import as_recorded
@@ -290,6 +290,6 @@ def column_label(number: int, part: str) -> bytes:
 
 def _called(record: DatasetRecord) -> str:
     """The name of a record's table in a sentence."""
-    from zkp_nb.statements.statement import name_of
+    from zkp_nb.statements.wording import name_of
 
     return name_of({record.id: record.name}, record.id)

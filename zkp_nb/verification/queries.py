@@ -17,7 +17,8 @@ from zkp_nb.plan.equivalence import Forms
 from zkp_nb.plan.expressions import Literal, Unsupported
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.statements.plans.statement import PlanStatement
-from zkp_nb.statements.statement import count_of, listed, name_of, names_of, parse, quoted
+from zkp_nb.statements.statement import parse
+from zkp_nb.statements.wording import count_of, listed, name_of, names_of, quoted
 
 
 def confirm_query(

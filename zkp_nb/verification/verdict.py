@@ -24,15 +24,8 @@ from zkp_nb.results import Results
 from zkp_nb.statements.exactness import unproven_columns, weaknesses
 from zkp_nb.statements.naming import fenced
 from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import (
-    UnknownStatement,
-    count_of,
-    listed,
-    name_of,
-    names_of,
-    parse,
-    quoted,
-)
+from zkp_nb.statements.statement import UnknownStatement, parse
+from zkp_nb.statements.wording import count_of, listed, name_of, names_of, quoted
 from zkp_nb.util.files import beginning
 from zkp_nb.verification.edges import asserted_sentence
 from zkp_nb.verification.entries import check_ranges, verify_steps

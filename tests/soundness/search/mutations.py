@@ -12,7 +12,7 @@ import numpy as np
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements import Statement, parse
-from zkp_nb.statements.statement import decimal_text
+from zkp_nb.statements.decimals import decimal_text
 from zkp_nb.table import Column
 from zkp_nb.table.cells import float_codes, signed
 

@@ -16,7 +16,8 @@ from zkp_nb.errors import StatementError
 from zkp_nb.ledger.records import canonical_json
 from zkp_nb.statements import Claim, claims, conjunction, infer, parse
 from zkp_nb.statements.expressions.literals import literal, value_of
-from zkp_nb.statements.statement import kinds, name_of, quoted, value_text
+from zkp_nb.statements.statement import kinds
+from zkp_nb.statements.wording import name_of, quoted, value_text
 from zkp_nb.table import ColumnType
 
 from ..frames import Case, committed

@@ -15,7 +15,7 @@ from typing import Final
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, prose, table
 from zkp_nb.results import ResultTable, Value
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, percent_of
-from zkp_nb.statements.statement import listed, quoted, value_text
+from zkp_nb.statements.wording import listed, quoted, value_text
 
 MAX_ROWS: Final = 12
 """Rows, or columns of a cross table, that are shown unfolded."""

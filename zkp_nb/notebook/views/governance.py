@@ -13,7 +13,7 @@ from zkp_nb.notebook.views.markup import Content, Element, element, prose, table
 from zkp_nb.notebook.views.summary import summarize
 from zkp_nb.provenance import Trace
 from zkp_nb.provenance.words import SHORT, answers
-from zkp_nb.statements.statement import count_of, listed, name_of
+from zkp_nb.statements.wording import count_of, listed, name_of
 
 _SHOWN: Final = 12
 """Pieces of evidence that one point lists."""

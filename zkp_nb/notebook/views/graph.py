@@ -18,7 +18,8 @@ from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
 from zkp_nb.statements.exactness import Chain, parts_of
 from zkp_nb.statements.lineage import Step, broken
 from zkp_nb.statements.naming import printable
-from zkp_nb.statements.statement import Statement, listed, names_of, parse, quoted
+from zkp_nb.statements.statement import Statement, parse
+from zkp_nb.statements.wording import listed, names_of, quoted
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import made_by, sentence_of
 

@@ -28,7 +28,7 @@ from zkp_nb.receipt import Receipt
 from zkp_nb.results import Results
 from zkp_nb.results.result import json_value
 from zkp_nb.statements.naming import printable
-from zkp_nb.statements.statement import quoted
+from zkp_nb.statements.wording import quoted
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.verdict import verify
 

@@ -26,7 +26,7 @@ from zkp_nb.notebook.views.traceview import trace_graph, weakest_origin
 from zkp_nb.notebook.views.words import limits, origin_words
 from zkp_nb.provenance import Table, Trace
 from zkp_nb.provenance.words import answers, remarks
-from zkp_nb.statements.statement import count_of, listed, name_of
+from zkp_nb.statements.wording import count_of, listed, name_of
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.edges import ProvenanceEdge

@@ -10,7 +10,8 @@ from zkp_nb.notebook.views.markup import Content, Element, element, prose
 from zkp_nb.results import Results
 from zkp_nb.results.readers import READERS, results_of
 from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import Records, Statement, count_of, listed, name_of, names_of, quoted
+from zkp_nb.statements.statement import Records, Statement
+from zkp_nb.statements.wording import count_of, listed, name_of, names_of, quoted
 
 _SHORT: Final = 200
 """Characters of a sentence about bounds or nulls that is easier to read than a table."""

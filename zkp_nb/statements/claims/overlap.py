@@ -13,7 +13,8 @@ from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.expressions.columns import distinct
 from zkp_nb.statements.joins.semi import state_disjoint_keys
 from zkp_nb.statements.programs.compare import hash_rows
-from zkp_nb.statements.statement import Statement, count_of
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import count_of
 from zkp_nb.table import vectors
 
 _CANDIDATES: Final = 8

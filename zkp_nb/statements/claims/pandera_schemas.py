@@ -18,7 +18,8 @@ from zkp_nb.statements.conjunctions import conjunction
 from zkp_nb.statements.expressions.formula import Predicate, col
 from zkp_nb.statements.facts import distribution, keys, schema
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import Statement, count_of, listed
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import count_of, listed
 
 _KINDS: Final = {
     "Bool": ("bool",),

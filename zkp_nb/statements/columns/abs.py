@@ -19,7 +19,8 @@ from zkp_nb.statements.expressions.values import numbers, present_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.statement import quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import quoted
 
 _KINDS = ("int", "decimal", "duration")
 

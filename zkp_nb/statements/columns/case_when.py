@@ -29,7 +29,8 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import DocumentModel, Statement, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import name_of, quoted
 
 MAX_CASES: Final = 12
 

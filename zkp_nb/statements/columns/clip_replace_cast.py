@@ -44,7 +44,8 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.statement import DocumentModel, Statement, listed, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import scaled

@@ -24,8 +24,9 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import groups, places, taken

@@ -37,7 +37,8 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.statement import DocumentModel, Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import FIELD_MODULUS, Cells, blocks
 from zkp_nb.table.types import MAX_SCALE, UNITS

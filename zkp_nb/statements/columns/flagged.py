@@ -22,7 +22,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import name_of, quoted
 
 
 @register

@@ -11,7 +11,8 @@ from zkp_nb.statements.gadgets.equations import Equations, check_follows
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, name_of, quoted
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import name_of, quoted
 
 
 class OneColumn(Statement):

@@ -30,16 +30,8 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.words import folded
-from zkp_nb.statements.statement import (
-    DocumentModel,
-    Statement,
-    count_of,
-    listed,
-    name_of,
-    quoted,
-    register,
-    value_text,
-)
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells
 

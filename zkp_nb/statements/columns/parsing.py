@@ -35,15 +35,8 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import Extent
 from zkp_nb.statements.programs.sources import Listed, Source, SourceColumn
-from zkp_nb.statements.statement import (
-    DocumentModel,
-    Statement,
-    listed,
-    name_of,
-    quoted,
-    register,
-    value_text,
-)
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import listed, name_of, quoted, value_text
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import hash_scalar
 from zkp_nb.table.repacking import TEXT

@@ -33,7 +33,8 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import Statement, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import name_of, quoted
 from zkp_nb.table.cells import FIELD_MODULUS, blocks, to_ints
 
 _NARROW: Final = 32

@@ -28,7 +28,8 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import quoted
 from zkp_nb.table.cells import FIELD_MODULUS
 
 

@@ -35,7 +35,8 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words
-from zkp_nb.statements.statement import DocumentModel, Statement, listed, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table.cells import FIELD_MODULUS, to_ints
 
 Rule = OneOf["nearest", "down", "up", "remainder"]

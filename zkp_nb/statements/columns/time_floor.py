@@ -25,7 +25,8 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import quoted
 
 TimeUnit = OneOf["week", "day", "hour", "minute", "second"]
 Month = OneOf["month"]

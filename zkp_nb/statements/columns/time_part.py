@@ -35,8 +35,9 @@ from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import quoted, register
+from zkp_nb.statements.statement import register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import quoted
 from zkp_nb.table import Column, ColumnType, Table
 
 TimePart = OneOf["year", "quarter", "month", "day", "yearday", "weekday", "hour", "minute", "second"]

@@ -8,9 +8,10 @@ from typing import Annotated, ClassVar, Final
 from pydantic import Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.statements.decimals import decimal_number, decimal_text
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import FloatColumn, Source, SourceColumn
-from zkp_nb.statements.statement import Statement, decimal_number, decimal_text
+from zkp_nb.statements.statement import Statement
 
 SUM_BITS: Final = 253
 """A sum of that many bits stays below r."""

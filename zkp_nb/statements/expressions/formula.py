@@ -20,7 +20,8 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.naming import spelled
-from zkp_nb.statements.statement import DocumentModel, quoted
+from zkp_nb.statements.statement import DocumentModel
+from zkp_nb.statements.wording import quoted
 
 Comparison = OneOf["<", "<=", ">", ">=", "==", "!="]
 

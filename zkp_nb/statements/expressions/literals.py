@@ -18,7 +18,7 @@ import numpy as np
 
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.ledger.records import SAFE_INTEGER
-from zkp_nb.statements.statement import decimal_number, decimal_text
+from zkp_nb.statements.decimals import decimal_number, decimal_text
 from zkp_nb.table import ColumnType
 from zkp_nb.table.scalars import plain
 

@@ -36,7 +36,7 @@ from zkp_nb.statements.expressions.formula import (
     not_understood,
     too_deep,
 )
-from zkp_nb.statements.statement import quoted
+from zkp_nb.statements.wording import quoted
 
 MAX_TEXT: Final = 10_000
 

@@ -30,7 +30,7 @@ from zkp_nb.statements.expressions.polynomials import constants_as_literals
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import quoted
+from zkp_nb.statements.wording import quoted
 from zkp_nb.table.cells import Cells, wide_from_ints
 
 MAX_MEMBERS: Final = 12

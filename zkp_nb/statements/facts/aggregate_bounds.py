@@ -16,6 +16,7 @@ from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import RESULT_LIMIT
 from zkp_nb.statements.expressions.columns import Name, check_numeric
 from zkp_nb.statements.expressions.literals import exact_number, number_literal
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
@@ -24,8 +25,9 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum
-from zkp_nb.statements.statement import RESULT_LIMIT, Statement, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import name_of, quoted
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import wide_from_ints
 

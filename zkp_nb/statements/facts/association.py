@@ -18,6 +18,7 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import Digits, decimal_number, decimal_text
 from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
 from zkp_nb.statements.expressions.number_format import SHOWN_DIGITS, plain, shown
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -27,18 +28,8 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.program import MAX_COLUMNS
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import integer_dot, power_sums
-from zkp_nb.statements.statement import (
-    ColumnSum,
-    Digits,
-    DocumentModel,
-    count_of,
-    decimal_number,
-    decimal_text,
-    listed,
-    name_of,
-    quoted,
-    register,
-)
+from zkp_nb.statements.statement import ColumnSum, DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table.vectors import taken
 
 _MOMENTS: Final = ((1, 0), (0, 1), (2, 0), (0, 2), (1, 1))

@@ -14,7 +14,8 @@ from zkp_nb.statements.expressions.range_analysis import TableBounds, ValueBound
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import Statement, count_of, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import count_of, name_of, quoted
 
 
 @register

@@ -24,7 +24,8 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import halves
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import DocumentModel, listed, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import listed, name_of, quoted
 
 
 class Extreme(DocumentModel):

@@ -18,7 +18,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 

@@ -17,6 +17,7 @@ from pydantic import Field
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import RESULT_LIMIT, Digits, decimal_number, decimal_text
 from zkp_nb.statements.expressions.columns import SUM_BITS, Fact, Name, check_numeric, distinct
 from zkp_nb.statements.expressions.number_format import grouped, root, shown
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, decimal_digits
@@ -25,19 +26,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.program import MAX_COLUMNS
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import power_sums
-from zkp_nb.statements.statement import (
-    RESULT_LIMIT,
-    ColumnSum,
-    Digits,
-    DocumentModel,
-    count_of,
-    decimal_number,
-    decimal_text,
-    listed,
-    name_of,
-    quoted,
-    register,
-)
+from zkp_nb.statements.statement import ColumnSum, DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table.vectors import taken
 
 

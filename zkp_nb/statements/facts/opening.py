@@ -23,7 +23,8 @@ from zkp_nb.statements.expressions.values import (
 from zkp_nb.statements.facts.distribution import MAX_LISTED, MAX_SHOWN
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import DocumentModel, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import name_of, quoted, value_text
 from zkp_nb.table import column_of
 from zkp_nb.table.cells import to_ints
 

@@ -26,7 +26,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table.cells import Cells
 
 

@@ -33,7 +33,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import DocumentModel, count_of, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import count_of, name_of, quoted, value_text
 from zkp_nb.table.cells import FIELD_MODULUS, Cells, to_ints, wide_from_ints
 from zkp_nb.table.scalars import is_null
 

@@ -36,7 +36,8 @@ from zkp_nb.statements.gadgets.selector_encoding import Places, placed, sides
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 SHARE: Final = r"^(0|1|0\.[0-9]{0,30}[1-9])$"
 """A number between 0 and 1 as text."""

@@ -29,7 +29,8 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import Property
 from zkp_nb.statements.programs.words import folded
-from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table import ColumnType
 
 _CHALLENGE: Final = "schema/alpha"

@@ -32,7 +32,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum, power_sums
-from zkp_nb.statements.statement import ColumnSum, DocumentModel, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import ColumnSum, DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 Number = Annotated[str, Field(pattern=r"^-?[0-9]{1,120}(\.[0-9]{1,80})?( s)?$")]
 """A decimal number as text, durations with their unit."""

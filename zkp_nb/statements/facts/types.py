@@ -20,7 +20,8 @@ from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import FLOAT_CODES, ColumnUse, Properties, Property, required
 from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.statement import Records, Statement, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Records, Statement, register
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table.cells import to_ints
 
 MAX_COLUMNS: Final = 8

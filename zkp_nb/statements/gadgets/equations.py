@@ -16,7 +16,7 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
-from zkp_nb.statements.statement import count_of
+from zkp_nb.statements.wording import count_of
 
 _BETA = "rows/beta"
 

@@ -22,7 +22,8 @@ from zkp_nb.statements.groups.published import Partition
 from zkp_nb.statements.groups.variances import check_variance, wrong_variances
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.statement import DocumentModel, quoted
+from zkp_nb.statements.statement import DocumentModel
+from zkp_nb.statements.wording import quoted
 from zkp_nb.table.cells import to_ints
 
 Function = OneOf["sum", "count", "mean", "median", "size", "min", "max", "var", "quantile"]

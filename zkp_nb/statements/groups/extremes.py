@@ -44,7 +44,8 @@ from zkp_nb.statements.programs.expr import Entry
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import limb_widths
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table.cells import Cells, to_ints
 
 

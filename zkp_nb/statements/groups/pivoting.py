@@ -40,17 +40,9 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import (
-    DocumentModel,
-    Statement,
-    count_of,
-    listed,
-    name_of,
-    quoted,
-    register,
-    value_text,
-)
+from zkp_nb.statements.statement import DocumentModel, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table import Column, ColumnType, Table, vectors
 from zkp_nb.table.cells import Cells, to_ints
 

@@ -35,16 +35,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words
-from zkp_nb.statements.statement import (
-    ColumnSum,
-    DocumentModel,
-    count_of,
-    listed,
-    name_of,
-    quoted,
-    register,
-    value_text,
-)
+from zkp_nb.statements.statement import ColumnSum, DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells, to_ints
 from zkp_nb.table.scalars import is_null

@@ -36,7 +36,8 @@ from zkp_nb.statements.groups.published import (
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Entry
 from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.statement import DocumentModel, listed, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import listed, name_of, quoted
 
 
 class Rate(DocumentModel):

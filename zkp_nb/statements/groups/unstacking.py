@@ -30,7 +30,8 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 

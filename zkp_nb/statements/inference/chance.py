@@ -37,7 +37,8 @@ from zkp_nb.statements.rows.duplicates import DropDuplicates
 from zkp_nb.statements.rows.hconcat import SideBySide
 from zkp_nb.statements.rows.melting import Melt
 from zkp_nb.statements.rows.subsets import RowsOf, RowsStatement, SameRows
-from zkp_nb.statements.statement import Statement, listed
+from zkp_nb.statements.statement import Statement
+from zkp_nb.statements.wording import listed
 from zkp_nb.table import vectors
 
 _TELLING: Final = 6

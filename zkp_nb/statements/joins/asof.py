@@ -48,7 +48,8 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words
-from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.vectors import Places, argsort
 

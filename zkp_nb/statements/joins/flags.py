@@ -18,8 +18,9 @@ from zkp_nb.statements.joins.semi import Keyed, keys_of_both
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.statement import name_of, quoted, register
+from zkp_nb.statements.statement import register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import name_of, quoted
 
 
 @register

@@ -40,17 +40,9 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import (
-    DocumentModel,
-    Statement,
-    count_of,
-    listed,
-    name_of,
-    quoted,
-    register,
-    taken_text,
-)
+from zkp_nb.statements.statement import DocumentModel, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, taken_text
 from zkp_nb.table import Column, Table, vectors
 
 _LEFT, _RIGHT = ("_x",), ("_y", "_right")

@@ -29,7 +29,8 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.families import Family
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.statement import count_of, listed, name_of, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, listed, name_of
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places, argsort, groups, occurrences, repeated

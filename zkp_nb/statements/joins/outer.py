@@ -49,7 +49,8 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.cells import Cells
 

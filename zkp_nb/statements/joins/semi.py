@@ -32,8 +32,9 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import compared
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Table
 from zkp_nb.table.cells import Cells
 

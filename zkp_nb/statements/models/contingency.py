@@ -34,7 +34,8 @@ from zkp_nb.statements.groups.published import (
 from zkp_nb.statements.models.pvalues import of_chi_squared, p_text
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import DocumentModel, count_of, listed, name_of, quoted, register, value_text
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 
 
 class Combination(DocumentModel):

@@ -19,6 +19,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import Digits, decimal_number, decimal_text
 from zkp_nb.statements.expressions.columns import Fact, Name, check_squares, distinct
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, root, shown
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -29,17 +30,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words, integer_dot, integer_sum, inverses
-from zkp_nb.statements.statement import (
-    ColumnSum,
-    Digits,
-    count_of,
-    decimal_number,
-    decimal_text,
-    listed,
-    name_of,
-    quoted,
-    register,
-)
+from zkp_nb.statements.statement import ColumnSum, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table.vectors import taken
 
 MAX_ON: Final = 40

@@ -15,6 +15,7 @@ import numpy.typing as npt
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import Digits, decimal_number, decimal_text
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, root, shown
 from zkp_nb.statements.expressions.resolved import interval
@@ -24,16 +25,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import SourceColumn
-from zkp_nb.statements.statement import (
-    Digits,
-    count_of,
-    decimal_number,
-    decimal_text,
-    listed,
-    name_of,
-    quoted,
-    register,
-)
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 
 @register

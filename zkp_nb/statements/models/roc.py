@@ -15,6 +15,7 @@ from pydantic import model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import Digits, decimal_number, decimal_text
 from zkp_nb.statements.expressions.columns import Fact, Name
 from zkp_nb.statements.expressions.formula import Compare, Predicate, columns_of, predicate_text
 from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, shown
@@ -29,18 +30,11 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum
-from zkp_nb.statements.statement import (
-    Digits,
-    count_of,
-    decimal_number,
-    decimal_text,
-    name_of,
-    quoted,
-    register,
-)
+from zkp_nb.statements.statement import register
 from zkp_nb.statements.windows.rank_order import ranked
 from zkp_nb.statements.windows.ranking import Rank
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import count_of, name_of, quoted
 from zkp_nb.table import Column, ColumnType, Table
 
 _RANK = "rank"

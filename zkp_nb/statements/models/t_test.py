@@ -16,6 +16,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import Digits
 from zkp_nb.statements.expressions.columns import (
     Fact,
     Name,
@@ -34,7 +35,8 @@ from zkp_nb.statements.models.pvalues import of_t, p_text
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.witness import power_sums
-from zkp_nb.statements.statement import ColumnSum, Digits, DocumentModel, count_of, name_of, quoted, register
+from zkp_nb.statements.statement import ColumnSum, DocumentModel, register
+from zkp_nb.statements.wording import count_of, name_of, quoted
 from zkp_nb.table import vectors
 
 

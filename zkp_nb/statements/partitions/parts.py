@@ -36,7 +36,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task, joined, packed
 from zkp_nb.statements.programs.program import Program
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import BigInt, DatasetId, Records, Statement, name_of, register
+from zkp_nb.statements.statement import BigInt, DatasetId, Records, Statement, register
+from zkp_nb.statements.wording import name_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import FIELD_MODULUS
 

@@ -16,6 +16,7 @@ from zkp_nb.plan.operators import Plan, Project, Sort, names_of, operators_of, t
 from zkp_nb.plan.positions import top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
+from zkp_nb.statements.decimals import decimal_text
 from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative, packing_order
 from zkp_nb.statements.plans.floats import compact
@@ -24,8 +25,9 @@ from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.statement import Statement, count_of, decimal_text, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Table
 from zkp_nb.table.types import MAX_SCALE
 

@@ -29,8 +29,9 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.rows.subsets import compile_same
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Table, vectors
 from zkp_nb.table.cells import Cells
 

@@ -14,16 +14,8 @@ from zkp_nb.statements.expressions.number_format import percent_of
 from zkp_nb.statements.facts.distribution import ValueCounts, state_value_counts, values_in
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.statement import (
-    DocumentModel,
-    Statement,
-    count_of,
-    listed,
-    name_of,
-    quoted,
-    register,
-    value_text,
-)
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 
 MAX_PARTS = 6
 

@@ -19,7 +19,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 MAX_TABLES = 8
 """Tables that one proof puts together."""

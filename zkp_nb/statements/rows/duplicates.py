@@ -28,7 +28,8 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import compared
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
 

@@ -33,7 +33,8 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 
 @register

@@ -32,8 +32,9 @@ from zkp_nb.statements.rows.subsets import (
     compile_same,
     split_columns,
 )
-from zkp_nb.statements.statement import count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Column, ColumnType, Table, vectors
 
 _ROOM: Final = 7

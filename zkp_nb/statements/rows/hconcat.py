@@ -19,7 +19,8 @@ from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.rows.concat import FromSeveral, check_number
-from zkp_nb.statements.statement import DocumentModel, listed, name_of, register, taken_text
+from zkp_nb.statements.statement import DocumentModel, register
+from zkp_nb.statements.wording import listed, name_of, taken_text
 
 
 class Taken(DocumentModel):

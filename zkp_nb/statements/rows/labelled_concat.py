@@ -21,7 +21,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.rows.concat import Several, check_number, check_rows, reduced, row_tag
-from zkp_nb.statements.statement import count_of, name_of, quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, name_of, quoted
 
 
 @register

@@ -22,7 +22,8 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
-from zkp_nb.statements.statement import DocumentModel, Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table.cells import Cells
 
 _SINGLE: Final = 4

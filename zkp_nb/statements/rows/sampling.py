@@ -19,7 +19,8 @@ from zkp_nb.statements.naming import spelled
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.rows.subsets import RowsStatement, compared
-from zkp_nb.statements.statement import count_of, name_of, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, name_of
 
 _LABEL: Final = b"zkp-nb/sample/1\x00"
 MAX_SEED: Final = 200

@@ -13,7 +13,8 @@ from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.rows.concat import Together, columns_as, reduced, row_tag
-from zkp_nb.statements.statement import count_of, name_of, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, name_of
 
 
 @register

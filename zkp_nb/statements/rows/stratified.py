@@ -31,8 +31,9 @@ from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.rows.partition import MAX_PARTS, column_names, hide_rests, partition, rests
 from zkp_nb.statements.rows.subsets import SPLIT_LIMITS, RowsStatement, split_columns
-from zkp_nb.statements.statement import listed, name_of, quoted, register
+from zkp_nb.statements.statement import register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import Column, ColumnType, Table
 
 Counts: TypeAlias = "npt.NDArray[np.int64]"

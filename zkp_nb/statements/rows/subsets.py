@@ -13,7 +13,8 @@ from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, chosen, hash_rows, surplus
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, count_of, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 MAX_SPLIT: Final = 6
 """Parts of a split; folds may be more."""

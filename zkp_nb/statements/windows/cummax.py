@@ -21,8 +21,9 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words, words
-from zkp_nb.statements.statement import quoted, register
+from zkp_nb.statements.statement import register
 from zkp_nb.statements.windows.shifting import meet
+from zkp_nb.statements.wording import quoted
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import Places
 

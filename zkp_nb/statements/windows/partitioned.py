@@ -27,10 +27,11 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.windows.partitioned_fill import fill_nulls, keep_values, nearest_within
 from zkp_nb.statements.windows.shifting import as_counted, as_lengths, whole
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import Table
 
 Function = OneOf["lag", "lead", "difference", "fill", "fill-back", "running-sum", "running-count"]

@@ -29,8 +29,9 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import Column, Table
 from zkp_nb.table.cells import Cells
 from zkp_nb.table.vectors import argsort

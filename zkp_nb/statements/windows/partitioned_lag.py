@@ -25,7 +25,8 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import listed, quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import listed, quoted
 from zkp_nb.table.vectors import Places, Words, occurrences, places
 
 _ODD: Final = 0x9E3779B97F4A7C15

@@ -31,10 +31,11 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import Statement, listed, name_of, quoted, register
+from zkp_nb.statements.statement import Statement, register
 from zkp_nb.statements.windows.rank_order import Method, Order
 from zkp_nb.statements.windows.shifting import whole
 from zkp_nb.statements.witness_tables import WitnessTables
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import Column, ColumnType, Table
 
 _EQUAL: Final[dict[Method, str]] = {

@@ -26,7 +26,8 @@ from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.rows.concat import row_tag
-from zkp_nb.statements.statement import count_of, quoted, register
+from zkp_nb.statements.statement import register
+from zkp_nb.statements.wording import count_of, quoted
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells, wide_from_ints
 

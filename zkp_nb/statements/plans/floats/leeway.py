@@ -13,7 +13,8 @@ from zkp_nb.plan import expressions
 from zkp_nb.plan.operators import Plan, expressions_of, operators_of
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Integers
-from zkp_nb.statements.statement import DocumentModel, listed, quoted
+from zkp_nb.statements.statement import DocumentModel
+from zkp_nb.statements.wording import listed, quoted
 
 Arithmetic: TypeAlias = Literal["numpy", "python", "float32"]
 """How the user's library may have computed. Python differs from numpy only in how it rounds to digits."""
