@@ -82,14 +82,16 @@ def test_receipts_are_checked_and_linked(page: Page, receipts: Path) -> None:
 
 
 def test_whoever_knows_the_log_is_told_of_others(page: Page, receipts: Path) -> None:
-    _drop(page, receipts / "adults.zkp")
+    _drop(page, receipts / "loans.zkp", receipts / "adults.zkp")  # a single one has no folded details
     section = page.locator("section", has=page.get_by_role("heading", name="adults.zkp"))
     _ask_whom(page)
     key = page.get_by_label("Each receipt stands in a log.")
     key.fill((receipts / "key.txt").read_text())
     key.press("Enter")
+    known = section.get_by_text(", a log you know.")
+    expect(known).to_be_attached(timeout=PATIENCE)
     section.get_by_text("Details").click()
-    expect(section.get_by_text(", a log you know.")).to_be_visible(timeout=PATIENCE)
+    expect(known).to_be_visible()
     other = zkp.Project(receipts / "other")
     key.fill(other.ledger.key)
     key.press("Enter")
