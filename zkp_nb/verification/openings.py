@@ -246,7 +246,7 @@ def _as_recorded(column: Column, said: ColumnRecord) -> Column:
     Raises:
         TableError: the type does not hold them.
     """
-    from zkp_nb.table import Column, ColumnType, Part
+    from zkp_nb.table import Column, ColumnType
     from zkp_nb.table.natural import cast
 
     target = ColumnType.from_json(said.type)
@@ -255,10 +255,9 @@ def _as_recorded(column: Column, said: ColumnRecord) -> Column:
         seconds = column.data[0].astype(np.int64) * 86_400
         column = Column.of(column.name, ColumnType("timestamp", unit="s"), (seconds,), column.null)
     column = cast(column, target)
-    if column.null is None and said.nullable:
-        null = Part("null", np.zeros(len(column.data[0]), np.bool_))
-        return replace(column, nullable=True, parts=(*column.parts, null))
-    if column.null is not None and not said.nullable and not column.null.any():
+    if said.nullable:
+        return column.as_nullable()
+    if column.null is not None and not column.null.any():
         return replace(column, nullable=False, parts=column.parts[:-1])
     return column
 
