@@ -48,9 +48,9 @@ class Forger(Circuit):
         self.ordered_by = lowering.Lowering(self, plan, sources, self.output.source).run()
         assert not self._lies, f"The circuit has only these columns: {self._allocated}"
 
-    def choose(self, options, pick):
+    def choose(self, options, pick, reveals):
         self._given = [*self._given, 0]  # The first option, once the given ones are used up.
-        return super().choose(options, pick)
+        return super().choose(options, pick, reveals)
 
     def allocate(self, rows, type_, cells):
         wire, gadget, numbers = super().allocate(rows, type_, cells), _gadget(), cells().tolist()

@@ -40,8 +40,8 @@ class Liar(Forger):
         Circuit.__init__(self, width, choices, {each.dataset_id: each.table for each in tables})
         self.proving, self._lie, self._honest, self.wires = False, lie, honest, []
 
-    def choose(self, options, pick):
-        return Circuit.choose(self, options, pick)
+    def choose(self, options, pick, reveals):
+        return Circuit.choose(self, options, pick, reveals)
 
     def allocate(self, rows, type_, cells):
         wire = Circuit.allocate(self, rows, type_, cells)

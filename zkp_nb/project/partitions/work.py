@@ -39,6 +39,7 @@ from zkp_nb.statements.plans.circuit import NARROW, SMALL, WIDTHS, Circuit, TooN
 from zkp_nb.statements.plans.constraints import Nonnegative
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.joins import Strategy
+from zkp_nb.statements.plans.leaks import Reveals
 from zkp_nb.statements.plans.terms import ZERO, Term, Wire, evaluate
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.table import ColumnType, Table
@@ -95,7 +96,7 @@ class _Circuit(Circuit):
         self._all_matched &= strategy != Strategy.MATCH
         return strategy if self._least.all_matched else min(strategy, Strategy.MATCH)
 
-    def choose(self, options: int, pick: Callable[[], int]) -> int:
+    def choose(self, options: int, pick: Callable[[], int], reveals: Reveals) -> int:
         if pick.__module__.startswith(
             floats.__name__
         ):  # Its choices have no value that suits all partitions.
@@ -112,7 +113,7 @@ class _Circuit(Circuit):
             self._sizes.append(max([wanted, *self._least.sizes[len(self._sizes) :][:1]]))
             return min(self._sizes[-1], options - 1)
 
-        return super().choose(options, covering)
+        return super().choose(options, covering, reveals)
 
     def needs(self) -> Choices:
         """The choices that its data need."""

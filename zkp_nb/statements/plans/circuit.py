@@ -6,7 +6,8 @@ verifier never calls.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import cached_property, partial
 from hashlib import sha256
 from typing import Any, Final, TypeVar, cast
@@ -18,6 +19,7 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.constraints import Balance, Constraint, Copy, Nonnegative, Side, Zero, cells_of
 from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.leaks import Choice, Reveals
 from zkp_nb.statements.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift
 from zkp_nb.statements.programs.usage import Property
 from zkp_nb.table import Column, ColumnType, Table
@@ -71,6 +73,8 @@ class Circuit:
         self.width, self.proving = width, tables is not None
         self.constraints: dict[Constraint, None] = {}
         self.choices: list[int] = []
+        self.described_choices: list[Choice] = []
+        self._column = ""
         self.witness_types: dict[int, list[ColumnType]] = {}
         self.proven_types: dict[tuple[str, int], Property] = {}
         """What its constraints prove of the types of committed columns, by dataset id and column number."""
@@ -130,13 +134,23 @@ class Circuit:
                     found.remove(each.rows)
         return tuple(sorted(found))
 
-    def choose(self, options: int, pick: Callable[[], int]) -> int:
+    @contextmanager
+    def computing(self, column: str) -> Iterator[None]:
+        """Attributes choices to this column of the plan or of the output."""
+        outer, self._column = self._column, column
+        try:
+            yield
+        finally:
+            self._column = outer
+
+    def choose(self, options: int, pick: Callable[[], int], reveals: Reveals) -> int:
         """A public number below `options`, which the prover picks. Every option must be sound."""
         at = len(self.choices)
         chosen = pick() if self._given is None else self._given[at] if at < len(self._given) else -1
         if not 0 <= chosen < options:
             raise StatementError("The choices of the statement do not fit its plan.")
         self.choices.append(chosen)
+        self.described_choices.append(Choice(chosen, reveals, self._column))
         return chosen
 
     def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:

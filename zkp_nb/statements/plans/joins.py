@@ -11,7 +11,7 @@ from dataclasses import replace
 from enum import IntEnum
 from functools import cache
 from itertools import permutations
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 
@@ -31,11 +31,13 @@ from zkp_nb.statements.plans.keys import (
     look_up,
     match,
 )
+from zkp_nb.statements.plans.leaks import Leak
 from zkp_nb.statements.plans.relation import Relation, null_unless, union
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.encodings import same_encoding
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, too_large
 from zkp_nb.statements.plans.values import Value, are_inexact, key_of, of_literal, rebuilt, terms_of, unified
+from zkp_nb.statements.wording import quoted
 
 
 class Strategy(IntEnum):
@@ -48,6 +50,14 @@ class Strategy(IntEnum):
     """Every left row has a partner."""
     FOREIGN_KEY = 3
     """The same of all rows of the right space, before any filter. The partner counts if it is live."""
+
+
+_STRATEGY_REVEALS: Final = {
+    Strategy.PAIRS: "keys may repeat",
+    Strategy.MATCH: "the second key is unique, and a row may have no partner",
+    Strategy.TOTAL: "the second key is unique, and every row has a partner",
+    Strategy.FOREIGN_KEY: "the second key is unique in its whole table, and every row has a partner there",
+}
 
 
 class Keyed(NamedTuple):
@@ -74,11 +84,13 @@ class Equijoin:
         self.left, self.right = left, right
         self.rest: list[Expr] = []
         keys: list[list[Value]] = []
+        self._key_exprs: list[tuple[Expr, Expr]] = []
         for condition in conditions:
             sides = _sides(condition, left.columns, right.columns)
             pair = [left.value(sides[0]), right.value(sides[1])] if sides else []
             pair = [] if are_inexact(*pair) else unified(*same_encoding([left.rows, right.rows], pair))
-            if pair and all(each.divisor == ONE for each in pair):
+            if sides and pair and all(each.divisor == ONE for each in pair):
+                self._key_exprs.append(sides)
                 is_null_safe = isinstance(condition, Call) and condition.function == "not_distinct"
                 keys += _null_safe(pair) if is_null_safe else [pair]
             else:
@@ -94,6 +106,19 @@ class Equijoin:
     def strategy(self) -> Strategy:
         """The one that the prover takes."""
         return Strategy(self.build.circuit.join_strategy(self.build.count, self._cheapest))
+
+    def leak(self, strategy: int) -> Leak | None:
+        """What the choice of a strategy reveals."""
+        if self.is_aligned:
+            return None
+        if not self.has_keys:
+            return Leak("one side of a join without keys has at most one row") if strategy else None
+        left, right = self._key_name(0), self._key_name(1)
+        return Leak(f"in the join of {left} with {right}, {_STRATEGY_REVEALS[Strategy(strategy)]}")
+
+    def _key_name(self, side: int) -> str:
+        names = sorted(columns_of(*(pair[side] for pair in self._key_exprs)))
+        return ", ".join(map(quoted, names)).replace("{", "{{").replace("}", "}}")
 
     def _cheapest(self) -> Strategy:
         if self.is_aligned:
@@ -149,7 +174,9 @@ class Equijoin:
         """All pairs of rows with equal keys, and the number of the left row of each."""
         matched, count = self.counted()
         left, right, circuit = self.left.only(wanted), self.right.only(wanted), self.probe.circuit
-        bits = circuit.choose(MAX_ROWS.bit_length(), lambda: _room(int(matched.values(count).sum())))
+        bits = circuit.choose(
+            MAX_ROWS.bit_length(), lambda: _room(int(matched.values(count).sum())), _pairs_leak
+        )
         space = circuit.space(1 << bits)
 
         @cache
@@ -180,6 +207,11 @@ def _null_safe(pair: Sequence[Value]) -> list[list[Value]]:
     """Keys without nulls that are equal where two values are not distinct."""
     flags = [[Value("bool", each.null) for each in pair]] if any(each.null != ZERO for each in pair) else []
     return [[replace(each.cleaned(), null=ZERO) for each in pair], *flags]
+
+
+def _pairs_leak(bits: int) -> Leak:
+    low = (1 << bits - 1) + 1 if bits > _room(0) else None
+    return Leak("the number of pairs of rows with equal keys in a join is {range}", low, 1 << bits)
 
 
 def _room(pairs: int) -> int:
@@ -246,7 +278,11 @@ def _next_join(relations: Sequence[Relation], conditions: Sequence[Expr]) -> tup
             (len(Strategy) * at + how for at, each in enumerate(joins) if (how := each.strategy())), 0
         )
 
-    at, strategy = divmod(relations[0].rows.circuit.choose(len(Strategy) * len(joins), pick), len(Strategy))
+    def reveals(chosen: int) -> Leak | None:
+        return joins[chosen // len(Strategy)].leak(chosen % len(Strategy))
+
+    chosen = relations[0].rows.circuit.choose(len(Strategy) * len(joins), pick, reveals)
+    at, strategy = divmod(chosen, len(Strategy))
     return joins[at], Strategy(strategy)
 
 
@@ -268,7 +304,10 @@ def outer_join(
         is_cheap = how != "left" and not join.rest and right.rows.count <= SMALL
         return 0 if is_cheap or not (strategy := converse.strategy()) else len(Strategy) + strategy
 
-    is_converse, strategy = divmod(left.rows.circuit.choose(2 * len(Strategy), pick), len(Strategy))
+    def reveals(chosen: int) -> Leak | None:
+        return (join if chosen <= len(Strategy) else converse).leak(chosen % len(Strategy))
+
+    is_converse, strategy = divmod(left.rows.circuit.choose(2 * len(Strategy), pick, reveals), len(Strategy))
     if strategy and not is_converse:
         wanted = {*needed, *columns_of(*join.rest)}
         joined = _filtered(join.look_up(Strategy(strategy), wanted), join.rest)[0]

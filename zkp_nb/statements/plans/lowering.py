@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from functools import reduce
+from itertools import chain, repeat
 from typing import Final
 
 import numpy as np
@@ -66,12 +67,20 @@ class Lowering:
         relation = self._lower(plan)
         Budget.of(self._circuit).reach_output()
         order = Order.by(relation, keys)
-        values = [None if isinstance(each, Opaque) else relation.value(each) for each in exprs]
+        names = chain(self._output.names, repeat(""))
+        values = [
+            None if isinstance(expr, Opaque) else self._value(relation, name, expr)
+            for name, expr in zip(names, exprs, strict=False)
+        ]
         copies = self._copies(values)
         computed = [None if at in copies else value for at, value in enumerate(values)]
         require_output(Placement(relation.rows, order, [*copies.values()]), computed, self._output)
         self._circuit.finish({each.extent.rows for each in (*self._sources.values(), self._output)})
         return order.keys
+
+    def _value(self, relation: Relation, name: str, expr: Expr) -> Value:
+        with self._circuit.computing(name):
+            return relation.value(expr)
 
     def _copies(self, values: Sequence[Value | None]) -> dict[int, tuple[SourceColumn, SourceColumn]]:
         """The output columns that are input columns of the same type."""
@@ -129,7 +138,8 @@ class Lowering:
                 return self._scan(plan, needed)
             case op.Project():
                 relation = self._lower(plan.input)
-                named = {each.name: relation.value(each.expr) for each in plan.columns if each.name in needed}
+                columns = (column for column in plan.columns if column.name in needed)
+                named = {column.name: self._value(relation, column.name, column.expr) for column in columns}
                 return Relation(relation.rows, named)
             case op.Filter() | op.Join(how="inner"):
                 inputs, conditions = self._flattened(plan)

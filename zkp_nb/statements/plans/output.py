@@ -18,6 +18,7 @@ from zkp_nb.statements.plans.floats.emulation import emulated
 from zkp_nb.statements.plans.floats.results import is_approximate, is_compact_copy, require_near
 from zkp_nb.statements.plans.functions import difference
 from zkp_nb.statements.plans.integers import Integers, Places
+from zkp_nb.statements.plans.leaks import either
 from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.encodings import same_encoding
@@ -70,10 +71,14 @@ def require_output(placement: Placement, columns: Sequence[Value | None], output
     is_whole = rows.count == target.count
     if is_whole and not placement.order.values and any(each and each.kind == "real" for each in columns):
         # Any order will do, and in this one the wide numbers need not be moved.
-        placement.in_order |= compact.is_chosen(rows, lambda: True)
+        placement.in_order |= compact.is_chosen(
+            rows,
+            lambda: True,
+            either("the output has the row order of the input", "the output may have any row order"),
+        )
     for value, column in zip(columns, output.columns, strict=True):
         if value is not None:
-            with about_column(column.name):
+            with about_column(column.name), rows.circuit.computing(column.name):
                 tied.append(_tied(rows, target, value, column, in_place=is_whole and placement.in_order))
     ours, theirs = placement.copied_terms(target)
     ours += [term for each in tied for term in each.ours]
@@ -87,7 +92,7 @@ def require_output(placement: Placement, columns: Sequence[Value | None], output
         raise
     for at, value in rebuilt(inexact, copies).items():
         column, shown = tied[at].column, tied[at].shown
-        with about_column(column.name):
+        with about_column(column.name), rows.circuit.computing(column.name):
             if value.kind in ("real", "float64"):
                 addends = reals.addends_of(rows, value) if value.approximation else []
                 require_near(target, value, shown, column, addends)

@@ -15,6 +15,7 @@ import numpy as np
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.integers import Places
 from zkp_nb.statements.plans.keys import constants, look_up
+from zkp_nb.statements.plans.leaks import Leak
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import Term, lift
 
@@ -70,8 +71,11 @@ def offset(rows: Rows, zone: str, time: Term, unit: Fraction, *, is_local: bool)
             raise Unsupported("Local times are supported from 1970-01-02 to the year 2198.")
         return today if last <= today else -(-last // 365) * 365
 
+    def reveals(days: int) -> Leak:
+        return Leak(f"no local time is later than {datetime.fromtimestamp(days * _DAY, UTC):%Y-%m-%d}")
+
     def make() -> Term:
-        days = rows.circuit.choose(_MAX_DAYS, horizon)
+        days = rows.circuit.choose(_MAX_DAYS, horizon, reveals)
         tables = rows.circuit.once("zones", set[tuple[str, int]])
         tables.add((zone, days))
         if len(tables) > _MAX_TABLES:

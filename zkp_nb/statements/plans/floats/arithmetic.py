@@ -24,6 +24,7 @@ from zkp_nb.statements.plans.floats.reals import (
     real,
     tight,
 )
+from zkp_nb.statements.plans.leaks import either
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit
 from zkp_nb.statements.plans.values import Value
@@ -63,7 +64,9 @@ def divide(rows: Rows, a: Value, b: Value) -> Value:
     least = away.least
     if error_of(a) and not error_of(b):
         least = (
-            lower_bound(rows.where((away.signs.positive + away.signs.negative).within(0, 1)), away.size)
+            lower_bound(
+                rows.where((away.signs.positive + away.signs.negative).within(0, 1)), away.size, 0, b.unit
+            )
             * b.unit
         )
     sign = (away.signs.positive - away.signs.negative).within(-1, 1)
@@ -94,15 +97,17 @@ def sqrt(rows: Rows, value: Value) -> Value:
     value = tight(rows, fixed(rows, real(rows, value, "The square root"), 2 * bits))
     number, error, null, least = value.number, error_of(value), value.null, Fraction(0)
     regular, unsure = rows.where(all_bits([value.present, 1 - is_infinite(value)])), floor(error / value.unit)
-    if error and flag(rows, lambda: (regular.values(number)[regular.mask] > unsure).all()):
-        least = lower_bound(regular, number, unsure) * value.unit
+    positive = either("a root has only positive arguments", "a root has an argument near or below 0")
+    negatives = either("a root has a negative argument", "a root has no negative argument")
+    if error and flag(rows, lambda: (regular.values(number)[regular.mask] > unsure).all(), positive):
+        least = lower_bound(regular, number, unsure, value.unit) * value.unit
     elif error or about(value).unsigned:
         if not about(value).unsigned:
             negative = signs(rows, value).negative
             null, number = (null + negative).within(0, 1), number * (1 - negative)
             # A value within the margin below 0 that counts as positive is taken by its absolute value.
         number = sign_and_size(rows, number)[1]
-    elif flag(rows, lambda: (rows.values(number) < 0).any()):
+    elif flag(rows, lambda: (rows.values(number) < 0).any(), negatives):
         negative = signs(rows, value).negative
         null, number = (null + negative).within(0, 1), number * (1 - negative)
     shift = (2 * bits - value.number.size.bit_length()) // 2

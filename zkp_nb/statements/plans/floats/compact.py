@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from decimal import Context, Decimal
 from fractions import Fraction
-from functools import cache
+from functools import cache, partial
 from math import ceil
 from typing import Final
 
@@ -23,7 +23,9 @@ from zkp_nb.statements.plans.floats.decoding import (
     codes,
     exponents_of,
     floats_of,
+    largest_leak,
     prove_type,
+    smallest_leak,
 )
 from zkp_nb.statements.plans.floats.gadgets import STEP, flag, pick, ranged
 from zkp_nb.statements.plans.floats.leeway import leeway_of
@@ -31,6 +33,7 @@ from zkp_nb.statements.plans.floats.reals import TWO, error_of, made
 from zkp_nb.statements.plans.floats.tolerances import Imprecise
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import Groups, constants, uses
+from zkp_nb.statements.plans.leaks import Reveals
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import LIMIT, Term, too_large
 from zkp_nb.statements.plans.values import Value
@@ -58,9 +61,13 @@ LOG_ERROR: Final = 3 * TWO**-36
 """The absolute error of `log2`."""
 
 
-def is_chosen(rows: Rows, fits: Callable[[], object]) -> bool:
+def is_chosen(rows: Rows, fits: Callable[[], object], reveals: Reveals) -> bool:
     """Whether one of these gadgets is used. The prover takes it where it fits."""
-    return leeway_of(rows.circuit).may_be_compact() and flag(rows, lambda: rows.count >= LARGE and fits())
+    return leeway_of(rows.circuit).may_be_compact() and flag(
+        rows,
+        lambda: rows.count >= LARGE and fits(),
+        lambda bit: reveals(bit) if rows.count >= LARGE else None,
+    )
 
 
 def _looked_up(
@@ -104,8 +111,10 @@ def require_within(
     code = codes(float_)
     floats = cache(lambda: floats_of(rows, code))
     used = cache(lambda: exponents_of(floats()[floats() != 0]))
-    end = min(pick(rows, 4, TOP_EXPONENT, lambda: int(used().max()) + 1, 4), TOP_EXPONENT)
-    start = max(end - pick(rows, STEP, _WINDOW, lambda: end - int(used().min()), STEP), 1)
+    largest = partial(largest_leak, float_.number)
+    end = min(pick(rows, 4, TOP_EXPONENT, lambda: int(used().max()) + 1, largest, 4), TOP_EXPONENT)
+    smallest = partial(smallest_leak, float_.number, end, _WINDOW)
+    start = max(end - pick(rows, STEP, _WINDOW, lambda: end - int(used().min()), smallest, STEP), 1)
     # A negative significand is off by its last bit, and subnormals that share their top bits with 0 count as 0.
     room = tolerance - error_of(real) - TWO ** (end - 1 - BIAS - FRACTION_BITS) - TWO ** (1 - BIAS)
     if room <= 0:

@@ -33,6 +33,7 @@ from zkp_nb.statements.plans.floats.leeway import Decision, leeway_of
 from zkp_nb.statements.plans.floats.reals import addends_of, as_addend, error_of, fixed, is_infinite
 from zkp_nb.statements.plans.floats.tolerances import TEN, Imprecise, tolerance
 from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.leaks import LARGEST, SMALLEST, Leak, binary_range, either
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, lift
 from zkp_nb.statements.plans.values import Value
@@ -98,7 +99,10 @@ def signs(
         wrong = np.where(decided() == 0, (numbers != 0) | bool(error), decided() * numbers <= unsure)
         return np.asarray(numbers[regular.mask & wrong])
 
-    is_open = bool(error or floating) and flag(rows, lambda: len(doubtful()))
+    boundary = either(
+        f"some row is on the boundary of a {decision}", f"no row is on the boundary of a {decision}"
+    )
+    is_open = bool(error or floating) and flag(rows, lambda: len(doubtful()), boundary)
     positive = regular.subset(lambda: decided() > 0)
     negative = others(regular, positive)
     if is_open or not error:
@@ -154,26 +158,30 @@ def away_from_zero(rows: Rows, value: Value) -> Away:
     """The sign of a real without a divisor, and a bound that keeps it from 0 where it is not 0."""
     regular, number, error = _regular(rows, value), value.number, error_of(value)
     unsure = floor(error / value.unit)
-    all_positive = flag(rows, lambda: (regular.values(number)[regular.mask] > unsure).all())
+    reveals = either("{subject} has only positive values", "{subject} has a value near or below 0", number)
+    all_positive = flag(rows, lambda: (regular.values(number)[regular.mask] > unsure).all(), reveals)
     found = Signs(regular.live, ZERO) if all_positive else signs(rows, value)
     nonzero = Rows(rows.space, (found.positive + found.negative).within(0, 1))
     size = number if all_positive else (found.positive - found.negative).within(-1, 1) * number
     least = 1
     if error or all_positive or leeway_of(rows.circuit).floating:
-        least = lower_bound(nonzero, size, unsure)
+        least = lower_bound(nonzero, size, unsure, value.unit)
     if least * value.unit <= error:
         raise Imprecise
     return Away(found, (size + 1 - nonzero.live).within(1, max(number.size, 1)), least * value.unit - error)
 
 
-def lower_bound(rows: Rows, term: Term, above: int = 0) -> int:
+def lower_bound(rows: Rows, term: Term, above: int = 0, unit: Fraction = Fraction(1)) -> int:
     """A number that the term is proven to reach on all live rows: more than `above`, and usually a power of two."""
     most = term.size.bit_length()
 
     def wanted() -> int:
         return most - int(rows.values(term)[rows.mask].astype(object).min(initial=term.size)).bit_length() + 1
 
-    least = max(1 << max(most - pick(rows, 1, most, wanted, STEP), 0), min(above, term.size) + 1)
+    def reveals(below: int) -> Leak:
+        return binary_range(SMALLEST, max(most - below, 0), most - below + STEP, term, unit)
+
+    least = max(1 << max(most - pick(rows, 1, most, wanted, reveals, STEP), 0), min(above, term.size) + 1)
     at_least_zero(rows, term - least)
     return least
 
@@ -220,8 +228,12 @@ def rounded(
         low, high = (gap, max(gap, 1)) if odd is None else (odd, odd)
         return bool(((rests()[0] < low) | (rests()[1] < high)).any())
 
-    is_open = bool(error or floating) and flag(rows, is_doubtful)
-    bits = pick(rows, STEP, 200, lambda: integers.largest(decided()).bit_length() + 1, STEP)
+    def reveals(bits: int) -> Leak:
+        return binary_range(LARGEST, bits - STEP - 1 if bits > STEP else None, bits - 1, unit=step)
+
+    boundary = either("some row is on the boundary of a rounding", "no row is on the boundary of a rounding")
+    is_open = bool(error or floating) and flag(rows, is_doubtful, boundary)
+    bits = pick(rows, STEP, 200, lambda: integers.largest(decided()).bit_length() + 1, reveals, STEP)
     low, high = lift(gap), lift(max(gap, 1))
     if mode == "even" and not error and not is_open:
         low = high = rows.space.bit(lambda: decided() & 1)

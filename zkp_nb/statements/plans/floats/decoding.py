@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from fractions import Fraction
-from functools import cache
+from functools import cache, partial
 from math import isinf
 from typing import Final, NamedTuple
 
@@ -14,6 +14,7 @@ from zkp_nb.statements.plans.floats.gadgets import STEP, flag, others, pick, ran
 from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import constants, look_up
+from zkp_nb.statements.plans.leaks import LARGEST, SMALLEST, Leak, binary_range, either
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
 from zkp_nb.statements.plans.values import Approximation, Value
@@ -94,16 +95,43 @@ def _constant(code: int, null: Term) -> Decoded:
     return Decoded(value, lift(code >> FRACTION_BITS))
 
 
+def largest_leak(term: Term, end: int) -> Leak:
+    """What the end of a window of biased exponents reveals, in steps of 4."""
+    if end == BIAS + 1:  # Also the choice for a column without finite nonzero values.
+        return binary_range(LARGEST + ", or 0", end - 4 - BIAS, end - BIAS, term)
+    return binary_range(LARGEST, end - 4 - BIAS if end > 4 else None, end - BIAS, term)
+
+
+def smallest_leak(term: Term, end: int, window: int, count: int) -> Leak:
+    """What the size of that window reveals, which is at most `window`."""
+    start = end - count - BIAS
+    return binary_range(SMALLEST, start if count < window else None, start + STEP, term)
+
+
 def _decoded(rows: Rows, code: Term, given: Value) -> Decoded:
     floats = cache(lambda: floats_of(rows, code))
     exponents = cache(lambda: exponents_of(floats()))
     used = cache(lambda: exponents()[(floats() != 0) & np.isfinite(floats())])
-    end = pick(rows, 4, TOP_EXPONENT, lambda: int(used().max()) + 1 if len(used()) else BIAS, 4)
+    end = pick(
+        rows,
+        4,
+        TOP_EXPONENT,
+        lambda: int(used().max()) + 1 if len(used()) else BIAS,
+        partial(largest_leak, given.number),
+        4,
+    )
     end = min(end, TOP_EXPONENT)
-    count = min(pick(rows, STEP, WINDOW, lambda: end - int(used().min(initial=end)), STEP), end)
+    smallest = partial(smallest_leak, given.number, end, WINDOW)
+    count = min(pick(rows, STEP, WINDOW, lambda: end - int(used().min(initial=end)), smallest, STEP), end)
     start = end - count
-    flushes = flag(rows, lambda: (used() < start).any())
-    has_infinities = flag(rows, lambda: np.isinf(floats()).any())
+
+    def flushed(bit: int) -> Leak:
+        low, high = (None, start - BIAS) if bit else (start - BIAS, None)
+        return binary_range(SMALLEST, low, high, given.number)
+
+    flushes = flag(rows, lambda: (used() < start).any(), flushed)
+    infinities = either("{subject} has an infinity", "{subject} has no infinity", given.number)
+    has_infinities = flag(rows, lambda: np.isinf(floats()).any(), infinities)
 
     inside = rows.subset(lambda: (floats() != 0) & (exponents() >= start))
     head = rows.space.wire(0, 4095, lambda: (float_codes(floats()) >> FRACTION_BITS).astype(np.int64))

@@ -55,6 +55,7 @@ from zkp_nb.statements.plans.floats.reals import (
 from zkp_nb.statements.plans.floats.tolerances import Imprecise, require_small
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.keys import constants, look_up
+from zkp_nb.statements.plans.leaks import LARGEST, Leak, binary_range, either
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
 from zkp_nb.statements.plans.values import Value
@@ -142,7 +143,10 @@ def _log_of_float(rows: Rows, value: Value) -> Value:
     """The base-2 logarithm from the exponent and the significand, so that its range does not matter."""
     code, null, infinite = codes(value, 1.0), value.null, ZERO
     usual = cache(lambda: floats_of(rows, code)[rows.mask])
-    unusual = flag(rows, lambda: ((usual() < 2.0**-1022) | (usual() >= 2.0**1023)).any())
+    reveals = either(
+        "{subject} has a value outside [2^-1022, 2^1023)", "{subject} has only positive values", value.number
+    )
+    unusual = flag(rows, lambda: ((usual() < 2.0**-1022) | (usual() >= 2.0**1023)).any(), reveals)
     regular = ONE
     if unusual:
         zero, top = rows.is_zero(code - CODE_OF_ZERO), rows.is_zero(code - code_of(inf))
@@ -195,7 +199,10 @@ def _near_one(rows: Rows, value: Value) -> Value:
 def log2(rows: Rows, value: Value) -> Value:
     """The base-2 logarithm: -inf of 0, and null of a negative number."""
     if value.kind == "float64":
-        is_compact = compact.is_chosen(rows, lambda: compact.has_logarithm(rows, value))
+        reveals = either(
+            "{subject} lies in [2^-512, 2^512)", "{subject} has a value outside [2^-512, 2^512)", value.number
+        )
+        is_compact = compact.is_chosen(rows, lambda: compact.has_logarithm(rows, value), reveals)
         return _near_one(rows, (compact.log2 if is_compact else _log_of_float)(rows, value))
     return _near_one(rows, _log_of_real(rows, real(rows, value, "The logarithm")))
 
@@ -246,8 +253,14 @@ def exp2(rows: Rows, value: Value, end: int | None = None) -> Value:
         return np.asarray(found)
 
     wholes = cache(lambda: (cells() >> FRACTION_BITS).astype(np.int64))
+
+    def reveals(top: int) -> Leak:
+        return binary_range(LARGEST, top - 4 if top > -1088 else None, top)
+
     if end is None:
-        end = pick(rows, -1088, BIAS + 1, lambda: int(wholes()[regular.mask].max(initial=-1088)) + 1, 4)
+        end = pick(
+            rows, -1088, BIAS + 1, lambda: int(wholes()[regular.mask].max(initial=-1088)) + 1, reveals, 4
+        )
     start = end - _WINDOW
     inside = regular.subset(lambda: regular.mask & (wholes() >= start))
     whole = rows.space.wire(-(1 << 34), end, wholes)

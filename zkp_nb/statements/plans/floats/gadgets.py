@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from fractions import Fraction
 from functools import partial
 from typing import Final
 
@@ -13,6 +14,7 @@ from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.constraints import Nonnegative
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.keys import constants, look_up
+from zkp_nb.statements.plans.leaks import LARGEST, Leak, Reveals, binary_range
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import LIMIT, ONE, Term, lift, too_large
 from zkp_nb.statements.programs.compare import Mask
@@ -22,16 +24,20 @@ STEP: Final = 8
 """Public bit counts and exponents are multiples of this, so they tell a magnitude only to a factor of 256."""
 
 
-def pick(rows: Rows, low: int, high: int, wanted: Callable[[], int], step: int = 1) -> int:
+def pick(rows: Rows, low: int, high: int, wanted: Callable[[], int], reveals: Reveals, step: int = 1) -> int:
     """A public number from `low` to about `high` in such steps. The prover takes the first from `wanted` on."""
     options = max(-((low - high) // step), 0) + 1
-    chosen = rows.circuit.choose(options, lambda: min(max(-((low - wanted()) // step), 0), options - 1))
+    chosen = rows.circuit.choose(
+        options,
+        lambda: min(max(-((low - wanted()) // step), 0), options - 1),
+        lambda at: reveals(low + step * at),
+    )
     return low + step * chosen
 
 
-def flag(rows: Rows, wanted: Callable[[], object]) -> bool:
+def flag(rows: Rows, wanted: Callable[[], object], reveals: Reveals) -> bool:
     """A public bit that the prover picks."""
-    return bool(rows.circuit.choose(2, lambda: int(bool(wanted()))))
+    return bool(rows.circuit.choose(2, lambda: int(bool(wanted())), reveals))
 
 
 def big(rows: Rows, term: Term) -> Integers:
@@ -78,14 +84,20 @@ def integer(rows: Rows, bits: int, cells: Callable[[], Integers]) -> Term:
     return signed_range(rows, rows.space.wire(0, 0, cells), bits)
 
 
-def tightened(rows: Rows, term: Term) -> Term:
-    """The same term, with an interval that the prover picks and proves."""
+def tightened(rows: Rows, term: Term, unit: Fraction = Fraction(1)) -> Term:
+    """The same term, with an interval that the prover picks and proves. `unit` only describes that choice."""
     most = term.size.bit_length()
     if term.constant is not None or most <= 2 * STEP:
         return term
 
+    def reveals(bits: int) -> Leak:
+        low, high = bits - STEP - 1 if bits > STEP else None, bits - 1 if bits < most else most
+        return binary_range(LARGEST, low, high, term, unit)
+
     def make() -> tuple[int, int]:
-        bits = pick(rows, STEP, most, lambda: integers.largest(rows.values(term)).bit_length() + 1, STEP)
+        bits = pick(
+            rows, STEP, most, lambda: integers.largest(rows.values(term)).bit_length() + 1, reveals, STEP
+        )
         proven = signed_range(rows, term, bits) if bits <= most - STEP else term
         return proven.low, proven.high
 

@@ -26,6 +26,7 @@ from zkp_nb.statements.plans.floats.gadgets import (
     tightened,
 )
 from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.leaks import LARGEST, Leak, binary_range, either
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, lift, too_large
 from zkp_nb.statements.plans.values import Addend, Approximation, Origin, Value, as_number
@@ -135,7 +136,7 @@ def real(rows: Rows, value: Value, use: str = "Arithmetic") -> Value:
 
 def tight(rows: Rows, value: Value) -> Value:
     """The same real, with a proven bound on its magnitude."""
-    return replace(value, number=tightened(rows, value.number))
+    return replace(value, number=tightened(rows, value.number, value.unit))
 
 
 def fixed(rows: Rows, value: Value, bits: int = ROOM) -> Value:
@@ -149,13 +150,13 @@ def fixed(rows: Rows, value: Value, bits: int = ROOM) -> Value:
     bits = bits if bits < 128 and value.divisor == ONE else min(bits, precision(rows))
     key = ("fixed", rows.count, rows.live, value.number, value.divisor, bits)
     number, shift, is_exact = rows.circuit.once(
-        key, lambda: _rescaled(rows, value.number, value.divisor, bits)
+        key, lambda: _rescaled(rows, value.number, value.divisor, bits, value.unit)
     )
     unit = value.unit * TWO**shift
     return with_error(replace(value, number=number, unit=unit, divisor=ONE), EXACT if is_exact else unit)
 
 
-def _rescaled(rows: Rows, a: Term, b: Term, bits: int) -> tuple[Term, int, bool]:
+def _rescaled(rows: Rows, a: Term, b: Term, bits: int, unit: Fraction) -> tuple[Term, int, bool]:
     """A q of that many bits and an s for which q 2^s is `a / b` rounded down, and whether nothing is lost."""
     b = tightened(rows, b) if b.high >> 64 else b
     lowest = -b.high.bit_length() // STEP * STEP
@@ -164,11 +165,15 @@ def _rescaled(rows: Rows, a: Term, b: Term, bits: int) -> tuple[Term, int, bool]
         scaled = (np.abs(big(rows, a)) << -lowest) // np.maximum(rows.values(b), 1)
         return int(scaled.max()).bit_length() + lowest + 1
 
-    shift = pick(rows, lowest, a.size.bit_length() + 1, needed, STEP) - bits
+    def reveals(top: int) -> Leak:
+        return binary_range(LARGEST, top - STEP - 1 if top > lowest + STEP else None, top - 1, unit=unit)
+
+    shift = pick(rows, lowest, a.size.bit_length() + 1, needed, reveals, STEP) - bits
     if shift < 0 and a.size << -shift >= LIMIT >> 1:
-        a = tightened(rows, a)
+        a = tightened(rows, a, unit)
     a, b = a * (1 << max(-shift, 0)), b * (1 << max(shift, 0))
-    if not flag(rows, lambda: not (big(rows, a) % np.maximum(rows.values(b), 1)).any()):
+    remainders = either("a division is exact in binary on every row", "a division is not exact in binary")
+    if not flag(rows, lambda: not (big(rows, a) % np.maximum(rows.values(b), 1)).any(), remainders):
         return quotient(rows, a, b, bits), shift, False
     found = integer(rows, bits, lambda: big(rows, a) // np.maximum(rows.values(b), 1))
     rows.zero(a - found * b)

@@ -29,6 +29,7 @@ from zkp_nb.statements.plans.floats.tolerances import (
     require_small,
     tolerance,
 )
+from zkp_nb.statements.plans.leaks import LARGEST, Leak, either
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO
 from zkp_nb.statements.plans.values import Addend, Value, as_number
@@ -36,6 +37,9 @@ from zkp_nb.statements.programs.sources import SourceColumn
 
 DIGITS: Final = 9
 """Digits of a column's magnitude that are proven by default."""
+
+_ORDINARY: Final = "{subject} has finite values within 60 binary orders of magnitude"
+_NOT_ORDINARY: Final = "{subject} has only zeros, infinities, float32 values or a wide range of magnitudes"
 
 
 def is_approximate(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
@@ -59,7 +63,11 @@ def is_compact_copy(target: Rows, value: Value, committed: Value, column: Source
     if value.kind != "float64" or not column.type.rounded:
         return False
     unit = committed.unit
-    return compact.is_chosen(target, lambda: compact.can_compare(floats_of(target, codes(value)), unit, unit))
+    return compact.is_chosen(
+        target,
+        lambda: compact.can_compare(floats_of(target, codes(value)), unit, unit),
+        either(_ORDINARY, _NOT_ORDINARY, value.number),
+    )
 
 
 def require_near(
@@ -88,15 +96,17 @@ def require_near(
     target.zero(shown.infinite - value.infinite)
     excess = reals.subtract(target, *(replace(each, null=ZERO, infinite=ZERO) for each in (shown, value)))
     error = error_of(excess)
+    exact = either("{subject} has no rounding error", "{subject} has a rounding error", committed.number)
     if column.type.rounded:
         _within_last_digit(target, excess, committed.unit, column)
-    elif flag(target, lambda: _is_exact(target, excess, shown)):
+    elif flag(target, lambda: _is_exact(target, excess, shown), exact):
         target.zero((shown.present - reals.is_infinite(shown)) if error else excess.number)
     else:
         if target.circuit.proving:
             leeway_of(target.circuit).note(emulated(target, committed, "numpy"))
         own = [reals.as_addend(target, shown, target)]
-        if flag(target, lambda: not target.values(shown.number).any()):
+        zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
+        if flag(target, lambda: not target.values(shown.number).any(), zeros):
             # A column of zeros has no magnitude of its own.
             target.zero(shown.number)
             addends = [*addends, reals.as_addend(target, reals.constant(1), target)]
@@ -120,10 +130,13 @@ def _is_compactly_near(target: Rows, value: Value, committed: Value, column: Sou
         leeway.note(floats())
         return not leeway.saw_float32 and compact.can_compare(floats(), value.unit, TEN ** usual())
 
+    def reveals(exponent: int) -> Leak:
+        return Leak(LARGEST, TEN ** (exponent + DIGITS), TEN ** (exponent + DIGITS + 1), committed.number)
+
     leeway = leeway_of(target.circuit)
-    if not compact.is_chosen(target, fits):
+    if not compact.is_chosen(target, fits, either(_ORDINARY, _NOT_ORDINARY, committed.number)):
         return False
-    exponent = leeway.tolerances[column.name] = pick(target, *EXPONENTS, usual)
+    exponent = leeway.tolerances[column.name] = pick(target, *EXPONENTS, usual, reveals)
     target.zero(value.infinite)
     compact.require_within(target, committed, value, TEN**exponent, TEN ** (exponent + LOOSEST))
     return True

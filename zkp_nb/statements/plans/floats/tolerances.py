@@ -17,6 +17,7 @@ from zkp_nb.statements.plans.floats.gadgets import at_least_zero, only, pick, ra
 from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.floats.reals import TWO, error_of, exponent_of
 from zkp_nb.statements.plans.keys import Groups
+from zkp_nb.statements.plans.leaks import LARGEST, Leak
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import Term, lift
 from zkp_nb.statements.plans.values import Addend, Value
@@ -91,8 +92,19 @@ def tolerance(
 
     if rows.circuit.proving and best()[1] < 0:
         return None
-    exponent = pick(rows, *EXPONENTS, lambda: best()[0])
-    at = rows.circuit.choose(len(references), lambda: best()[1])
+
+    def magnitude(exponent: int) -> Leak:
+        """The usual tolerance keeps `digits` digits, and the loosest one `LOOSEST`."""
+        fewest, most = (LOOSEST, max(digits, LOOSEST)) if at < len(own) else (CANCELLED, CANCELLED)
+        return Leak(LARGEST, TEN ** (exponent + fewest), TEN ** (exponent + most + 1))
+
+    def reference(at: int) -> Leak | None:
+        if at >= len(own):
+            return Leak(f"addends cancel in {{subject}}, and addend {at - len(own) + 1} bounds the error")
+        return Leak(f"operand {at + 1} of a comparison is the larger one") if len(own) > 1 else None
+
+    exponent = pick(rows, *EXPONENTS, lambda: best()[0], magnitude)
+    at = rows.circuit.choose(len(references), lambda: best()[1], reference)
     if TEN**exponent <= error:
         raise Imprecise
     size = TEN ** (exponent + (LOOSEST if at < len(own) else CANCELLED))

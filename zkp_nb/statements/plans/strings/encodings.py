@@ -113,7 +113,11 @@ class PackedMemory(Memory):
         return Strings(self, rows, _address(table, self), table.distinct, table.places)
 
     def close(self, reads: Sequence[Query]) -> None:
-        space = self.circuit.space(rounded_size(self.circuit, 256, MAX_STEPS, lambda: self._next))
+        space = self.circuit.space(
+            rounded_size(
+                self.circuit, 256, MAX_STEPS, lambda: self._next, "bytes in the distinct packed strings"
+            )
+        )
         table, cells = Rows(space), cache(lambda: padded(self._symbols(), space.rows))
         symbol, more = column(space, cells, 255), column(space, lambda: np.sign(cells()), 1)
         listed = constants(self.circuit, [(each, int(each > 0)) for each in range(256)])

@@ -14,6 +14,7 @@ import numpy as np
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.integers import Places
+from zkp_nb.statements.plans.leaks import rounded_up
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings import letters, parsing, programs
 from zkp_nb.statements.plans.strings.acceptors import accepted
@@ -196,7 +197,10 @@ def _to_number(rows: Rows, value: Value) -> Value:
         fits = (_compiled(parsing.number, each).run(strings.texts()) is not None for each in _SCALES[:-1])
         return next((at for at, fit in enumerate(fits) if fit), len(_SCALES) - 1)
 
-    scale = _SCALES[rows.circuit.choose(len(_SCALES), least_scale)]
+    reveals = rounded_up(
+        "the most decimal places of a number in {subject} is {range}", [*_SCALES], value.number
+    )
+    scale = _SCALES[rows.circuit.choose(len(_SCALES), least_scale, reveals)]
     bounds = [_BIT, _BIT, _DIGITS, (0, 10**scale - 1)]
     read, negative, whole, fraction = _registers(
         rows, value, _compiled(parsing.number, scale), bounds, _NO_NUMBER

@@ -12,6 +12,7 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.circuit import Circuit, Space
 from zkp_nb.statements.plans.constraints import Side, Zero
 from zkp_nb.statements.plans.integers import Integers, Places
+from zkp_nb.statements.plans.leaks import rounded_up
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, Term
 from zkp_nb.table import ColumnType
@@ -31,8 +32,12 @@ class Query(NamedTuple):
     places: Callable[[], Places]
 
 
-def rounded_size(circuit: Circuit, least: int, most: int, needed: Callable[[], int]) -> int:
-    """A public size that the prover picks: `least` times a power of two, or from 1,024 on also 1.5 times that."""
+def rounded_size(circuit: Circuit, least: int, most: int, needed: Callable[[], int], counted: str) -> int:
+    """A public size that the prover picks: `least` times a power of two, or from 1,024 on also 1.5 times that.
+
+    Args:
+        counted: what `needed` counts, as a plural noun.
+    """
     powers = [least << shift for shift in range((most // least).bit_length())]
     sizes = sorted([*powers, *(3 * each // 2 for each in powers if 1024 <= each <= most * 2 // 3)])
 
@@ -41,7 +46,7 @@ def rounded_size(circuit: Circuit, least: int, most: int, needed: Callable[[], i
             raise too_many_strings()
         return next(at for at, size in enumerate(sizes) if size >= needed())
 
-    return sizes[circuit.choose(len(sizes), pick)]
+    return sizes[circuit.choose(len(sizes), pick, rounded_up(f"the number of {counted} is {{range}}", sizes))]
 
 
 def too_many_strings() -> Unsupported:

@@ -191,7 +191,9 @@ class HashedMemory(Memory):
         return Strings(self, rows, address, texts, places)
 
     def close(self, reads: Sequence[Query]) -> None:
-        blocks = rounded_size(self.circuit, 8, MAX_BLOCKS, lambda: self._blocks)
+        blocks = rounded_size(
+            self.circuit, 8, MAX_BLOCKS, lambda: self._blocks, "64-byte blocks in the distinct strings"
+        )
         hashes = Hashes(self.circuit, blocks, lambda: [*self._addresses, *[b""] * (blocks - self._blocks)])
         hashes.locate(self._located)
         hashes.read(reads)

@@ -14,6 +14,7 @@ import numpy as np
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Places
+from zkp_nb.statements.plans.leaks import either
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.encodings import memory_of
 from zkp_nb.statements.plans.strings.lookups import Query, column, look_up_all, padded, rounded_size
@@ -65,7 +66,12 @@ def sort_key(rows: Rows, value: Value) -> list[Value] | None:
 
     def make() -> list[Value] | None:
         present = rows.where(value.present)  # It may store a column, so the verifier must do this too.
-        is_proven = rows.circuit.choose(2, lambda: int(can(present)))
+        reveals = either(
+            "the strings of {subject} are few enough to prove their order",
+            "the strings of {subject} are too many to prove their order",
+            value.number,
+        )
+        is_proven = rows.circuit.choose(2, lambda: int(can(present)), reveals)
         return [Value("number", ranks(rows, value)[0])] if is_proven else None
 
     if value.kind != "text":
@@ -90,7 +96,9 @@ def ranks(rows: Rows, *values: Value) -> list[Term]:
     circuit, memory = rows.circuit, memory_of(rows, *values)
     opened = [memory.opened(rows, each) for each in values]
     texts = cache(lambda: sorted({text for each in opened for text in each.texts()}))
-    space = circuit.space(rounded_size(circuit, 8, MAX_BLOCKS, lambda: len(texts())))
+    space = circuit.space(
+        rounded_size(circuit, 8, MAX_BLOCKS, lambda: len(texts()), "distinct strings that are ordered")
+    )
     addresses = cache(lambda: memory.addresses(texts()))
 
     listed = Rows(space, space.bit(lambda: np.arange(space.rows) < len(texts())))

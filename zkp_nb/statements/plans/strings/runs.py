@@ -129,7 +129,9 @@ class Runs:
         def needed() -> int:
             return sum(len(each.work().steps.symbols) for each in self._requests)
 
-        space = self._circuit.space(rounded_size(self._circuit, 256, MAX_STEPS, needed))
+        space = self._circuit.space(
+            rounded_size(self._circuit, 256, MAX_STEPS, needed, "bytes that string functions process")
+        )
         table = _Table(space, [*self._automata], self._requests)
         self._memory.close(table.reads)
 

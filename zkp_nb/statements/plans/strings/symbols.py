@@ -16,6 +16,7 @@ import numpy as np
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Integers, Places
+from zkp_nb.statements.plans.leaks import rounded_up
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.lookups import Query, Texts, column, look_up_all, too_many_strings
 from zkp_nb.statements.plans.strings.memory import key_of_strings, on_live_rows
@@ -38,7 +39,7 @@ def texts_of(rows: Rows, value: Value) -> tuple[list[bytes], Places]:
     return [*map(packed.unpack_scalar, numbers)], places
 
 
-def chosen_width(circuit: Circuit, texts: Texts) -> int:
+def chosen_width(circuit: Circuit, texts: Texts, term: Term | None = None) -> int:
     """A public number of bytes that no string exceeds."""
 
     def pick() -> int:
@@ -50,7 +51,8 @@ def chosen_width(circuit: Circuit, texts: Texts) -> int:
             )
         return next(at for at, width in enumerate(_WIDTHS) if width >= longest)
 
-    return _WIDTHS[circuit.choose(len(_WIDTHS), pick)]
+    reveals = rounded_up("the greatest length of {subject} is {range} bytes", _WIDTHS, term)
+    return _WIDTHS[circuit.choose(len(_WIDTHS), pick, reveals)]
 
 
 class Symbols:
@@ -75,7 +77,8 @@ class Symbols:
                 raise too_many_strings()
             return next(at for at, size in enumerate(sizes) if size >= len(texts()))
 
-        count = sizes[rows.circuit.choose(len(sizes), pick)]
+        reveals = rounded_up("the number of distinct strings of {subject} is {range}", sizes, value.number)
+        count = sizes[rows.circuit.choose(len(sizes), pick, reveals)]
         self.table, self.distinct = Rows(rows.circuit.space(count)), texts
         self.texts = cache(lambda: [*texts(), *[b""] * (count - len(texts()))])
         self.cells = cache(lambda: np.asfortranarray(packed.symbols_of(self.texts(), width + 1)))
@@ -95,7 +98,7 @@ class Symbols:
             if made:
                 return cls(rows, value, *made)
             found = cache(lambda: texts_of(rows, value))
-            width = chosen_width(rows.circuit, lambda: found()[0])
+            width = chosen_width(rows.circuit, lambda: found()[0], value.number)
             return cls(rows, value, width, lambda: found()[0], lambda: found()[1])
 
         return rows.circuit.once(key_of_strings(cls, rows, value), make)
