@@ -85,9 +85,30 @@ def test_the_first_rows_of_a_table_in_unproven_order(project: zkp.Project) -> No
     assert "`top` depends on the row order of `ranked`, which is not proven" in answer.sentence
     assert [node.state for node in graph_of(project).nodes] == ["committed", "proven", "weak"]
     assert zkp.trace(receipts).came_from("top", "ranked").exact, "whoever starts there accepts its order"
+    top = receipts[1]
+    assert not any(
+        (top.exact, top.verify().exact, project.log()[0].exact, zkp.trace(top).came_from("top").exact)
+    )
+
     receipts.append(project.prove(ranked, [zkp.sorted_by("age")]))
-    assert zkp.trace(receipts).came_from("top", "people").exact
-    assert [node.state for node in graph_of(project).nodes] == ["committed", "proven", "proven"]
+    assert not project.prove(ranked.head(4), [zkp.slice(0, 4)], parents=ranked).exact, "ages may be tied"
+    receipts.append(project.prove(ranked, [zkp.unique("age")]))
+    receipts.append(project.prove(ranked.head(3), [zkp.slice(0, 3)], name="three", parents=ranked))
+    assert receipts[-1].exact
+    assert zkp.trace(receipts).came_from("three", "people").exact
+    assert graph_of(project).nodes[-1].state == "proven"
+
+
+def test_a_trace_finds_an_unproven_order_that_the_prover_keeps_quiet_about(
+    project: zkp.Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("zkp_nb.project.recorder.unordered_inputs", lambda *_: ())
+    receipts = [
+        project.prove(ADULTS, [zkp.filter("age >= 18")], name="adults", parents=PEOPLE),
+        project.prove(ADULTS.head(5), [zkp.slice(0, 5)], name="top", parents=ADULTS),
+    ]
+    assert not zkp.trace(receipts).came_from("top", "people").exact
+    assert graph_of(project).nodes[-1].state == "weak"
 
 
 def test_an_exact_origin_counts_before_an_earlier_weak_one(project: zkp.Project) -> None:

@@ -213,7 +213,7 @@ def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
 class _Entry(Document):
     """Base of entries. Each has the lowest version that can hold it, so old readers take what they can."""
 
-    version: Literal[1, 2, 4] = 1
+    version: Literal[1, 2, 4, 5] = 1
 
     def named(self) -> dict[str, tuple[str, ...]]:
         """The ids of the datasets that this entry names, by role."""
@@ -369,20 +369,25 @@ class ProofEntry(_Claim, Proven):
     Attributes:
         prover: name and version of the software that made them.
         type_proofs: of the columns whose types the statement relies on; not in version 1.
-        parts: of a statement about partitioned datasets; only in version 4.
+        parts: of a statement about partitioned datasets; from version 4 on.
+        unordered: ids of inputs whose row order the statement reads, although the steps that made them leave it open.
+            It is the prover's word, and can only lower the grade; from version 5 on.
     """
 
     kind: Literal["proof"] = "proof"
     prover: str
     type_proofs: tuple[TypeProof, ...] = Field(default=(), exclude_if=lambda proofs: not proofs)
     parts: tuple[PartProof, ...] = Field(default=(), exclude_if=lambda parts: not parts)
+    unordered: tuple[str, ...] = Field(default=(), exclude_if=lambda tables: not tables)
 
     @model_validator(mode="after")
     def _versioned(self) -> Self:
-        if self.parts and self.version != 4:
-            raise LedgerError("A proof entry with parts has version 4.")
-        # Version 4 depends on the statement, so the verifier checks it.
-        if self.version != 4 and (self.version == 2) != bool(self.type_proofs):
+        if self.parts and self.version < 4:
+            raise LedgerError("A proof entry with parts has version 4 or later.")
+        if self.unordered and (self.version < 5 or not {*self.unordered} <= {*self.named()["inputs"]}):
+            raise LedgerError("A proof entry calls only its inputs unordered, and only from version 5 on.")
+        # Later versions depend on the statement, so the verifier checks them.
+        if self.version < 4 and (self.version == 2) != bool(self.type_proofs):
             raise LedgerError(
                 "A proof entry has version 2 if it carries type proofs, and version 1 otherwise."
             )

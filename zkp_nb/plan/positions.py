@@ -1,8 +1,8 @@
-"""What a plan's result has to do with the order of rows. Both answers err on the safe side."""
+"""What a plan's result has to do with the order of rows. The answers err on the safe side."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from zkp_nb.plan import operators as op
@@ -24,57 +24,20 @@ def has_total_order(plan: Plan, schemas: Schemas, keys: int | None = None) -> bo
     Args:
         keys: how many keys of the top sort count; all of them by default.
     """
-    sort, steps = top_sort(plan), iter(range(_MAX_STEPS))
-    if sort is None:
-        return _is_key(plan, set(), schemas, steps)
-    exprs = [each.expr for each in sort.keys[:keys]]
-    known = _determined(exprs)
-    if isinstance(plan, op.Project):
-        outputs = [each.expr for each in plan.columns]
-    else:
-        outputs = [Column(name=name) for name in names_of(plan, schemas)]
-    ties_are_equal = all(each in exprs or columns_of(each) <= known for each in outputs)
-    return ties_are_equal or _is_key(sort, known, schemas, steps)
-
-
-def sorts_by_values(plan: Plan, schemas: Schemas) -> bool:
-    """Whether the first key of the top sort is computed from columns, and from no row number."""
     sort = top_sort(plan)
-    first = sort.keys[0].expr if sort else None
-    return bool(sort and first and columns_of(first) and not _read(_traced(sort, schemas)[1], first))
+    if sort is None:
+        return ties_are_equal(plan, (), None, schemas)
+    shown = [column.expr for column in plan.columns] if isinstance(plan, op.Project) else None
+    return ties_are_equal(sort, [key.expr for key in sort.keys[:keys]], shown, schemas)
 
 
-def goes_by_any_order(plan: Plan, schemas: Schemas) -> bool:
-    """Whether it limits or numbers rows by keys that are all constant, so that any of the rows may come first."""
-
-    def is_open(rows: Plan, partition: Iterable[Expr], keys: Iterable[op.SortKey]) -> bool:
-        if not all(_is_constant(rows, each.expr) for each in keys):
-            return False
-        known = _determined(partition)
-        are_equal = known.issuperset(names_of(rows, schemas))
-        return not (are_equal or _is_key(rows, known, schemas, iter(range(_MAX_STEPS))))
-
-    for each in op.operators_of(plan):
-        if isinstance(each, op.Sort) and (each.limit or each.offset) and is_open(each.input, (), each.keys):
-            return True
-        for measure in each.measures if isinstance(each, op.Window) else ():
-            is_ordered = measure.function in ("row_number", "lag") or measure.frame != (None, None)
-            if (
-                is_ordered
-                and isinstance(each, op.Window)
-                and is_open(each.input, each.partition, measure.order)
-            ):
-                return True
-    return False
-
-
-def _is_constant(plan: Plan, *exprs: Expr) -> bool:
-    """Whether expressions over its rows are computed from literals alone."""
-    if not (names := columns_of(*exprs)):
-        return True
-    if isinstance(plan, op.Project):
-        return _is_constant(plan.input, *(each.expr for each in plan.columns if each.name in names))
-    return isinstance(plan, op.Filter | op.Sort) and _is_constant(plan.input, *exprs)
+def ties_are_equal(rows: Plan, keys: Sequence[Expr], shown: Sequence[Expr] | None, schemas: Schemas) -> bool:
+    """Whether rows that agree in the keys agree in some expressions, by default in all columns."""
+    known = _determined(keys)
+    if shown is None:
+        shown = [Column(name=name) for name in names_of(rows, schemas)]
+    are_equal = all(expr in keys or columns_of(expr) <= known for expr in shown)
+    return are_equal or _is_key(rows, known, schemas, iter(range(_MAX_STEPS)))
 
 
 def _determined(exprs: Iterable[Expr]) -> set[str]:

@@ -18,12 +18,13 @@ from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import CommittedTables
+from zkp_nb.project.row_order import unordered_inputs
 from zkp_nb.proving import Prover, Task
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.statements import Statement
-from zkp_nb.verification.entries import assumes_types
+from zkp_nb.verification.entries import assumes_types, entry_version
 from zkp_nb.verification.verdict import (
     verify_entry,
 )
@@ -83,13 +84,17 @@ class Recorder:
         type_proofs = () if self.is_dry else self._types.proofs_for(task, progress)
         proofs = self._prover.prove(task, progress)
         proven = time.perf_counter()
+        unordered = unordered_inputs(
+            self._ledger, statement, {name: it.record for name, it in tables.items()}
+        )
         entry = ProofEntry(
-            version=2 if type_proofs and statement.format_version == 1 else statement.format_version,
+            version=entry_version(statement, type_proofs, unordered),
             statement=document,
             proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
             layouts=statement.layouts({name: table.record for name, table in tables.items()}),
             prover=PROVER,
             type_proofs=type_proofs,
+            unordered=unordered,
         )
         # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
         records = [table.record for table in tables.values() if table.record.made_for_a_proof]

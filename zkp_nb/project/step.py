@@ -176,7 +176,7 @@ class Step:
             )
             if len(steps) == 1:
                 made = dict.fromkeys(steps[0].outputs, uncommitted(table, "tried", self._parents[0]).record)
-                return not Chain((), made | records_of(*self._parents), {}).weakness(steps[0].document())
+                return not Chain((), made | records_of(*self._parents), {}).freedoms(steps[0])
         return False
 
     def _planning(self, derivation: Derivation | None) -> Planning | None:
@@ -221,9 +221,7 @@ class Step:
             if step not in facts:
                 self._recorder.prove(step, self._progress)
         records = {name: self._tables[name].record for name in (*last.inputs, *last.outputs)}
-        if why and any(
-            Chain((), records, {}).weakness(each.document()) for each in last.parts if each.outputs
-        ):
+        if why and any(Chain((), records, {}).freedoms(each) for each in last.parts if each.outputs):
             self._gate.explain(last, f"No exact statement was found. {why}")
         return self._recorder.prove(conjunction([*facts, last]), self._progress)
 

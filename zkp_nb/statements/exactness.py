@@ -1,24 +1,21 @@
-"""Exact and weak statements.
+"""Grades proven steps. Every view of a receipt, a trace or a log takes its grade from `Chain`.
 
-A proven step is *exact* if it accounts for every row and value of its outputs. It is *weak* if the prover could
-choose which rows or values end up there: "every row of `b` is a row of `a`" is true of any selection.
+A step is *exact* if its inputs determine its result, within bounds that are small beside each value. Otherwise it is
+*weak*. The row order of a result may be open, which makes weak only the later steps that read it. Facts about a table
+are always exact. docs/specification/exactness.md has the definition.
 
-Three choices do not make a step weak, because the operations themselves leave them open: the order of the output,
-ties (in a sort, a rank or an as-of join; also the numbers that `codes` assigns), and which part of a split a row is
-in.
-But a step that goes by row position, such as "the first 5 rows", is weak after a step that leaves the order open.
-
-Facts about a table are always exact. Everything here reads statement documents that were verified.
+Everything here reads statements that were verified.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from enum import Enum, auto
 from typing import Any, Final
 
 from zkp_nb.ledger.records import ProofEntry
-from zkp_nb.statements.statement import Records, parse
+from zkp_nb.statements.freedom import Cause, Freedom
+from zkp_nb.statements.statement import Records, Statement, parse
 from zkp_nb.statements.wording import listed, name_of, names_of, quoted
 
 Document = Mapping[str, Any]
@@ -56,153 +53,207 @@ def parts_of(document: Document) -> Sequence[Document]:
     return document["parameters"]["claims"] if document["kind"] == "all" else [document]
 
 
-def weaknesses(entries: Iterable[object], records: Records) -> tuple[str, ...]:
-    """Why the proven steps of a receipt are weak, one sentence per step; empty if all are exact.
-
-    Args:
-        entries: the first step first.
-        records: of every table that they name, by id.
-    """
-    proven = [part for each in entries if isinstance(each, ProofEntry) for part in parts_of(each.statement)]
-    steps = [each for each in proven if each["outputs"]]
-    if not steps:
-        return ()
-    chain = Chain(proven, records, names_of(records))
-    return tuple(filter(None, map(chain.add, steps)))
+def weakness_of(freedoms: Iterable[Freedom]) -> str:
+    """Why a step with these freedoms is weak; "" if it has none."""
+    return " ".join(freedom.sentence for freedom in freedoms)
 
 
-def _made(step: Document) -> list[str]:
-    return [each for each in step["outputs"] if each not in step["inputs"]]
+def opens_rows(freedoms: Iterable[Freedom]) -> bool:
+    """Whether they are more than that some columns are only asserted."""
+    return any(freedom.cause is not Cause.ASSERTED for freedom in freedoms)
+
+
+def order_read_by(step: Statement, records: Records) -> Collection[str]:
+    """The inputs on whose row order the rows or values of a step depend."""
+    if step.kind == "plan":
+        return _positions(step, records)[0]
+    return step.inputs if step.kind == "sample" or ORDER_OF.get(step.kind) is Order.READ else ()
+
+
+def order_taken_from(step: Statement, records: Records) -> Collection[str] | None:
+    """The inputs whose row order determines that of the output; None if the step leaves it open anyway."""
+    if step.kind == "plan":
+        return _positions(step, records)[1]
+    if ORDER_OF.get(step.kind, Order.OPEN) is Order.OPEN or dict(step).get("ordered") is False:
+        return None
+    return step.inputs if step.kind in ("concat", "labelled-concat", "side-by-side") else step.inputs[:1]
+
+
+def _positions(step: Statement, records: Records) -> tuple[Collection[str], Collection[str] | None]:
+    # Imported here: building the classes of plans takes time, and most receipts have none.
+    from zkp_nb.statements.plans.statement import PlanStatement
+
+    assert isinstance(step, PlanStatement)
+    return step.positions(records)
 
 
 class Chain:
     """Follows steps from the sources on, and knows of which tables the prover chose the order.
 
     Args:
-        facts: everything that is proven of the tables; only `sorted` matters.
+        facts: what is proven of the tables; only `sorted` and `unique` matter.
         records, names: of the tables, by id.
     """
 
-    def __init__(self, facts: Iterable[Document], records: Records, names: Mapping[str, str]) -> None:
+    def __init__(self, facts: Iterable[Statement], records: Records, names: Mapping[str, str]) -> None:
         self._records, self._names = records, names
-        self._sorted = {each["inputs"][0] for each in facts if each["kind"] == "sorted"}
-        self._made: set[str] = set()
+        self._sorted = _totally_sorted(facts, records)
+        self._is_exact: dict[str, bool] = {}
+        """For each table that a step made, whether that step is exact."""
         self._open: dict[str, str] = {}
         """For each table in unproven order, the first table that was in this order."""
+        self._coarse: dict[str, tuple[Freedom, ...]] = {}
+        """For each copy of floats that was made for a fact, what a step that derives a table from it inherits."""
 
     @property
     def open(self) -> set[str]:
         """The tables in unproven order."""
         return {*self._open}
 
-    def weakness(self, step: Document) -> str:
-        """Why a step would be weak after those that were added; "" if it is exact."""
-        unproven = parse(step).unproven if step["kind"] == "plan" else ()
-        asserted = f"{listed(map(quoted, unproven))} of {self._called(step['outputs'])}" if unproven else ""
-        columns = asserted and f"The values of {asserted} are only asserted."
-        return f"{self.row_weakness(step)} {columns}".strip()
+    def freedoms(self, step: Statement, unordered: Collection[str] = ()) -> tuple[Freedom, ...]:
+        """What a step would leave to the prover after those that were added; nothing if it is exact.
 
-    def row_weakness(self, step: Document) -> str:
-        """The same, apart from the columns that it leaves unproven."""
-        return next(self._reasons(step), "") if _made(step) else ""
+        Args:
+            unordered: inputs whose order is open according to the step's entry.
+        """
+        found = [*self._of_rows(step, unordered)] if step.made else []
+        if step.made and not self._is_copy(step):
+            found += self._of_bounds(step)
+        if step.unproven:
+            columns = f"{listed(map(quoted, step.unproven))} of {self._called(step.outputs)}"
+            found.append(Freedom(Cause.ASSERTED, f"The values of {columns} are only asserted."))
+        return tuple(found)
 
-    def add(self, step: Document) -> str:
-        """Takes the next step, and gives its `weakness`. Of several steps that make one table, the first counts."""
-        why = self.weakness(step)
-        for each in _made(step):
-            if each not in self._made and each not in self._sorted and (first := self._opened(step, each)):
-                self._open[each] = first
-            self._made.add(each)
-        return why
+    def add(self, step: Statement, unordered: Collection[str] = ()) -> tuple[Freedom, ...]:
+        """Takes the next step, and gives its `freedoms`. Of the steps that make a table, the first exact one counts."""
+        found = self.freedoms(step, unordered)
+        for table in step.made:
+            if table not in self._is_exact or not (self._is_exact[table] or found):
+                self._is_exact[table] = not found
+                self._open.pop(table, None)
+                if first := self._opened(step, table):
+                    self._open[table] = first
+                self._coarse[table] = tuple(self._of_bounds(step)) if self._is_copy(step) else ()
+        return found
 
-    def _reasons(self, step: Document) -> Iterator[str]:
-        kind, parameters = step["kind"], step["parameters"]
-        output, source = self._called(step["outputs"]), self._called(step["inputs"])
+    def _of_rows(self, step: Statement, declared: Collection[str]) -> Iterator[Freedom]:
+        kind, parameters = step.kind, dict(step)
+        output, source = self._called(step.outputs), self._called(step.inputs)
         if kind not in ORDER_OF:
-            yield f"It is not known whether {source} determines {output}."
-        if kind == "rows-of" and self._rows(step["outputs"]) < self._rows(step["inputs"]):
-            yield f"Which rows of {source} are in {output} is not proven: the prover could pick them."
+            yield Freedom(Cause.ROWS, f"It is not known whether {source} determines {output}.")
+        if kind == "rows-of" and self._rows(step.outputs[0]) < self._rows(step.inputs[0]):
+            why = f"Which rows of {source} are in {output} is not proven: the prover could pick them."
+            yield Freedom(Cause.ROWS, why)
         if kind == "append" or parameters.get("empty"):
-            yield f"{output} may have rows that did not come from {source}."
+            yield Freedom(Cause.ROWS, f"{output} may have rows that did not come from {source}.")
         if kind == "drop-duplicates":
-            columns = self._records[step["outputs"][0]].columns
+            columns = self._records[step.outputs[0]].columns
             if parameters["key"] is None:
-                yield f"That {output} has no duplicates is not proven."
+                yield Freedom(Cause.ROWS, f"That {output} has no duplicates is not proven.")
             elif parameters["subset"] is not None and len(parameters["subset"]) < len(columns):
-                yield f"Which row of {source} was kept for each key is not proven: the prover could pick it."
-        if kind == "plan" and self._goes_by_any_order(step):
-            yield f"{output} limits or numbers rows that have no order: the prover could pick which come first."
-        if unordered := self._unordered(step):
-            yield (
+                why = f"Which row of {source} was kept for each key is not proven: the prover could pick it."
+                yield Freedom(Cause.ROWS, why)
+        yield from step.freedoms(self._records, self._names)
+        for table in step.inputs:
+            yield from self._coarse.get(table, ())
+        if unordered := self._unordered(step, declared):
+            yield Freedom(
+                Cause.SPLIT if kind == "sample" else Cause.ORDER,
                 f"{output} depends on the row order of {self._called(unordered)}, which is not proven: "
-                "the prover could pick it."
+                "the prover could pick it.",
             )
 
-    def _unordered(self, step: Document) -> list[str]:
+    def _of_bounds(self, step: Statement) -> Iterator[Freedom]:
+        loose: dict[str, list[str]] = {}
+        for name, bound in step.bounds(self._records).items():
+            if not bound.is_tight:
+                loose.setdefault(str(bound), []).append(quoted(name))
+        for bound_text, columns in loose.items():
+            yield Freedom(
+                Cause.TOLERANCE,
+                f"The values of {listed(columns)} of {self._called(step.outputs)} are proven only to within "
+                f"{bound_text}, which may not be small beside each of them.",
+            )
+
+    def _is_copy(self, step: Statement) -> bool:
+        """Whether it only rounds floats for a fact, whose sentence names the unit and which a policy must accept."""
+        if step.kind != "plan" or not (copy := self._records[step.outputs[0]]).made_for_a_proof:
+            return False
+        from zkp_nb.statements.plans.fixed_point import SUFFIX, rounding_of
+
+        # By its name, no policy can take it for the table itself.
+        return copy.name.endswith(SUFFIX) and rounding_of(step, self._records[step.inputs[0]]) is not None
+
+    def _unordered(self, step: Statement, declared: Collection[str]) -> list[str]:
         """The inputs whose order the step depends on, and the prover chose."""
-        kind, inputs = step["kind"], step["inputs"]
-        unordered = [each for each in inputs if each in self._open]
-        if kind == "plan" and unordered:
-            return [each for each in unordered if each in self._positions(step)[0]]
-        if kind == "sample":
-            # Any order is fair if it was fixed before the seed; that of an intermediate table cannot have been.
-            return [each for each in unordered if self._records[each].made_for_a_proof]
-        if kind == "side-by-side" and len({self._open.get(each) for each in inputs}) == 1:
+        firsts = {table: self._open.get(table, table if table in declared else None) for table in step.inputs}
+        if not any(firsts.values()):
+            return []
+        if step.kind == "side-by-side" and len({*firsts.values()}) == 1:
             return []  # All are in the same order, whichever it is.
-        return unordered if ORDER_OF.get(kind) is Order.READ else []
+        read = order_read_by(step, self._records)
+        return [table for table, first in firsts.items() if first and table in read]
 
-    def _opened(self, step: Document, output: str) -> str | None:
+    def _opened(self, step: Statement, output: str) -> str | None:
         """The first table that was in the unproven order of an output; None if its order is determined."""
-        kind, inputs = step["kind"], step["inputs"]
-        if self._rows([output]) == 1:
+        if self._rows(output) <= 1 or output in self._sorted:
             return None
-        if kind == "plan" and (order := self._positions(step)[1]) is not None:
-            return output if any(each in self._open for each in order) else None
-        if ORDER_OF.get(kind, Order.OPEN) is Order.OPEN or step["parameters"].get("ordered") is False:
+        sources = order_taken_from(step, self._records)
+        if sources is None:
             return output
-        if kind in ("concat", "labelled-concat"):
-            return output if any(each in self._open for each in inputs) else None
-        return self._open.get(inputs[0])
+        firsts = [self._open[table] for table in sources if table in self._open]
+        keeps_rows = step.kind not in ("plan", "concat", "labelled-concat")
+        return (firsts[0] if keeps_rows else output) if firsts else None
 
-    def _positions(self, step: Document) -> tuple[list[str], list[str] | None]:
-        """The inputs of a plan on whose order its content depends, and its order; None if that is open anyway."""
-        # Imported here: building the classes of plans takes time, and most receipts have none.
-        from zkp_nb.plan.operators import tables_of
-        from zkp_nb.plan.positions import has_total_order, position_dependence, sorts_by_values
-
-        plan = dict(parse(step))["plan"]
-        ids = dict(zip(tables_of(plan), step["inputs"], strict=True))
-        schemas = {name: [it.name for it in self._records[each].columns] for name, each in ids.items()}
-        content, order = ([ids[name] for name in each] for each in position_dependence(plan, schemas))
-        keys = step["parameters"]["ordered_by"]
-        if keys and sorts_by_values(plan, schemas):
-            return content, []  # as after a `sorted` fact: only ties are left open
-        return content, order if has_total_order(plan, schemas, keys) else None
-
-    def _goes_by_any_order(self, step: Document) -> bool:
-        from zkp_nb.plan.operators import tables_of
-        from zkp_nb.plan.positions import goes_by_any_order
-
-        plan = dict(parse(step))["plan"]
-        tables = zip(tables_of(plan), step["inputs"], strict=True)
-        return goes_by_any_order(
-            plan, {name: [it.name for it in self._records[at].columns] for name, at in tables}
-        )
-
-    def _rows(self, tables: Sequence[str]) -> int:
-        return self._records[tables[0]].n_rows
+    def _rows(self, table: str) -> int:
+        return self._records[table].n_rows
 
     def _called(self, tables: Sequence[str]) -> str:
-        return listed(name_of(self._names, each) for each in tables)
+        return listed(name_of(self._names, table) for table in tables)
+
+
+def _totally_sorted(facts: Iterable[Statement], records: Records) -> set[str]:
+    """The tables that are sorted by columns in which no two different rows agree."""
+    found = {"sorted": list[tuple[str, set[str]]](), "unique": list[tuple[str, set[str]]]()}
+    for fact in facts:
+        if fact.kind in found:
+            found[fact.kind].append((fact.inputs[0], {*dict(fact)["columns"]}))
+
+    def is_total(table: str, keys: set[str]) -> bool:
+        columns = records[table].columns
+        # `unique` says nothing of rows with a null.
+        present = keys - {column.name for column in columns if column.nullable}
+        is_unique = any(other == table and unique <= present for other, unique in found["unique"])
+        return is_unique or keys >= {column.name for column in columns}
+
+    return {table for table, keys in found["sorted"] if is_total(table, keys)}
+
+
+def _followed(
+    entries: Iterable[object], records: Records, names: Mapping[str, str]
+) -> tuple[Chain, list[tuple[Freedom, ...]]]:
+    proofs = [entry for entry in entries if isinstance(entry, ProofEntry)]
+    parts = [(part, entry.unordered) for entry in proofs for part in parse(entry.statement).parts]
+    chain = Chain((part for part, _ in parts), records, names)
+    return chain, [chain.add(part, declared) for part, declared in parts if part.outputs]
+
+
+def weaknesses(entries: Iterable[object], records: Records) -> tuple[str, ...]:
+    """Why the proven steps of a receipt are weak, one text per step; empty if all are exact.
+
+    Args:
+        entries: the first step first.
+        records: of every table that they name, by id.
+    """
+    proofs = [entry for entry in entries if isinstance(entry, ProofEntry)]
+    if not any(entry.statement["outputs"] for entry in proofs):
+        return ()
+    return tuple(weakness_of(found) for found in _followed(proofs, records, names_of(records))[1] if found)
 
 
 def unordered(entries: Iterable[object], records: Records) -> set[str]:
     """Ids of the tables whose row order the proven steps leave to the prover. Arguments as for `weaknesses`."""
-    proven = [part for each in entries if isinstance(each, ProofEntry) for part in parts_of(each.statement)]
-    chain = Chain(proven, records, {})
-    for step in proven:
-        chain.add(step)
-    return chain.open
+    return _followed(entries, records, {})[0].open
 
 
 def unproven_columns(entries: Iterable[object]) -> tuple[str, ...]:

@@ -31,6 +31,7 @@ from zkp_nb.statements.decimals import RESULT_LIMIT as RESULT_LIMIT
 from zkp_nb.statements.decimals import Digits as Digits
 from zkp_nb.statements.decimals import decimal_number as decimal_number
 from zkp_nb.statements.decimals import decimal_text as decimal_text
+from zkp_nb.statements.freedom import Bound, Freedom
 from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
@@ -53,6 +54,7 @@ VERSION: Final = 1
 
 ROLES: Final = ("inputs", "outputs", "witnesses")
 
+FormatVersion = Literal[1, 4, 5]
 Records = Mapping[str, DatasetRecord]
 Tables = Mapping[str, Table]
 
@@ -173,9 +175,9 @@ class Statement(DocumentModel):
         return (self,)
 
     @property
-    def format_version(self) -> Literal[1, 4]:
-        """4 if it or one of its parts has a kind or field that verifiers of format version 3 cannot read."""
-        return 4 if any(part is not self and part.format_version == 4 for part in self.parts) else 1
+    def format_version(self) -> FormatVersion:
+        """The first format version whose verifiers can read it and its parts; 1 stands for 1 to 3."""
+        return max((part.format_version for part in self.parts if part is not self), default=1)
 
     @property
     def unproven(self) -> tuple[str, ...]:
@@ -240,6 +242,17 @@ class Statement(DocumentModel):
     def rounds(self) -> frozenset[str]:
         """The output columns that it states to be rounded."""
         return frozenset()
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterable[Freedom]:
+        """The choices of rows or values that it leaves to the prover, given its inputs and their row order.
+
+        `zkp_nb.statements.exactness` adds those that follow from `bounds`, `unproven` and earlier steps.
+        """
+        return ()
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        """The output columns that it proves only approximately, and how closely."""
+        return {}
 
     @property
     def outcomes(self) -> frozenset[str]:

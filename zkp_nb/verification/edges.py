@@ -12,8 +12,9 @@ from typing import Final, Literal
 
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
-from zkp_nb.statements.exactness import Chain
+from zkp_nb.statements.exactness import Chain, opens_rows, weakness_of
 from zkp_nb.statements.expressions.range_analysis import TableBounds, follow, typed
+from zkp_nb.statements.freedom import Freedom
 from zkp_nb.statements.overflow import doubt
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.programs.usage import Properties
@@ -44,6 +45,8 @@ class ProvenanceEdge:
         weakness: a sentence on what its proof leaves to the prover's choice; "" if it is exact or has no proof.
         types: what its entry proves about column types.
         open_rows: its `weakness` is more than that some columns are `unproven`.
+        freedoms: the choices that make up its `weakness`.
+        unordered: inputs whose row order is open according to its entry.
     """
 
     status: Literal["proven", "asserted"]
@@ -57,6 +60,8 @@ class ProvenanceEdge:
     weakness: str = ""
     types: Properties = field(default_factory=Properties, repr=False, compare=False)
     open_rows: bool = False
+    freedoms: tuple[Freedom, ...] = field(default=(), repr=False)
+    unordered: tuple[str, ...] = field(default=(), repr=False)
 
     @property
     def unproven(self) -> tuple[str, ...]:
@@ -95,7 +100,10 @@ def read(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> list[Prov
         for key, said in _said(file, names):
             known = found.get(key, said)
             receipts_of = tuple(dict.fromkeys((*known.receipts, name)))
-            found[key] = replace(known, receipts=receipts_of, types=known.types | said.types)
+            unordered = tuple(table for table in known.unordered if table in said.unordered)
+            found[key] = replace(
+                known, receipts=receipts_of, types=known.types | said.types, unordered=unordered
+            )
     return list(found.values())
 
 
@@ -108,7 +116,15 @@ def _said(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceE
             for part in whole.parts:
                 sentence = sentence_with_notes(part, records, names)
                 said = ProvenanceEdge(
-                    "proven", part.kind, part.inputs, part.made, sentence, (), statement=part, types=types
+                    "proven",
+                    part.kind,
+                    part.inputs,
+                    part.made,
+                    sentence,
+                    (),
+                    statement=part,
+                    types=types,
+                    unordered=entry.unordered,
                 )
                 yield part.canonical(), said
         elif isinstance(entry, AssertedEntry):
@@ -176,8 +192,8 @@ class _Ordering:
         for fact in facts:
             if fact.statement is not None:
                 self._proven[fact.inputs[0]].append(fact.statement)
-        documents = (each.statement.document() for each in facts if each.statement and each.kind == "sorted")
-        self._chain = Chain(documents, records, names)
+        self._chain = Chain((fact.statement for fact in facts if fact.statement), records, names)
+        self._named = begin or ()
         self._proven_types = Properties(use for each in said for use in each.types)
         self._types: dict[str, TableBounds] = {}
         self._known: dict[str, TableBounds | None] = {}
@@ -227,7 +243,7 @@ class _Ordering:
     def _follow(self, change: ProvenanceEdge) -> None:
         self._changes.append(change)
         if change.statement is not None:
-            self._chain.add(change.statement.document())
+            self._chain.add(change.statement, self._unordered(change))
         found = follow(change.statement, self._tables(change.statement))[0] if change.statement else {}
         for each in change.outputs:
             if each not in self._known:
@@ -266,10 +282,12 @@ class _Ordering:
         """The edge with its `weakness`, given the steps followed so far."""
         if change.statement is None:
             return change
-        document, chain = change.statement.document(), self._chain
-        return replace(
-            change, weakness=chain.weakness(document), open_rows=bool(chain.row_weakness(document))
-        )
+        found = self._chain.freedoms(change.statement, self._unordered(change))
+        return replace(change, weakness=weakness_of(found), open_rows=opens_rows(found), freedoms=found)
+
+    def _unordered(self, change: ProvenanceEdge) -> list[str]:
+        """A table that the reader names as a source is given with its row order."""
+        return [table for table in change.unordered if table not in self._named]
 
     def _examined(self, said: ProvenanceEdge) -> ProvenanceEdge:
         """The edge with its `doubt`."""

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping
-from typing import Final
+from collections.abc import Mapping, Sized
+from typing import Final, Literal
 
 from zkp_nb.errors import ProofRejected, SetupError, StatementError
 from zkp_nb.ledger.receipt import ReceiptFile, Written
@@ -57,6 +57,13 @@ def verify_entry(
     return _verify_entry(entry, records, verification_key, context, verifier, _logged_type_proofs)[0]
 
 
+def entry_version(statement: Statement, type_proofs: Sized, unordered: Sized) -> Literal[1, 2, 4, 5]:
+    """The lowest format version of an entry that can hold these."""
+    if unordered:
+        return 5
+    return 2 if type_proofs and statement.format_version == 1 else statement.format_version
+
+
 def verify_own_proofs(
     entry: ProofEntry, records: Mapping[str, DatasetRecord], verification_key: bytes, context: str
 ) -> None:
@@ -83,7 +90,7 @@ def _verify_entry(
         The sentence, and the column types that the entry assumes.
     """
     statement = parse(entry.statement, written)
-    if (entry.version == 4) != (statement.format_version == 4):
+    if entry.version != entry_version(statement, entry.type_proofs, entry.unordered):
         raise ProofRejected("The entry's format version is not that of its statement.")
     srs_id = srs_id_of(verification_key)
     if any(record.srs_id != srs_id for record in records.values()):

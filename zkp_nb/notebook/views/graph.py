@@ -15,7 +15,7 @@ from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
-from zkp_nb.statements.exactness import Chain, parts_of
+from zkp_nb.statements.exactness import Chain, opens_rows, weakness_of
 from zkp_nb.statements.lineage import Step, broken
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import Statement, parse
@@ -219,8 +219,8 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     steps: dict[str, tuple[int | None, State, str, tuple[str, ...], str]] = {}
     facts: dict[str, list[str]] = {}
     links_to: dict[str, list[Step]] = {}
-    proven = (entry.statement for _, entry, _ in entries if isinstance(entry, ProofEntry))
-    chain = Chain((part for each in proven for part in parts_of(each)), records, names)
+    proven = {number: parse(entry.statement) for number, entry, _ in entries if isinstance(entry, ProofEntry)}
+    chain = Chain((part for each in proven.values() for part in each.parts), records, names)
     for number, entry, said in entries:
         named = entry.named()
         state: State = "asserted"
@@ -228,12 +228,11 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
         made, kind = made_by(entry), ""
         links = [Step(None, made)]
         if isinstance(entry, ProofEntry):
-            statement, links = parse(entry.statement), []
-            for document, part in zip(parts_of(entry.statement), statement.parts, strict=True):
-                links += (
-                    [Step(None if chain.row_weakness(document) else part, part.made)] if part.made else []
-                )
-                weak += filter(None, [chain.add(document)])
+            statement, links = proven[number], []
+            for part in statement.parts:
+                freedoms = chain.add(part, entry.unordered)
+                links += [Step(None if opens_rows(freedoms) else part, part.made)] if part.made else []
+                weak += [weakness_of(freedoms)] if freedoms else []
             state, kind = "weak" if weak else "proven", operations_of([statement])
         sentence = " ".join([said, *weak])
         parents = tuple(each for each in named["inputs"] if each not in made)

@@ -344,7 +344,7 @@ class PartitionedProof:
         own = Proving(self._prover, workspace.ledger.id, None).prove(statement, held, ())
         proven = time.perf_counter()
         entry = ProofEntry(
-            version=4,
+            version=statement.format_version,
             statement=document,
             proofs=own.proofs,
             layouts=own.layouts,

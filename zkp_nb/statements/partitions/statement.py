@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from itertools import chain
-from typing import Annotated, Any, ClassVar, Literal
+from typing import Annotated, Any, ClassVar
 
 from pydantic import Field, JsonValue
 
@@ -22,7 +22,15 @@ from zkp_nb.statements.plans.statement import PlanStatement, stated_of_tables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.statement import DatasetId, DocumentModel, Records, Statement, parse, register
+from zkp_nb.statements.statement import (
+    DatasetId,
+    DocumentModel,
+    FormatVersion,
+    Records,
+    Statement,
+    parse,
+    register,
+)
 
 
 class Proof(DocumentModel):
@@ -236,8 +244,8 @@ class Partitioned(Statement):
         return claims
 
     @property
-    def format_version(self) -> Literal[1, 4]:
-        return 4
+    def format_version(self) -> FormatVersion:
+        return 5 if any(claim.format_version == 5 for claim in self.parts) else 4
 
     def sentence(self, names: Mapping[str, str]) -> str:
         return " ".join(each.sentence(names) for each in self.parts)

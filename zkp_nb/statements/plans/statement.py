@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self
@@ -12,20 +12,22 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.plan.expressions import Opaque
-from zkp_nb.plan.operators import Plan, Project, Sort, names_of, operators_of, tables_of
-from zkp_nb.plan.positions import top_sort
+from zkp_nb.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
+from zkp_nb.plan.positions import has_total_order, position_dependence, top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.decimals import decimal_text
+from zkp_nb.statements.freedom import Bound, Freedom, power_of_ten
 from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative, packing_order
 from zkp_nb.statements.plans.floats import compact
 from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, cast_notes, leeway_of
+from zkp_nb.statements.plans.freedoms import margin_freedoms, tie_freedoms
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Table
@@ -88,6 +90,27 @@ class PlanStatement(Statement):
         return tuple(
             name for name, each in zip(names, columns, strict=False) if isinstance(each.expr, Opaque)
         )
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        output = name_of(names, self.outputs[0])
+        yield from tie_freedoms(self.plan, self._schemas(records), (), output)
+        yield from margin_freedoms(self.plan, self.floats, output)
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        rounded = {name: Bound(power_of_ten(-scale)) for name, scale in self.rounded}
+        found = rounded | (self.floats.bounds() if self.floats else {})
+        return {name: bound for name, bound in found.items() if name not in self.unproven}
+
+    def positions(self, records: Records) -> tuple[list[str], list[str] | None]:
+        """The inputs on whose row order its content depends, and its own order; None if that is open anyway."""
+        ids, schemas = dict(zip(tables_of(self.plan), self.inputs, strict=True)), self._schemas(records)
+        content, order = ([ids[name] for name in it] for it in position_dependence(self.plan, schemas))
+        is_sharp = not self.floats or "order" not in dict(self.floats.margins)
+        return content, order if is_sharp and has_total_order(self.plan, schemas, self.ordered_by) else None
+
+    def _schemas(self, records: Records) -> Schemas:
+        tables = zip(tables_of(self.plan), self.inputs, strict=True)
+        return {name: [column.name for column in records[table].columns] for name, table in tables}
 
     def sentence(self, names: Mapping[str, str]) -> str:
         tables = {

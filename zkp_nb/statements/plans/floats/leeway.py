@@ -11,6 +11,7 @@ from pydantic import Field
 
 from zkp_nb.plan import expressions
 from zkp_nb.plan.operators import Plan, expressions_of, operators_of
+from zkp_nb.statements.freedom import Bound, power_of_ten
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.statement import DocumentModel
@@ -47,8 +48,17 @@ class FloatTerms(DocumentModel):
             columns.setdefault(exponent, []).append(quoted(name))
         return [
             *(f"{listed(names)} to within {_power(exponent)}" for exponent, names in columns.items()),
-            *(_OPEN[decision].format(_power(exponent)) for decision, exponent in self.margins),
+            *(margin_text(*margin) for margin in self.margins),
         ]
+
+    def bounds(self) -> dict[str, Bound]:
+        """The tolerance of each column that has one."""
+        return {name: Bound(power_of_ten(exponent)) for name, exponent in self.tolerances}
+
+
+def margin_text(decision: Decision, exponent: int) -> str:
+    """What a margin leaves open."""
+    return _OPEN[decision].format(_power(exponent))
 
 
 def cast_notes(plan: Plan) -> list[str]:
