@@ -212,7 +212,9 @@ def test_json_says_the_same(said: Said) -> None:
     document = json.loads(out)
     assert (code, document["ok"]) == (0, True)
     sentence = "`train` came from `rated` by 1 proven step."
-    assert document["answers"] == [{"ok": True, "exact": True, "assumptions": [], "sentence": sentence}]
+    assert document["answers"] == [
+        {"ok": True, "exact": True, "assumptions": [], "sentence": sentence, "bounds": {}}
+    ]
     tables = {table["name"]: table for table in document["tables"]}
     assert tables["adults"]["parents"] == [tables["loans"]["id"]]
     assert tables["adults"]["steps"][0]["receipts"] == [str(Path("receipts/adults.zkp"))]

@@ -294,7 +294,7 @@ def _complaint(verdict: Verdict, allow_asserted: bool) -> str:
 
 
 def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[str, Any]:
-    from zkp_nb.provenance.words import answers, remarks
+    from zkp_nb.provenance.words import answers, bounds_document, remarks
 
     def written(said: ProvenanceEdge) -> dict[str, Any]:
         return {name: getattr(said, name) for name in _SAID}
@@ -314,6 +314,7 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
         "ok": ok,
         "answers": [
             {"ok": each.ok, "exact": each.exact, "assumptions": each.assumptions, "sentence": each.sentence}
+            | {"bounds": bounds_document(each.bounds)}
             for each in (answers(trace) if answer is None else [answer])
         ],
         "tables": tables,

@@ -17,6 +17,8 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.provenance import words
+from zkp_nb.provenance.accumulation import Accumulation
+from zkp_nb.statements.freedom import UNLIMITED, Bound
 from zkp_nb.statements.lineage import Step, broken
 from zkp_nb.statements.naming import poses
 from zkp_nb.statements.wording import name_of
@@ -87,6 +89,7 @@ class Answer:
         exact: `ok`, and no step left the prover a choice of rows or values.
         assumptions: column types that these steps rely on without proving them; see `Verdict`.
         unbroken: the table's columns whose own chain from the sources is proven and exact.
+        bounds: for each column that the sources do not determine exactly, how far off it can be; see `Trace.bounds`.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -103,6 +106,7 @@ class Answer:
     exact: bool = False
     assumptions: tuple[str, ...] = ()
     unbroken: tuple[str, ...] = ()
+    bounds: Mapping[str, Bound] = field(default_factory=dict, hash=False)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -217,9 +221,7 @@ class Trace:
             (True, False)
         """
         wanted, named = self.table(table).id, tuple(self.table(each).id for each in sources)
-        order = self.order
-        if named:
-            order = ordered([*order.changes, *order.facts], self.records, self.names, named)
+        order = self._order_from(named)
         tables = self._tables(order, [wanted])
         if wanted in named:
             return Answer(
@@ -231,8 +233,10 @@ class Trace:
                 (),
                 self._intact(wanted, ()),
             )
+        bounds = self._bounds(wanted, named, order)
         if named and wanted not in order.origins:
-            return Answer(False, words.no_answer(self, wanted, named), self._tables(self.order, [wanted]))
+            sentence = words.no_answer(self, wanted, named)
+            return Answer(False, sentence, self._tables(self.order, [wanted]), bounds=bounds)
         steps, began = _way(wanted, order.origins.get)
         doubts = [fact for each in tables for fact in each.facts if fact.doubt]
         grown = [each for step in steps if step.grows for each in step.outputs]
@@ -246,7 +250,42 @@ class Trace:
         )
         sentence += words.further(self, grown) + words.but(doubts)
         exact = ok and not asserted and all(each.proven and not each.open_rows for each in steps)
-        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), self._intact(wanted, steps))
+        if bounds:
+            # The sentence already tells of the columns that are open for another reason.
+            free = Accumulation(steps, order.facts, self.records, tolerances=False).of(wanted)
+            sentence += words.accumulated({name: bound for name, bound in bounds.items() if name not in free})
+        intact = self._intact(wanted, steps)
+        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), intact, bounds)
+
+    def bounds(self, table: str, *sources: str) -> Mapping[str, Bound]:
+        """Returns how far each column of a table can be from the result of running all its steps exactly.
+
+        Columns that the sources determine exactly are absent. Where no limit follows, as for a comparison of
+        approximate values or an asserted step, the bound is infinite.
+
+        Args:
+            table: its id.
+            sources: ids of the tables to start from; by default the sources that the receipts lead back to.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> trace.bounds(trace.table("first").id)
+            {}
+        """
+        return self._bounds(table, sources, self._order_from(sources))
+
+    def _bounds(self, table: str, sources: tuple[str, ...], order: Order) -> Mapping[str, Bound]:
+        if sources and table not in (*sources, *order.origins):
+            return {column.name: UNLIMITED for column in self.records[table].columns}
+        return Accumulation(_way(table, order.origins.get)[0], order.facts, self.records).of(table)
+
+    def _order_from(self, sources: tuple[str, ...]) -> Order:
+        """What derives from these tables alone; without any, everything."""
+        if not sources:
+            return self.order
+        return ordered([*self.order.changes, *self.order.facts], self.records, self.names, sources)
 
     def unbroken(self, table: str) -> tuple[str, ...]:
         """Returns the columns of a table whose chain from its sources is proven and exact.

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import asdict
+from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from zkp_nb.statements.freedom import UNLIMITED, Bound
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -110,6 +113,30 @@ def asserted_columns(trace: Trace, table: str, columns: Sequence[str]) -> str:
     if not columns:
         return ""
     return f" But {listed(map(quoted, columns))} of {_called(trace, [table])} {_is(columns)} only asserted."
+
+
+def accumulated(bounds: Mapping[str, Bound]) -> str:
+    """What is to be added where the tolerances of the steps reach columns of the table."""
+    groups: dict[str, list[str]] = {}
+    for name, bound in bounds.items():
+        groups.setdefault(str(bound), []).append(quoted(name))
+    unlimited = groups.pop(str(UNLIMITED), [])
+    clauses = [f"{_few(names)} {_is(names)} accurate to within {bound}" for bound, names in groups.items()]
+    text = f" Over all steps, {_few(clauses)}." if clauses else ""
+    if unlimited:
+        text += (
+            f" No bound covers {_few(unlimited)}: {'it depends' if len(unlimited) == 1 else 'they depend'} on "
+            "approximate values in a way that can magnify their error, as a comparison does near its boundary."
+        )
+    return text
+
+
+def bounds_document(bounds: Mapping[str, Bound]) -> dict[str, dict[str, float | None]]:
+    """Bounds for JSON, which has no infinity: null means that there is no limit."""
+    return {
+        name: {part: None if number == inf else number for part, number in asdict(bound).items()}
+        for name, bound in bounds.items()
+    }
 
 
 def further(trace: Trace, grown: Sequence[str]) -> str:
@@ -219,5 +246,8 @@ def _some(sentences: Sequence[str]) -> str:
 
 
 def _called(trace: Trace, tables: Iterable[str], most: int = _SHOWN) -> str:
-    names = [name_of(trace.names, each) for each in tables]
+    return _few([name_of(trace.names, each) for each in tables], most)
+
+
+def _few(names: Sequence[str], most: int = _SHOWN) -> str:
     return listed([*names[:most], *([f"{len(names) - most} more"] if len(names) > most else [])])
