@@ -16,6 +16,7 @@ from typing import Any, Final
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.statement import Records, Statement, parse
+from zkp_nb.statements.unique_keys import UniqueKeys
 from zkp_nb.statements.wording import listed, name_of, names_of, quoted
 
 Document = Mapping[str, Any]
@@ -67,7 +68,9 @@ def order_read_by(step: Statement, records: Records) -> Collection[str]:
     """The inputs on whose row order the rows or values of a step depend."""
     if step.kind == "plan":
         return _positions(step, records)[0]
-    return step.inputs if step.kind == "sample" or ORDER_OF.get(step.kind) is Order.READ else ()
+    breaks_ties = step.kind == "rank" and dict(step)["method"] == "first"
+    reads = breaks_ties or step.kind == "sample" or ORDER_OF.get(step.kind) is Order.READ
+    return step.inputs if reads else ()
 
 
 def order_taken_from(step: Statement, records: Records) -> Collection[str] | None:
@@ -97,7 +100,10 @@ class Chain:
 
     def __init__(self, facts: Iterable[Statement], records: Records, names: Mapping[str, str]) -> None:
         self._records, self._names = records, names
-        self._sorted = _totally_sorted(facts, records)
+        self._unique, facts = UniqueKeys(), [fact for fact in facts if not fact.outputs]
+        for fact in facts:
+            self._unique.add(fact)
+        self._sorted = _totally_sorted(facts, self._unique, records)
         self._is_exact: dict[str, bool] = {}
         """For each table that a step made, whether that step is exact."""
         self._open: dict[str, str] = {}
@@ -127,6 +133,7 @@ class Chain:
     def add(self, step: Statement, unordered: Collection[str] = ()) -> tuple[Freedom, ...]:
         """Takes the next step, and gives its `freedoms`. Of the steps that make a table, the first exact one counts."""
         found = self.freedoms(step, unordered)
+        self._unique.add(step)
         for table in step.made:
             if table not in self._is_exact or not (self._is_exact[table] or found):
                 self._is_exact[table] = not found
@@ -137,23 +144,14 @@ class Chain:
         return found
 
     def _of_rows(self, step: Statement, declared: Collection[str]) -> Iterator[Freedom]:
-        kind, parameters = step.kind, dict(step)
+        kind = step.kind
         output, source = self._called(step.outputs), self._called(step.inputs)
         if kind not in ORDER_OF:
             yield Freedom(Cause.ROWS, f"It is not known whether {source} determines {output}.")
-        if kind == "rows-of" and self._rows(step.outputs[0]) < self._rows(step.inputs[0]):
-            why = f"Which rows of {source} are in {output} is not proven: the prover could pick them."
-            yield Freedom(Cause.ROWS, why)
-        if kind == "append" or parameters.get("empty"):
-            yield Freedom(Cause.ROWS, f"{output} may have rows that did not come from {source}.")
-        if kind == "drop-duplicates":
-            columns = self._records[step.outputs[0]].columns
-            if parameters["key"] is None:
-                yield Freedom(Cause.ROWS, f"That {output} has no duplicates is not proven.")
-            elif parameters["subset"] is not None and len(parameters["subset"]) < len(columns):
-                why = f"Which row of {source} was kept for each key is not proven: the prover could pick it."
-                yield Freedom(Cause.ROWS, why)
-        yield from step.freedoms(self._records, self._names)
+        is_untied = self._unique.exclude_ties(step)
+        for freedom in step.freedoms(self._records, self._names):
+            if not (is_untied and freedom.cause is Cause.TIES):
+                yield freedom
         for table in step.inputs:
             yield from self._coarse.get(table, ())
         if unordered := self._unordered(step, declared):
@@ -212,21 +210,18 @@ class Chain:
         return listed(name_of(self._names, table) for table in tables)
 
 
-def _totally_sorted(facts: Iterable[Statement], records: Records) -> set[str]:
+def _totally_sorted(facts: Iterable[Statement], unique: UniqueKeys, records: Records) -> set[str]:
     """The tables that are sorted by columns in which no two different rows agree."""
-    found = {"sorted": list[tuple[str, set[str]]](), "unique": list[tuple[str, set[str]]]()}
-    for fact in facts:
-        if fact.kind in found:
-            found[fact.kind].append((fact.inputs[0], {*dict(fact)["columns"]}))
 
     def is_total(table: str, keys: set[str]) -> bool:
         columns = records[table].columns
         # `unique` says nothing of rows with a null.
         present = keys - {column.name for column in columns if column.nullable}
-        is_unique = any(other == table and unique <= present for other, unique in found["unique"])
+        is_unique = any(key <= present for key in unique.of(table))
         return is_unique or keys >= {column.name for column in columns}
 
-    return {table for table, keys in found["sorted"] if is_total(table, keys)}
+    sorts = ((fact.inputs[0], {*dict(fact)["columns"]}) for fact in facts if fact.kind == "sorted")
+    return {table for table, keys in sorts if is_total(table, keys)}
 
 
 def _followed(

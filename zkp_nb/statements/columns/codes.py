@@ -6,7 +6,7 @@ two share one. Which key has which code is not disclosed.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, ClassVar, Self
 
 import numpy as np
@@ -17,6 +17,7 @@ from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.statements.expressions.values import cells_of, data_of, present_of
+from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
@@ -24,7 +25,7 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import Table
@@ -63,6 +64,15 @@ class Codes(Statement):
             f"{output} has the rows of {source} in the same order, with {quoted(self.into)} = a number for each "
             f"different {listed(map(quoted, self.by))}, in any order; {'null' if self.unknown else '-1'} where a key "
             "is null."
+        )
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        column, key = (
+            f"{quoted(self.into)} of {name_of(names, self.outputs[0])}",
+            listed(map(quoted, self.by)),
+        )
+        yield Freedom(
+            Cause.TIES, f"Which number each {key} has in {column} is not proven: the prover could pick it."
         )
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:

@@ -18,12 +18,13 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
-from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, rounding
+from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, half_unit, rounding
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.literals import exact_number, number_literal
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, in_range, ranged
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, present_of
+from zkp_nb.statements.freedom import Bound
 from zkp_nb.statements.gadgets.bits import any_null
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.programs.builder import Builder
@@ -33,7 +34,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.wording import name_of, quoted
 from zkp_nb.table.cells import FIELD_MODULUS, blocks, to_ints
 
@@ -125,6 +126,9 @@ class Quotient(Statement):
     @property
     def rounds(self) -> frozenset[str]:
         return frozenset({self.into})
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        return {self.into: half_unit(self.digits)}
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))

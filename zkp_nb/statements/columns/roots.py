@@ -18,17 +18,18 @@ from pydantic import Field
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.bound_table import BoundTable
 from zkp_nb.statements.columns.one_column import OneColumn, checked, keep_nulls
-from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, rounding
+from zkp_nb.statements.columns.scaling import MAX_DIGITS, check_exact, half_unit, rounding
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, numbers, present_of
+from zkp_nb.statements.freedom import Bound
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import register
+from zkp_nb.statements.statement import Records, register
 from zkp_nb.statements.wording import quoted
 from zkp_nb.table.cells import FIELD_MODULUS
 
@@ -56,6 +57,12 @@ class Root(OneColumn):
     @property
     def rounds(self) -> frozenset[str]:
         return frozenset({self.into})
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        unit = Source(self.inputs[0], records[self.inputs[0]]).column(self.column).unit
+        # The square of a tie is an odd number of quarters.
+        has_ties = Fraction(100**self.digits, unit).denominator % 4 == 0
+        return {self.into: half_unit(self.digits)} if has_ties else {}
 
     def rule(self, names: Mapping[str, str]) -> str:
         return f"the square root of {quoted(self.column)} {rounding('nearest', self.digits)}"

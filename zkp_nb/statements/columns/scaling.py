@@ -27,6 +27,7 @@ from zkp_nb.statements.expressions.number_format import unit_text
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.statements.expressions.resolved import interval
 from zkp_nb.statements.expressions.values import cells_of, present_of
+from zkp_nb.statements.freedom import Bound
 from zkp_nb.statements.gadgets.equations import Equations, check_follows
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
@@ -35,7 +36,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import Words
-from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.statement import DocumentModel, Records, Statement, register
 from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table.cells import FIELD_MODULUS, to_ints
 
@@ -100,6 +101,16 @@ class Scaled(DocumentModel):
 def rounding(rule: Rule, digits: int) -> str:
     """How a sentence says that something is rounded."""
     return _WORDS[rule].format(unit_text(digits))
+
+
+def half_unit(digits: int) -> Bound:
+    """The bound of a rounding to the nearest in which a tie may go either way."""
+    return Bound(float(f"5e{-digits - 1}"))
+
+
+def can_tie(factor: Fraction, offset: Fraction = Fraction(0)) -> bool:
+    """Whether `factor * x + offset` lies halfway between two integers for some integer `x`."""
+    return ((offset - Fraction(1, 2)) * factor.denominator).denominator == 1
 
 
 @dataclass(frozen=True)
@@ -199,6 +210,15 @@ class Scaling(Statement):
     @property
     def rounds(self) -> frozenset[str]:
         return frozenset(each.into for each in self.columns if each.rule == "nearest")
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        source, found = Source(self.inputs[0], records[self.inputs[0]]), {}
+        for scaled in self.columns:
+            units = Fraction(10) ** scaled.digits / exact_number(scaled.divide)
+            factor = exact_number(scaled.multiply) * units / source.column(scaled.column).unit
+            if scaled.rule == "nearest" and can_tie(factor, exact_number(scaled.add) * units):
+                found[scaled.into] = half_unit(scaled.digits)
+        return found
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         source, output = (tables[each] for each in (*self.inputs, *self.outputs))

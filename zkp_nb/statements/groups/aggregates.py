@@ -10,10 +10,11 @@ from typing import Literal as OneOf
 from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.columns.scaling import MAX_DIGITS, rounding
+from zkp_nb.statements.columns.scaling import MAX_DIGITS, can_tie, half_unit, rounding
 from zkp_nb.statements.expressions.columns import Name, check_numeric
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds, ValueBound, in_range
 from zkp_nb.statements.expressions.values import data_of, present_of
+from zkp_nb.statements.freedom import Bound
 from zkp_nb.statements.gadgets.matching import active
 from zkp_nb.statements.groups.bounds import check_extreme, wrong_extremes
 from zkp_nb.statements.groups.means import check_mean, wrong_means
@@ -186,6 +187,21 @@ def wrong_totals(
             size if function == "mean" else 1
         )
     return wrong + sum(map(bool, found.values()))
+
+
+def rounding_bounds(aggregates: Sequence[Aggregate], source: Source) -> dict[str, Bound]:
+    """The bounds of the rounded aggregates that can lie halfway between two results."""
+    # Means divide by a count `c`, and variances by `c (c - 1)`. Only their powers of two make a tie.
+    largest_power = 1 << max(source.extent.rows.bit_length() - 1, 0)
+    found = {}
+    for aggregate in aggregates:
+        if aggregate.column is None or aggregate.digits is None:
+            continue
+        unit = source.column(aggregate.column).unit ** (2 if aggregate.function == "var" else 1)
+        divisor = aggregate.part.denominator if aggregate.function in MEDIANS else largest_power
+        if can_tie(Fraction(10**aggregate.digits, unit * divisor)):
+            found[aggregate.name] = half_unit(aggregate.digits)
+    return found
 
 
 def totalled(aggregates: Sequence[Aggregate], source: TableBounds) -> Found:

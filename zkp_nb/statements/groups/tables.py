@@ -6,7 +6,7 @@ medians are proven separately (`bounds`, `medians`).
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from fractions import Fraction
 from functools import cached_property, partial
@@ -19,6 +19,7 @@ from zkp_nb.statements.bound_table import BoundTable, builder_of, source_of
 from zkp_nb.statements.expressions.columns import Name, check_numeric, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.resolved import interval
+from zkp_nb.statements.freedom import Bound, Cause, Freedom
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import active, keyed, occurrences, present
 from zkp_nb.statements.groups.aggregates import (
@@ -31,6 +32,7 @@ from zkp_nb.statements.groups.aggregates import (
     Function,
     Taken,
     check_aggregate,
+    rounding_bounds,
     totalled,
     units_of,
     wrong_totals,
@@ -52,9 +54,9 @@ from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.programs.sources import Cell, SourceColumn
+from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Table, vectors
@@ -157,6 +159,14 @@ class GroupTable(Statement):
     @property
     def rounds(self) -> frozenset[str]:
         return frozenset(each.name for each in self.aggregates if each.digits is not None)
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        if self.empty:
+            output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+            yield Freedom(Cause.ROWS, f"{output} may have rows that did not come from {source}.")
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        return rounding_bounds(self.aggregates, Source(self.inputs[0], records[self.inputs[0]]))
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return totalled(self.aggregates, tables[self.inputs[0]])

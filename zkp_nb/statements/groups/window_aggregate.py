@@ -18,15 +18,16 @@ from zkp_nb.statements.bound_table import BoundTable, source_of
 from zkp_nb.statements.expressions.columns import Name
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.values import present_of
+from zkp_nb.statements.freedom import Bound
 from zkp_nb.statements.gadgets.equations import Equations, aligned, check_follows
 from zkp_nb.statements.gadgets.matching import active, different, known_in, taken_by_key
-from zkp_nb.statements.groups.aggregates import Aggregate, Taken, totalled
+from zkp_nb.statements.groups.aggregates import Aggregate, Taken, rounding_bounds, totalled
 from zkp_nb.statements.groups.tables import GroupTable, state_group_table
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table import Table
@@ -78,6 +79,9 @@ class WithTotals(Statement):
     @property
     def rounds(self) -> frozenset[str]:
         return frozenset(each.name for each in self.aggregates if each.digits is not None)
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        return rounding_bounds(self.aggregates, Source(self.inputs[0], records[self.inputs[0]]))
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return totalled(self.aggregates, tables[self.inputs[0]])

@@ -8,7 +8,7 @@ reversed.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any, ClassVar, Final, Self
@@ -20,6 +20,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of, uncommitted
 from zkp_nb.statements.expressions.literals import Literal
 from zkp_nb.statements.expressions.values import cell_of, cells_of, document_of, present_of
+from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.gadgets.distinct import SMALLER_KEY, Key
 from zkp_nb.statements.gadgets.equations import Equations
 from zkp_nb.statements.gadgets.matching import (
@@ -48,7 +49,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import Words
-from zkp_nb.statements.statement import register
+from zkp_nb.statements.statement import Records, register
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.table import Column, ColumnType, Table
 from zkp_nb.table.vectors import Places, argsort
@@ -105,6 +106,19 @@ class AsofJoin(Join):
             f"with {same}{quoted(moment)} {how} its {quoted(time)}{far}, nulls where there is none. Of several at the "
             "same time it is one."
         )
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        if any(taken.column not in self.right_on for taken in self.right):
+            right, key = name_of(names, self.inputs[1]), listed(map(quoted, self.right_on))
+            yield Freedom(
+                Cause.TIES,
+                f"Rows of {right} are not proven to be unique in {key}: "
+                "the prover could pick the match among tied rows.",
+            )
+
+    def tie_key(self) -> tuple[str, Collection[str]]:
+        """The right rows with the same key and time are tied."""
+        return self.inputs[1], self.right_on
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         tasks = [self._left_rows, self._in_time, self._upward, self._same_key, self._held]

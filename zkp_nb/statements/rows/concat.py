@@ -6,7 +6,7 @@ different depth can be compared, although their cells are at different positions
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
 from typing import Annotated, ClassVar, Self
 
@@ -15,11 +15,12 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import hash_rows, surplus
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 MAX_TABLES = 8
@@ -146,6 +147,10 @@ class Append(Together):
     @property
     def grows(self) -> bool:
         return True
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        yield Freedom(Cause.ROWS, f"{output} may have rows that did not come from {source}.")
 
     def compile(self, builder: Builder) -> None:
         (old,), new = self.tables(builder)

@@ -7,7 +7,7 @@ output rows agree.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from itertools import combinations
 from typing import Annotated, ClassVar, Self
@@ -18,6 +18,7 @@ from pydantic import Field, model_validator
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.expressions.columns import Name, Names, distinct
+from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.gadgets.distinct import compile_distinct
 from zkp_nb.statements.gadgets.matching import occurrences
 from zkp_nb.statements.programs.builder import Builder
@@ -28,7 +29,7 @@ from zkp_nb.statements.programs.program import ProgramTooLarge
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.witness import inverses, words
 from zkp_nb.statements.rows.subsets import compared
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import vectors
 from zkp_nb.table.cells import Cells
@@ -73,6 +74,16 @@ class DropDuplicates(Statement):
             else (f"each once, as no two have the same {listed(map(quoted, self.key))}")
         )
         return f"{output} has exactly the different rows of {source}, in any order; {end}."
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        kept = records[self.outputs[0]]
+        dropped = records[self.inputs[0]].n_rows - kept.n_rows
+        if self.key is None:
+            yield Freedom(Cause.ROWS, f"That {output} has no duplicates is not proven.")
+        elif dropped and self.subset is not None and len(self.subset) < len(kept.columns):
+            why = f"Which row of {source} was kept for each key is not proven: the prover could pick it."
+            yield Freedom(Cause.TIES, why)
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         first: list[Task] = [] if self.key is None else [self._distinct]

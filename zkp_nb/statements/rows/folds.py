@@ -28,7 +28,7 @@ from zkp_nb.statements.rows.partition import MAX_PARTS, column_names, hide_rests
 from zkp_nb.statements.rows.subsets import (
     NOT_RANDOM,
     SPLIT_LIMITS,
-    RowsStatement,
+    Splitting,
     compile_same,
     split_columns,
 )
@@ -42,7 +42,7 @@ _ROOM: Final = 7
 
 
 @register
-class Folds(RowsStatement):
+class Folds(Splitting):
     """Each row of the input is in exactly one fold.
 
     Attributes:

@@ -30,7 +30,7 @@ from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.statements.programs.witness import Words
 from zkp_nb.statements.rows.partition import MAX_PARTS, column_names, hide_rests, partition, rests
-from zkp_nb.statements.rows.subsets import SPLIT_LIMITS, RowsStatement, split_columns
+from zkp_nb.statements.rows.subsets import SPLIT_LIMITS, Splitting, split_columns
 from zkp_nb.statements.statement import register
 from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.statements.wording import listed, name_of, quoted
@@ -40,7 +40,7 @@ Counts: TypeAlias = "npt.NDArray[np.int64]"
 
 
 @register
-class Stratified(RowsStatement):
+class Stratified(Splitting):
     """Each row of the input is in exactly one of the outputs, and classes have about the same shares in all of them.
 
     Attributes:

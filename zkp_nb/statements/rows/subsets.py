@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, ClassVar, Final
 
 import numpy as np
@@ -10,10 +10,11 @@ from pydantic import Field
 
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, chosen, hash_rows, surplus
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import Statement, register
+from zkp_nb.statements.statement import Records, Statement, register
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 MAX_SPLIT: Final = 6
@@ -107,6 +108,12 @@ class RowsOf(RowsStatement):
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
         return f"Every row of {output} is a row of {source}{self.of_columns()} used at most once."
 
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        if records[self.outputs[0]].n_rows < records[self.inputs[0]].n_rows:
+            output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+            why = f"Which rows of {source} are in {output} is not proven: the prover could pick them."
+            yield Freedom(Cause.ROWS, why)
+
     def compile(self, builder: Builder) -> None:
         columns, (output,) = self.rows(builder)
         family = builder.family()
@@ -116,8 +123,17 @@ class RowsOf(RowsStatement):
         family.right(output[0].source, right)
 
 
+class Splitting(RowsStatement):
+    """A statement that divides the rows of the input among its outputs, by no rule."""
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        source, parts = name_of(names, self.inputs[0]), listed(name_of(names, part) for part in self.outputs)
+        why = f"How the rows of {source} are split into {parts} is not proven: the prover could pick them."
+        yield Freedom(Cause.SPLIT, why)
+
+
 @register
-class Split(RowsStatement):
+class Split(Splitting):
     """Each row of the input is in exactly one of the outputs."""
 
     kind: ClassVar[str] = "split"

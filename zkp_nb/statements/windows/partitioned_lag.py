@@ -6,7 +6,7 @@ up by key and number, however many rows lie between.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cache, partial
 from typing import Annotated, ClassVar, Final
 
@@ -20,13 +20,14 @@ from zkp_nb.statements.columns.one_column import OneColumn, checked
 from zkp_nb.statements.expressions.columns import Name, distinct
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
 from zkp_nb.statements.expressions.values import cells_of, present_of
+from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.gadgets.matching import active, present
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.compare import Mask, hash_rows
 from zkp_nb.statements.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.statements.programs.witness import words
-from zkp_nb.statements.statement import register
-from zkp_nb.statements.wording import listed, quoted
+from zkp_nb.statements.statement import Records, register
+from zkp_nb.statements.wording import listed, name_of, quoted
 from zkp_nb.table.vectors import Places, Words, occurrences, places
 
 _ODD: Final = 0x9E3779B97F4A7C15
@@ -57,6 +58,18 @@ class PlaceLag(OneColumn):
             f"{quoted(self.column)} of a row of the same {listed(map(quoted, self.by))} whose {place} is "
             f"{self.periods:,} less; null where {place} is below {self.periods:,}, or a key is null"
         )
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        table, key = self.tie_key()
+        yield Freedom(
+            Cause.TIES,
+            f"Rows of {name_of(names, table)} are not proven to be unique in {listed(map(quoted, key))}: "
+            f"the prover could pick {quoted(self.into)} among tied rows.",
+        )
+
+    def tie_key(self) -> tuple[str, Collection[str]]:
+        """The circuit does not check that `place` numbers the rows of a key."""
+        return self.inputs[0], (*self.by, self.place)
 
     def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
         theirs, ours = source.column(self.column), output.column(self.into)
