@@ -14,6 +14,7 @@ import numpy as np
 import pandas as pd
 
 from tests.server.conftest import JWT_SECRET, serving
+from zkp_nb.ledger.records import DatasetRecord, Layout
 from zkp_nb.server import Settings, create_app
 from zkp_nb.statements import Program, parse
 from zkp_nb.verdict import read_receipt
@@ -92,6 +93,20 @@ def program_digest(program: Program) -> str:
     for column in (*document["operands"], *document["aux"], *document["helpers"]):
         del column["label"]
     return digest(document)
+
+
+def compiled_pin(pin: dict[str, Any]) -> dict[str, Any]:
+    """Digests of what this version compiles from a statement, its records and its layouts."""
+    records = [DatasetRecord.model_validate_json(json.dumps(record)) for record in pin["records"]]
+    layouts = [Layout.model_validate_json(json.dumps(layout)) for layout in pin["layouts"]]
+    statement, by_id = parse(pin["statement"]), {record.id: record for record in records}
+    usage = statement.type_usage(by_id, layouts)
+    # A receipt lacks the type proofs for anything that its statement did not rely on when it was issued.
+    types = [
+        sorted((use.dataset, use.column, use.properties.value) for use in uses)
+        for uses in (usage.relied, usage.proven)
+    ]
+    return {"programs": [*map(program_digest, statement.programs(by_id, layouts))], "types": digest(types)}
 
 
 def digest(document: object) -> str:

@@ -1,0 +1,164 @@
+"""Pins the programs that the installed build compiles for `plan_cases.py`. It makes no proofs.
+
+    python -m tests.compatibility.generate_plan_pins tests/compatibility/plan_pins/v2
+
+Run it once for each released version of the statement `plan`, with a new folder.
+"""
+
+from __future__ import annotations
+
+import json
+import lzma
+import sys
+from dataclasses import replace
+from datetime import date, timedelta
+from decimal import Context, Decimal
+from fractions import Fraction
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import patch
+
+import numpy as np
+import pandas as pd
+
+from tests.compatibility import fixtures, plan_features
+from tests.compatibility.plan_cases import Case, cases
+from zkp_nb.ledger.records import ColumnRecord, DatasetRecord
+from zkp_nb.plan.expressions import columns_of
+from zkp_nb.plan.operators import expressions_of, names_of, operators_of, tables_of
+from zkp_nb.srs import table_depth
+from zkp_nb.statements import BoundTable
+from zkp_nb.statements.plans import lowering
+from zkp_nb.statements.plans.circuit import WIDTHS, Circuit
+from zkp_nb.statements.plans.floats import reals
+from zkp_nb.statements.plans.floats.decoding import codes, floats_of
+from zkp_nb.statements.plans.floats.leeway import leeway_of
+from zkp_nb.statements.plans.statement import state_plan
+from zkp_nb.statements.plans.strings.encodings import memory_of
+from zkp_nb.statements.plans.terms import ONE
+from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.table import Table, from_frame
+
+
+def bound(table: Table, name: str) -> BoundTable:
+    """With commitments of zeros: programs do not read them, and they compress well."""
+    columns = tuple(
+        ColumnRecord(
+            name=column.name,
+            type=column.type.to_json(),
+            nullable=column.nullable,
+            commitments={part.label: "00" * 32 for part in column.parts},
+        )
+        for column in table.columns
+    )
+    record = DatasetRecord(
+        name=name,
+        n_rows=table.n_rows,
+        depth=table_depth(table.n_rows),
+        srs_id="00" * 32,
+        columns=columns,
+        created="2026-01-01T00:00:00Z",
+    )
+    return BoundTable(record.id, record, table)
+
+
+def read(frame: pd.DataFrame, case: Case, **declared: Any) -> Table:
+    strings = [
+        name for name in case.packed if name in frame and any(isinstance(cell, str) for cell in frame[name])
+    ]
+    return from_frame(frame, widths=dict.fromkeys(strings, 40), **declared)
+
+
+def cells(rows: Any, value: Any) -> pd.Series:
+    """A value of the lowering on its live rows."""
+    present = rows.where(value.present)
+    index = np.flatnonzero(present.mask)
+    if value.kind == "text":
+        texts, places = memory_of(rows, value).texts_of(present, value)
+        return pd.Series([texts[at].decode() for at in places], index, object)
+    if value.kind == "float64":
+        return pd.Series(floats_of(rows, codes(value))[index], index)
+    if value.kind == "real" or (value.kind == "number" and value.divisor != ONE):
+        return pd.Series(reals.nearest_floats(rows, value)[index], index)
+    pairs = zip(*(rows.values(term)[index].tolist() for term in (value.number, value.divisor)), strict=True)
+    numbers = [Fraction(number, divisor) * value.unit for number, divisor in pairs]
+    if value.kind == "bool":
+        return pd.Series([*map(bool, numbers)], index, "boolean")
+    if value.kind == "number":
+        if all(number.denominator == 1 and abs(number) < 2**63 for number in numbers):
+            return pd.Series([*map(int, numbers)], index, "Int64")
+        exact = Context(prec=80)
+        return pd.Series([exact.divide(Decimal(n.numerator), n.denominator) for n in numbers], index, object)
+    if value.kind == "time" and value.unit == 86_400:
+        return pd.Series([date(1970, 1, 1) + timedelta(seconds=int(n)) for n in numbers], index, object)
+    micros = np.array([int(number * 10**6) for number in numbers])
+    found = pd.Series(micros.astype("m8[us]" if value.kind == "duration" else "M8[us]"), index)
+    return found.dt.tz_localize("UTC").dt.tz_convert(value.zone) if value.kind == "zoned time" else found
+
+
+def result_of(case: Case, inputs: dict[str, BoundTable]) -> pd.DataFrame:
+    """The result as the lowering computes it. A pin needs a true statement; other tests check the semantics."""
+    circuit = Circuit(WIDTHS[-1], tables={table.dataset_id: table.table for table in inputs.values()})
+    leeway_of(circuit).follow("numpy" if case.floating else None)
+    builder = Builder({table.dataset_id: table.record for table in inputs.values()})
+    sources = {name: builder.table(table.dataset_id, may_be_empty=True) for name, table in inputs.items()}
+    no_output = SimpleNamespace(columns=(), extent=SimpleNamespace(rows=0))
+    with patch.object(lowering, "require_output") as output, patch.object(circuit, "finish"):
+        with patch.object(lowering.Lowering, "_copies", return_value={}):
+            lowering.Lowering(circuit, case.plan, sources, no_output).run()
+    placement, values = output.call_args.args[:2]
+    rows, live = placement.rows, np.flatnonzero(placement.rows.mask)
+    if placement.order.values:
+        live = live[np.argsort(placement.order.ranks(rows)[live], kind="stable")]
+    names = names_of(case.plan, {name: source.names for name, source in sources.items()})
+    columns = {name: cells(rows, value).reindex(live) for name, value in zip(names, values, strict=True)}
+    return pd.DataFrame(columns).reset_index(drop=True)
+
+
+def pin(case: Case) -> dict[str, Any]:
+    """What a verifier reads of the statement of a case, with the digests of its programs."""
+    exprs = [expr for operator in operators_of(case.plan) for expr in expressions_of(operator)]
+    frames, needed = case.frames(), {"id", "v", *columns_of(*exprs)}
+    inputs = {
+        name: bound(read(frames[name][[column for column in frames[name] if column in needed]], case), name)
+        for name in tables_of(case.plan)
+    }
+    records = {table.dataset_id: table.record for table in inputs.values()}
+
+    def commit(table: Table, name: str) -> BoundTable:
+        made = bound(table, name)
+        records[made.dataset_id] = made.record
+        return made
+
+    result = result_of(case, inputs)
+    if case.scale is None:
+        table = read(result, case)
+    else:
+        # Scaled down by an irrational hair, so that the column is read as rounded.
+        table = read(
+            result.assign(out=result.out.astype(float) * (1 + np.pi * 1e-13)),
+            case,
+            scales={"out": case.scale},
+        )
+    statement = state_plan(case.plan, inputs, replace(commit(table, "result"), commit=commit))
+    with plan_features.recording(statement) as features:
+        statement.circuit(Builder(records))
+    found = {
+        "statement": statement.document(),
+        "records": [record.model_dump(mode="json") for record in records.values()],
+        "layouts": [layout.model_dump(mode="json") for layout in statement.layouts(records)],
+    }
+    return found | fixtures.compiled_pin(found) | {"features": sorted(features)}
+
+
+def main(folder: Path) -> None:
+    if folder.exists():
+        sys.exit(f"{folder} exists. Released pins are never regenerated.")
+    pins = {name: pin(case) for name, case in cases().items()}
+    folder.mkdir(parents=True)
+    (folder / "pins.json.xz").write_bytes(lzma.compress(json.dumps(pins).encode(), preset=9))
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]))

@@ -1,0 +1,115 @@
+"""The features of the plan lowering that need a pin, and which of them a statement uses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from functools import wraps
+from itertools import product
+from typing import get_args
+from unittest.mock import patch
+
+from zkp_nb.plan import operators as op
+from zkp_nb.statements.plans import calls, functions, joins, times
+from zkp_nb.statements.plans.aggregates import RANKS
+from zkp_nb.statements.plans.circuit import WIDTHS
+from zkp_nb.statements.plans.floats import functions as floats
+from zkp_nb.statements.plans.floats.leeway import Decision
+from zkp_nb.statements.plans.statement import PlanStatement
+from zkp_nb.statements.plans.strings import functions as strings
+from zkp_nb.statements.plans.strings.memory import Memory
+
+_DISPATCH = (
+    ("function", calls.FUNCTIONS),
+    ("function", functions.FUNCTIONS),
+    ("float overload", floats._OVERLOADS),
+)
+
+
+def _options(model: type, field: str) -> tuple[str, ...]:
+    return get_args(model.model_fields[field].annotation)
+
+
+def required() -> set[str]:
+    """The features of the installed code, read from its dispatch tables and types."""
+    measures = _options(op.Measure, "function")
+    aggregates = [name for name in measures if name not in (*RANKS, "lag")]
+    distinct = [f"{name} distinct" for name in aggregates if name not in ("first", "last")]
+    encodings = [memory.__name__ for memory in Memory.__subclasses__()]
+    return {
+        *(f"{group} {name}" for group, table in _DISPATCH for name in table),
+        *(f"time arithmetic {' '.join(key)}" for key in times._RESULTS),
+        *(f"function {name} with {encoding}" for name, encoding in product(strings.FUNCTIONS, encodings)),
+        *(f"operator {_options(operator, 'op')[0]}" for operator in get_args(get_args(op.Plan)[0])),
+        *(f"{place} {name}" for place in ("aggregate", "window", "frame") for name in aggregates + distinct),
+        *(f"window {name}" for name in measures),
+        *(
+            f"{how} join by {strategy.name}"
+            for how in _options(op.Join, "how")
+            for strategy in joins.Strategy
+        ),
+        *(f"width {width}" for width in WIDTHS),
+        *(f"open {decision}" for decision in get_args(Decision)),
+        *("limit", "offset", "narrow", "rounded", "floating", "tolerances", "compact"),
+    } - {"function to_string with PackedMemory"}  # It reads no string.
+
+
+@contextmanager
+def recording(statement: PlanStatement) -> Iterator[set[str]]:
+    """The features that the statement uses, if it is lowered inside the block."""
+    used, strategies, encodings = _stated(statement), set(), set()
+
+    def spy(function, found, describe):
+        @wraps(function)
+        def recorded(*args):
+            found.add(describe(*args))
+            return function(*args)
+
+        return recorded
+
+    def arithmetic(_, name, args):
+        return f"time arithmetic {' '.join([name, *(arg.kind for arg in args)])}"
+
+    with ExitStack() as stack:
+        for group, table in _DISPATCH:
+            spies = {
+                name: spy(function, used, lambda *_, label=f"{group} {name}": label)
+                for name, function in table.items()
+            }
+            stack.enter_context(patch.dict(table, spies))
+        for owner, name, found, describe in (
+            (times, "arithmetic", used, arithmetic),
+            (joins.Equijoin, "partner", strategies, lambda _, strategy, terms: strategy.name),
+            (joins.Equijoin, "counted", strategies, lambda _: "PAIRS"),
+            *(
+                (memory, "close", encodings, lambda self, _: type(self).__name__)
+                for memory in Memory.__subclasses__()
+            ),
+        ):
+            stack.enter_context(patch.object(owner, name, spy(getattr(owner, name), found, describe)))
+        yield used
+    # A test of packed strings may need no memory.
+    encodings = encodings or {"PackedMemory"}
+    hows = {operator.how for operator in op.operators_of(statement.plan) if isinstance(operator, op.Join)}
+    used |= {f"{how} join by {strategy}" for how, strategy in product(hows, strategies)}
+    used |= {
+        f"function {name} with {encoding}"
+        for name, encoding in product(strings.FUNCTIONS, encodings)
+        if f"function {name}" in used
+    }
+
+
+def _stated(statement: PlanStatement) -> set[str]:
+    used = {f"width {statement.width}", *(name for name in ("narrow", "rounded") if getattr(statement, name))}
+    if terms := statement.floats:
+        used |= {name for name in ("floating", "tolerances", "compact") if getattr(terms, name)}
+        used |= {f"open {decision}" for decision, _ in terms.margins}
+    for operator in op.operators_of(statement.plan):
+        used |= {
+            f"operator {operator.op}",
+            *(name for name in ("limit", "offset") if getattr(operator, name, 0)),
+        }
+        for measure in getattr(operator, "measures", ()):
+            place = operator.op if measure.frame == (None, None) else "frame"
+            used.add(f"{place} {measure.function}{' distinct' * measure.distinct}")
+    return used
