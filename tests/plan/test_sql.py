@@ -41,6 +41,9 @@ select case a when 1 then 'x' when b then 'it''s' end, case when a > 0 then b el
 select * from t where not (a > 0 or b > 0) or (k = 1 and not s = 'p') or (a > 0) = (b > 0)
 select year(d), extract(month from d), date_part('day', d), d + interval 3 day, d - interval '2 days' from t
 select k from t where d < date '2020-01-31' + interval '1' month and d > timestamp '2019-12-31 10:00'
+select floor(a) // 2, ceil(a) // 2, trunc(a, 1) // 2, (pi() * 0 + a * 0.5)::int from t
+select date_diff('week', d, date '2020-01-01') // 2 from t
+select lag(a, 1, 0.0) over (order by a) // 2 from t
 select a + 1 as c, c * 2 as f from t where c > 0
 select -a as a from t where a > 0
 select z, "order", "two words" as "a""b" from v
@@ -209,6 +212,15 @@ REFUSALS = [
     ("from t where a in (select x from u where y = b order by x limit 1)", "correlated"),
     ("from t where exists (select x as a from u where a = 1)", "both a column and an alias"),
     ("from t, (select x from u where y = a)", "lateral"),
+    ("select a is true from t", "not a condition"),
+    ("select a as rowid, rowid from t", "rowid"),
+    ("select d + interval (a / 2) second from t", "seconds"),
+    ("from t where d = '2020-01-31 10:00'", "as a date"),
+    ("from t where last_day(d) in ('2020-01-31 10:00')", "as a date"),
+    ("from t where '2020-01-31 10:00' in (select d from t)", "as a date"),
+    ("select quantile_cont(a, 0.3 order by a desc) from t", "descending"),
+    ("select median(a > 0) from t", "booleans"),
+    ("select lag(a, 1, 0.6) over (order by k) from t", "default of LAG"),
 ]
 
 

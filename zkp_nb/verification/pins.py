@@ -8,6 +8,7 @@ and pins it later.
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
@@ -25,21 +26,24 @@ def malformed(name: object, pinned: object) -> str:
 
 
 def pin_checks(
-    receipts: Sequence[Mapping[str, str]], pinned: Mapping[str, str]
+    receipts: Sequence[Mapping[str, str]], pinned: Mapping[str, str], bound: Sequence[Mapping[str, str]] = ()
 ) -> list[list[tuple[bool, str]]]:
     """For each receipt, whether each pin that concerns it holds, and a sentence about that.
 
     A pin concerns the receipts that have a table of its name. If none has, it fails for all of them: renaming a table
-    must not get around it.
+    must not get around it. A name that a confirmed query reads means the table that the query reads, and no other.
 
     Args:
         receipts: the ids of the tables that each receipt speaks of, by the names in its sentence.
         pinned: ids by name.
+        bound: for each receipt, the ids of the tables that its confirmed query reads, by name; "" for a name that the
+            query defines itself.
     """
+    both = [*zip(receipts, bound or [{} for _ in receipts], strict=True)]
     found: list[list[tuple[bool, str]]] = [[] for _ in receipts]
     for name, wanted in pinned.items():
         wrong = malformed(name, wanted)
-        each_checks = [] if wrong else [[*_compared(tables, name, wanted.lower())] for tables in receipts]
+        each_checks = [] if wrong else [[*_compared(*each, name, wanted.lower())] for each in both]
         if not any(each_checks):
             why = wrong or f"No table is called {fenced(name)}, which you pinned."
             each_checks = [[(False, why)] for _ in receipts]
@@ -49,12 +53,33 @@ def pin_checks(
     return [sorted(checks, key=lambda each: not each[0]) for checks in found]
 
 
-def _compared(tables: Mapping[str, str], name: str, wanted: str) -> Iterator[tuple[bool, str]]:
-    for shown, dataset in tables.items():
+def _compared(
+    tables: Mapping[str, str], bound: Mapping[str, str], name: str, wanted: str
+) -> Iterator[tuple[bool, str]]:
+    read = [name] if name in bound else [each for each in bound if _loosely(each) == _loosely(name)]
+    for each in read:
+        if bound[each]:
+            yield _outcome(each, bound[each], wanted)
+        else:
+            yield (
+                False,
+                f"In the query, {fenced(each)} is a common table expression, not the table that you pinned.",
+            )
+    for shown, dataset in () if read else tables.items():
         # Tables of one name are told apart by the first digits of their ids.
         plain, _, digits = shown.rpartition(" ")
         if name == shown or (name == plain and len(digits) >= 8 and dataset.startswith(digits)):
-            if dataset == wanted:
-                yield True, f"{fenced(shown)} is the table that you pinned."
-            else:
-                yield False, f"{fenced(shown)} is not the table that you pinned: its id is {dataset}."
+            holds, sentence = _outcome(shown, dataset, wanted)
+            is_unread = bool(bound) and dataset not in bound.values()
+            yield holds, sentence + " The query does not read it." * is_unread
+
+
+def _loosely(name: str) -> str:
+    """Folds more than SQL does, so that a pin meets every table that its reader may mean."""
+    return unicodedata.normalize("NFKC", name).casefold()
+
+
+def _outcome(name: str, dataset: str, wanted: str) -> tuple[bool, str]:
+    if dataset == wanted:
+        return True, f"{fenced(name)} is the table that you pinned."
+    return False, f"{fenced(name)} is not the table that you pinned: its id is {dataset}."

@@ -1,7 +1,7 @@
 """Confirms that a verified receipt proves a given SQL query.
 
 The query's plan must have the form of the statement's. Equivalent queries may have different forms, so a refusal
-means "cannot confirm", not "false".
+means "cannot confirm", not "false". The plan must also mean what the query means in DuckDB; see `differences`.
 """
 
 from __future__ import annotations
@@ -10,21 +10,24 @@ from collections.abc import Mapping
 
 from zkp_nb.errors import ReceiptError
 from zkp_nb.frontends.sql import plan_of
+from zkp_nb.frontends.sql.syntax import cte_names, folded
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.plan import operators
 from zkp_nb.plan.equivalence import Forms
-from zkp_nb.plan.expressions import Literal, Unsupported
+from zkp_nb.plan.expressions import Literal, Unsupported, columns_of
 from zkp_nb.plan.positions import top_sort
+from zkp_nb.statements.exactness import weaknesses
 from zkp_nb.statements.plans.statement import PlanStatement
 from zkp_nb.statements.statement import parse
 from zkp_nb.statements.wording import count_of, listed, name_of, names_of, quoted
+from zkp_nb.verification.differences import differences
 
 
 def confirm_query(
     query: str, document: ReceiptFile, records: Mapping[str, DatasetRecord], held: str | None = None
 ) -> str:
-    """What is confirmed, in words. The receipt must have been verified.
+    """What is confirmed, in words, with everything that limits it. The receipt must have been verified.
 
     Args:
         held: the dataset id of a table that the reader has, which must be the query's result.
@@ -32,13 +35,7 @@ def confirm_query(
     Raises:
         ReceiptError: it cannot be confirmed.
     """
-    if not isinstance(document.entry, ProofEntry):
-        raise _unconfirmed("The receipt holds no proof.")
-    statement = parse(document.entry.statement)
-    if statement.kind == "partitioned" and len(statement.parts) == 1:
-        (statement,) = statement.parts
-    if not isinstance(statement, PlanStatement):
-        raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
+    statement = _statement_of(document)
     kinds: dict[str, dict[str, str]] = {}
     for table, dataset in zip(operators.tables_of(statement.plan), statement.inputs, strict=True):
         if table != records[dataset].name:
@@ -62,14 +59,48 @@ def confirm_query(
         raise _unconfirmed("Your table is not the result of the query.")
 
     notes = [f"{name_of(names_of(records), output.id)} is the result of your query."]
-    pairs = zip(output.columns, operators.names_of(plan, schemas), strict=True)
+    if weak := weaknesses(document.entries, records):
+        notes += ["The proof is weak.", *weak]
+    if statement.rounded or statement.floats:
+        notes.append("The result is approximate, within the bounds that the receipt states.")
+    pairs = [*zip(output.columns, operators.names_of(plan, schemas), strict=True)]
     if renamed := [
         f"{quoted(it.name)} is the query's {quoted(name)}" for it, name in pairs if it.name != name
     ]:
         notes.append(f"Columns correspond by position: {listed(renamed)}.")
     if (ordered := _proven_keys(statement)) < len(asked.order):
         notes.append(f"Its order is proven for {ordered} of {count_of(len(asked.order), 'sort key')}.")
+    read = columns_of(*(it for each in operators.operators_of(plan) for it in operators.expressions_of(each)))
+    types = [it.type for each in statement.inputs for it in records[each].columns if it.name in read]
+    nullable = [name for it, name in pairs if it.nullable]
+    try:
+        notes += differences(
+            query, plan, schemas, nullable, floats=any(it["kind"] == "float64" for it in types)
+        )
+    except Unsupported as error:
+        raise _unconfirmed(str(error)) from None
+    if any(each.get("zone") for each in types):
+        notes.append("Times are read in the zone of their column; DuckDB uses that of its session.")
     return " ".join(notes)
+
+
+def bound_tables(query: str, document: ReceiptFile) -> dict[str, str]:
+    """The dataset id that each table name of a confirmed query is bound to; "" for a common table expression."""
+    statement = _statement_of(document)
+    tables = dict(zip(operators.tables_of(statement.plan), statement.inputs, strict=True))
+    scanned = {*map(folded, tables)}
+    return {name: "" for name in cte_names(query) if folded(name) not in scanned} | tables
+
+
+def _statement_of(document: ReceiptFile) -> PlanStatement:
+    if not isinstance(document.entry, ProofEntry):
+        raise _unconfirmed("The receipt holds no proof.")
+    statement = parse(document.entry.statement)
+    if statement.kind == "partitioned" and len(statement.parts) == 1:
+        (statement,) = statement.parts
+    if not isinstance(statement, PlanStatement):
+        raise _unconfirmed(f"Its statement is of the kind {statement.kind!r}, not 'plan'.")
+    return statement
 
 
 def _proven_keys(statement: PlanStatement) -> int:

@@ -115,6 +115,7 @@ class Verdict:
     weaknesses: tuple[str, ...] = ()
     unproven: tuple[str, ...] = ()
     _results: Results = field(default_factory=Results, repr=False, compare=False)
+    _query_tables: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -183,7 +184,7 @@ def verify(
         table: a frame, or the path of its file, that the receipt must be about.
         opening: the `.opening` file that came with `table`, which ties it to its commitment.
         pinned: expected dataset ids by table name. A receipt that lacks such a table, or has another under that name,
-            is rejected.
+            is rejected. A name that `query` reads means the table that the query reads.
         query: the text of a SQL query that the receipt must prove. `table` must then be its result.
 
     Examples:
@@ -201,6 +202,7 @@ def verify(
     known = False
     assumptions: tuple[str, ...] = ()
     head: Head | None = None
+    bound: Mapping[str, str] = {}
     step = "file"
     try:
         document, written = _load(receipt)
@@ -245,7 +247,8 @@ def verify(
 
         if query is not None:
             step = "query"
-            checks.append(Check("query", True, _check_query(query, opening, document, records)))
+            confirmation, bound = _check_query(query, opening, document, records)
+            checks.append(Check("query", True, confirmation))
     except (NewerReceipt, UnknownStatement) as error:
         checks.append(Check(_VERSION, False, str(error)))
         return Verdict(False, "", "", tuple(checks), origin, known, head)
@@ -267,7 +270,7 @@ def verify(
     verdict = replace(
         verdict, unproven=unproven_columns(document.entries), _results=Results.of(document.entries, records)
     )
-    return with_pins([verdict], pinned or {})[0]
+    return with_pins([replace(verdict, _query_tables=bound)], pinned or {})[0]
 
 
 def _proof_words(document: ReceiptFile) -> str:
@@ -284,7 +287,7 @@ def _proof_words(document: ReceiptFile) -> str:
 
 def with_pins(verdicts: Sequence[Verdict], pinned: Mapping[str, str]) -> list[Verdict]:
     """The verdicts after a check of table ids that the caller knew beforehand; see `zkp_nb.verification.pins`."""
-    found = pin_checks([each.tables for each in verdicts], pinned)
+    found = pin_checks([each.tables for each in verdicts], pinned, [each._query_tables for each in verdicts])
     return [
         replace(
             each, ok=all(ok for ok, _ in pins), checks=(*each.checks, *(Check("pin", *it) for it in pins))
@@ -429,15 +432,17 @@ def _check_held(
 
 def _check_query(
     query: str, opening: AnyOpening | None, document: ReceiptFile, records: Mapping[str, DatasetRecord]
-) -> str:
+) -> tuple[str, Mapping[str, str]]:
+    """The confirmation, and the tables that the query reads."""
     # Imported on first use: the SQL parser is slow to load, and the verifier in the browser lacks it.
-    from zkp_nb.verification.queries import confirm_query
+    from zkp_nb.verification.queries import bound_tables, confirm_query
 
-    if opening is None:
-        return confirm_query(query, document, records)
-    from zkp_nb.verification.openings import Opening
+    held = None
+    if opening is not None:
+        from zkp_nb.verification.openings import Opening
 
-    return confirm_query(query, document, records, Opening.read(opening).dataset)
+        held = Opening.read(opening).dataset
+    return confirm_query(query, document, records, held), bound_tables(query, document)
 
 
 def _rounding_words(record: DatasetRecord) -> str:

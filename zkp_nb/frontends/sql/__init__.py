@@ -12,6 +12,7 @@ from typing import TypeAlias
 
 from zkp_nb.errors import ColumnMissing
 from zkp_nb.frontends.sql import functions, measures
+from zkp_nb.frontends.sql.casts import check_time_strings
 from zkp_nb.frontends.sql.queries import Translator
 from zkp_nb.frontends.sql.scopes import Context
 from zkp_nb.frontends.sql.syntax import parse, unsupported
@@ -59,6 +60,8 @@ def translated(
         relation = translator.query(syntax, Context(), "result")
         plan = relation.plan
         names_of(plan, schemas)
+        for join in (each for each in operators_of(plan) if isinstance(each, Join)):
+            check_time_strings(join.on, translator.names.kind)  # IN, USING and EXCEPT compare columns too
         used = columns_of(*(expr for each in operators_of(plan) for expr in expressions_of(each)))
         return _simplified(plan, translator, used), [each.kind for each in relation.fields]
     except ColumnMissing:

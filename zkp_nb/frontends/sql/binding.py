@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING, Literal
 
 from sqlglot import exp
 
+from zkp_nb.frontends.sql.casts import check_time_strings
 from zkp_nb.frontends.sql.functions import ZERO
 from zkp_nb.frontends.sql.measures import Over
 from zkp_nb.frontends.sql.scalars import operand, scalar
 from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, find
-from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, identifier, only, unsupported
+from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, unsupported
 from zkp_nb.frontends.sql.windows import is_measure, measured
 from zkp_nb.plan.expressions import Call, Column, Expr, all_of, call, columns_of
 from zkp_nb.plan.operators import Aggregate, Filter, Measure, Named, Plan, Project, Sort, names_of
@@ -54,13 +55,18 @@ class Binder:
 
     def bind(self, node: Syntax, alias: str | None = None) -> Expr:
         """The expression of a node. An aggregate is named after the alias."""
-        node = bare(node)
+        expr = self._bind(bare(node), alias)
+        check_time_strings(expr, self._translator.names.kind)
+        return expr
+
+    def _bind(self, node: Syntax, alias: str | None) -> Expr:
         kind = type(node)
         if kind is exp.Column:
             return self._column(node)
         if is_measure(node):
             keys, self.group_keys = self.group_keys, None
-            found = measured(node, Over(partial(self.add, alias=alias)), self._argument, self._named_windows)
+            over = Over(partial(self.add, alias=alias), self._translator.names)
+            found = measured(node, over, self._argument, self._named_windows)
             self.group_keys = keys
             return found
         if kind is exp.Subquery:
@@ -99,7 +105,8 @@ class Binder:
         column = find(own.visible, name)
         if column and (self.group_keys is None or column in self.group_keys):
             return column
-        if not (aliased := find(self.aliases, name)):
+        # The row number of a table hides an alias, as its columns do.
+        if not (aliased := find(self.aliases, name)) or (folded(name) == "rowid" and not column):
             return self._context.column(name, None)
         in_key = columns_of(column) & columns_of(*self.group_keys or ())
         if in_key or any(find(scope.visible, name) for scope in outer):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from datetime import date, datetime
 from typing import Final
 
@@ -11,10 +12,26 @@ from sqlglot import exp
 from zkp_nb.frontends.building import as_integer, of, string
 from zkp_nb.frontends.sql.kinds import NUMBERS
 from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupported
-from zkp_nb.plan.expressions import NULL, Expr, Literal, call
+from zkp_nb.plan.expressions import NULL, Call, Expr, Literal, call, walk
 
 _DATE: Final = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
 _TIME: Final = r"([ T][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?"
+_UNIFYING: Final = (
+    "=",
+    "!=",
+    "<",
+    "<=",
+    ">",
+    ">=",
+    "in",
+    "not_distinct",
+    "case",
+    "coalesce",
+    "least",
+    "greatest",
+)
+"""Functions that give their arguments one type."""
+
 _TARGETS: Final = {
     **{
         sign + name: "int"
@@ -93,6 +110,20 @@ def _time_literal(text: str, target: str) -> Literal:
     except ValueError:
         pass
     raise unsupported("a date or timestamp that is not valid ISO 8601 without a time zone")
+
+
+def check_time_strings(expr: Expr, kind: Callable[[Expr], str]) -> None:
+    """Refuses a string with a time of day beside a date: DuckDB drops that time, and a plan does not."""
+    for each in walk(expr):
+        if isinstance(each, Call) and each.function in _UNIFYING:
+            kinds = [*map(kind, each.args)]
+            strings = (it for it, its in zip(each.args, kinds, strict=True) if its == "text")
+            if "date" in kinds and not all(map(_is_day, strings)):
+                raise unsupported("a string other than a literal YYYY-MM-DD as a date")
+
+
+def _is_day(text: Expr) -> bool:
+    return isinstance(text, Literal) and bool(re.fullmatch(_DATE + "([ T][0:.]+)?", text.value))
 
 
 def target_of(node: Syntax) -> str:

@@ -54,6 +54,8 @@ def _of_call(expr: Call, inner: Callable[[Expr], str]) -> str:
     elif name in ("round", "round_even", "add_days"):
         args = args[:1]
     kinds = {inner(each) for each in args if each != NULL}
+    if name in ("floor", "ceil") and kinds == {"int"}:
+        return "float64"
     if kinds and kinds <= {*NUMBERS}:
         return max(kinds, key=NUMBERS.index)
     return kinds.pop() if len(kinds) == 1 and name != "-" else ""

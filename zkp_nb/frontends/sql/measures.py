@@ -11,6 +11,7 @@ from typing import Any, Final, TypeAlias
 
 from zkp_nb.frontends.building import ANY_ORDER, of, unless_null
 from zkp_nb.frontends.sql.functions import ONE, integer_of
+from zkp_nb.frontends.sql.scopes import Names
 from zkp_nb.frontends.sql.syntax import unsupported
 from zkp_nb.plan.expressions import NULL, Expr, Literal, call
 from zkp_nb.plan.operators import Measure, SortKey
@@ -26,6 +27,7 @@ class Over:
 
     Attributes:
         add: registers a measure of a group (None) or of a partition, and returns its column.
+        names: knows the kinds of expressions.
         partition: None for an aggregate of a group.
         order: of the window, or of the aggregate's own ORDER BY.
         peers: the frame ends with the last row that is tied with the current one, as by default.
@@ -33,6 +35,7 @@ class Over:
     """
 
     add: Callable[[tuple[Expr, ...] | None, Measure], Expr]
+    names: Names
     partition: tuple[Expr, ...] | None = None
     order: tuple[SortKey, ...] = ()
     frame: Frame = WHOLE
@@ -80,6 +83,10 @@ def _quantile(over: Over, value: Expr, fraction: Expr = _HALF) -> Expr:
         isinstance(fraction, Literal) and fraction.type == "number" and 0 <= Decimal(fraction.value) <= 1
     ):
         raise unsupported("a quantile that is not a literal from 0 to 1")
+    if over.partition is None and any(key.descending for key in over.order):
+        raise unsupported("a quantile in descending order")
+    if over.names.kind(value) == "bool":
+        raise unsupported("a quantile of booleans")
     return over.aggregate("quantile", value, fraction=fraction.value)
 
 
@@ -132,7 +139,18 @@ def _shifted(sign: int, over: Over, value: Expr, rows: Expr = ONE, default: Expr
     found = over.ordered("lag", value, offset=offset) if offset else value
     if default == NULL or not offset:
         return found
-    return call("case", call("is_null", over.ordered("lag", ONE, offset=offset)), default, found)
+    kind = over.names.kind(value)
+    if _is_narrowed(default, over.names.kind(default), kind) and default != value:
+        raise unsupported("a default of LAG or LEAD that is rounded to the type of the values")
+    is_outside = call("is_null", over.ordered("lag", ONE, offset=offset))
+    return over.names.typed(call("case", is_outside, default, found), kind)
+
+
+def _is_narrowed(value: Expr, kind: str, target: str) -> bool:
+    """Whether a cast from one kind to the other may change the value."""
+    if kind in ("decimal", "float64") and target in ("int", "decimal", "bool"):
+        return not (isinstance(value, Literal) and Decimal(value.value) == Decimal(value.value).to_integral())
+    return (kind, target) in (("timestamp", "date"), ("int", "bool"))
 
 
 def _percent_rank(over: Over) -> Expr:

@@ -46,6 +46,10 @@ _BINARY: Final[dict[type, str]] = {
     exp.StartsWith: "starts_with",
 }
 _TRIMS: Final = {"": "trim", "BOTH": "trim", "LEADING": "ltrim", "TRAILING": "rtrim"}
+_RESULTS: Final = {"pi": "float64", "last_day": "date", "date_diff": "int", "datediff": "int"}
+"""The kinds of functions whose expansions have another."""
+
+_MAX_DIGITS: Final = 38
 
 
 def scalar(node: Syntax, bind: Bind, translator: Translator) -> Expr:
@@ -84,7 +88,8 @@ def scalar(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     if kind in (exp.Literal, exp.Boolean, exp.Null):
         literal = _literal(node)
         if literal.type == "number" and not node.this.isdigit():
-            return translator.names.typed(literal, "float64" if "e" in node.this.lower() else "decimal")
+            is_double = "e" in node.this.lower() or len(node.this) - 1 > _MAX_DIGITS
+            return translator.names.typed(literal, "float64" if is_double else "decimal")
         return literal
     if kind is exp.Neg:
         (value,) = operands(node, bind, "this")
@@ -107,6 +112,8 @@ def scalar(node: Syntax, bind: Bind, translator: Translator) -> Expr:
         if other == NULL:
             return call("is_null", value)
         if other in (TRUE, FALSE):
+            if translator.names.kind(value) not in ("bool", ""):
+                raise unsupported("IS TRUE or IS FALSE of a value that is not a condition")
             return call("coalesce", value if other == TRUE else call("not", value), FALSE)
     if kind is exp.NullSafeNEQ:
         return call("not", call("not_distinct", *operands(node, bind, "this", "expression")))
@@ -166,7 +173,9 @@ def _function(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     args = [*map(bind, expect(node, exp.Anonymous, "this", "expressions").expressions)]
     if name in ("concat", "concat_ws"):
         args = [_as_text(each, translator) for each in args]
-    return functions.apply("round_even" if name == "round" and translator.polars else name, args)
+    found = functions.apply("round_even" if name == "round" and translator.polars else name, args)
+    result = translator.names.kind(args[0]) if name == "trunc" else _RESULTS.get(name)
+    return translator.names.typed(found, result) if result else found
 
 
 def _arguments(node: Syntax, bind: Bind, *names: str) -> list[Expr]:
@@ -185,7 +194,7 @@ def _sum(node: Syntax, bind: Bind, translator: Translator) -> Expr:
     for start, interval in (sides, sides[::-1])[: 1 + (sign > 0)]:
         if type(bare(interval)) is exp.Interval:
             return translator.names.typed(
-                _shifted(operand(start, bind), bare(interval), sign, bind), "timestamp"
+                _shifted(operand(start, bind), bare(interval), sign, bind, translator), "timestamp"
             )
     a, b = (operand(each, bind) for each in sides)
     match sign, translator.names.kind(a), translator.names.kind(b):
@@ -204,7 +213,7 @@ def _times(count: Expr, factor: int) -> Expr:
     return count if factor == 1 else of("*", count, factor)
 
 
-def _shifted(time: Expr, interval: Syntax, sign: int, bind: Bind) -> Expr:
+def _shifted(time: Expr, interval: Syntax, sign: int, bind: Bind, translator: Translator) -> Expr:
     only(interval, "this", "unit")
     parts: list[tuple[Expr, str]]
     if type(interval.this) is exp.Literal:
@@ -216,7 +225,10 @@ def _shifted(time: Expr, interval: Syntax, sign: int, bind: Bind) -> Expr:
             (number(int(count)), unit_of(unit)) for count, unit in zip(words[::2], words[1::2], strict=False)
         ]
     else:
-        parts = [(call("trunc", bind(interval.this)), unit_of(interval.text("unit")))]
+        count, unit = bind(interval.this), unit_of(interval.text("unit"))
+        if unit == "second" and translator.names.kind(count) not in ("int", ""):
+            raise unsupported("an INTERVAL of seconds that are not integers")
+        parts = [(call("trunc", count), unit)]
     if sum(unit in MONTHS for _, unit in parts) > 1:
         raise unsupported("an INTERVAL with both years and months")
     for count, unit in sorted(parts, key=lambda part: part[1] not in MONTHS):

@@ -77,6 +77,32 @@ def table_names(query: str) -> list[str]:
     return [*reversed(found.values())]
 
 
+def cte_names(query: str) -> list[str]:
+    """The names of the common table expressions of a query."""
+    return [each.alias for each in parse(query, ()).find_all(exp.CTE)]
+
+
+def has_inner_order(query: str) -> bool:
+    """Whether a subquery or common table expression has an ORDER BY."""
+    top = parse(query, ())
+    while type(top) is exp.Subquery:
+        top = top.this
+    return any(each is not top and each.args.get("order") for each in top.find_all(exp.Query))
+
+
+def calls(query: str, function: str) -> bool:
+    """Whether a query calls the function with this name in lower case."""
+    return function in map(function_name, parse(query, [function]).find_all(exp.Anonymous))
+
+
+def has_double(query: str) -> bool:
+    """Whether a query has a literal with an exponent or a cast to DOUBLE, which a plan takes for an exact number."""
+    tree = parse(query, ())
+    return any(not each.is_string and "e" in each.this.lower() for each in tree.find_all(exp.Literal)) or any(
+        each.is_type("double") for each in tree.find_all(exp.DataType)
+    )
+
+
 def cte_of(table: exp.Table) -> exp.CTE | None:
     """The CTE that a table name refers to: the innermost one defined before it. Case does not matter."""
     node: exp.Expr = table
@@ -87,7 +113,7 @@ def cte_of(table: exp.Table) -> exp.CTE | None:
         elif isinstance(defined := parent.args.get("with_"), exp.With) and node is not defined:
             visible = defined.expressions
         for each in reversed(visible):
-            if each.alias.lower() == table.name.lower():
+            if folded(each.alias) == folded(table.name):
                 return each
         node = parent
     return None
