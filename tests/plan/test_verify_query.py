@@ -103,7 +103,7 @@ def confirmation(project, query, result):
 
 
 def test_a_weak_step_is_confirmed_as_weak(project):
-    ok, detail = confirmation(project, "SELECT price + 1 AS up FROM sales LIMIT 1", {"up": [10]})
+    ok, detail = confirmation(project, "SELECT price + 1 AS up FROM sales LIMIT 2", {"up": [10, 8]})
     assert ok
     assert "The proof is weak." in detail
 
