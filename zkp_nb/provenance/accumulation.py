@@ -2,23 +2,15 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Final
 
+from zkp_nb.provenance.copies import flow_of
 from zkp_nb.statements.bound_arithmetic import EXACT, chained, hull
 from zkp_nb.statements.exactness import order_read_by, order_taken_from
 from zkp_nb.statements.freedom import UNLIMITED, Bound, Cause
-from zkp_nb.statements.lineage import Cell, columns_read
+from zkp_nb.statements.lineage import Cell
 from zkp_nb.statements.statement import Records, Statement
 from zkp_nb.verification.edges import ProvenanceEdge
-
-_COPYING: Final = frozenset(
-    """cast choice clip codes concat cut derive fill-nulls filter flagged folds inner-join key-flagged left-join
-    magnitude many-to-many-join one-hot outer-join parsed place-lag quotient rank replace right-join root same-rows
-    sample scaled semi-join slice split stratified-split time-floor time-part""".split()  # noqa: SIM905
-)
-"""Kinds that copy every input column that their parameters do not name."""
 
 
 class Accumulation:
@@ -101,25 +93,23 @@ class Accumulation:
 
     def _through_other(self, step: Statement) -> tuple[Mapping[Cell, Bound], bool]:
         """The same for the catalogue's statements, in which only copies keep a bound."""
-        reads = columns_read(step, self._records)
-        if self._reordered.intersection(order_read_by(step, self._records)):
-            return dict.fromkeys(reads, UNLIMITED), False
-        inputs = [(table, name) for table in step.inputs for name in self._names(table)]
-        parameters = json.dumps(step.document()["parameters"])
+        is_moved = not self._reordered.isdisjoint(step.inputs)
+        if is_moved and step.kind in ("sample", "side-by-side", "slice"):
+            return {(table, name): UNLIMITED for table in step.outputs for name in self._names(table)}, False
+        # Ranks and codes may number equal values by position.
+        reads_order = step.kind in ("codes", "rank") or bool(order_read_by(step, self._records))
+        # A limited bound leaves the nulls where they are.
+        only_nulls = step.kind == "drop-nulls"
         bounds = {}
-        for (table, name), read in reads.items():
-            namesakes = [cell for cell in inputs if cell[1] == name]
-            if step.kind == "drop-nulls":
-                # Limited bounds leave the nulls where they are.
-                is_copy = UNLIMITED not in map(self._bound, inputs)
-                others: Iterable[Cell] = () if is_copy else inputs
-            else:
-                is_copy = step.kind in _COPYING and json.dumps(name) not in parameters
-                # A new name may be that of any column of a join, with a suffix.
-                others = inputs if read is None or (not namesakes and len(step.inputs) > 1) else read
-            copied = namesakes if is_copy else []
-            is_decided = all(self._bound(cell) == EXACT for cell in others if cell not in copied)
-            bounds[table, name] = hull(EXACT, *map(self._bound, copied)) if is_decided else UNLIMITED
+        for table in step.outputs:
+            for name in self._names(table):
+                copied, deciding = flow_of(step, name, self._records)
+                worst = hull(EXACT, *map(self._bound, deciding))
+                is_decided = worst != UNLIMITED if only_nulls else worst == EXACT
+                if not is_decided or (is_moved and reads_order and not copied):
+                    bounds[table, name] = UNLIMITED
+                else:
+                    bounds[table, name] = hull(EXACT, *map(self._bound, copied))
         return bounds, not self._reordered.intersection(order_taken_from(step, self._records) or ())
 
     def _bound(self, cell: Cell) -> Bound:

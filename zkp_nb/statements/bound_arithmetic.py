@@ -1,7 +1,8 @@
 """Arithmetic on error bounds. Every result is rounded up.
 
 A relative bound refers to the committed value `v`: the true one is `v * (1 + d) + e`, with `abs(d) <= relative` and
-`abs(e) <= absolute`. Under any bound but `UNLIMITED`, both are null or infinite in the same rows.
+`abs(e) <= absolute`. Under any bound but `UNLIMITED`, both are null or infinite in the same rows. A relative part is
+below 1; `hull` brings any bound into that form.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ def hull(*bounds: Bound) -> Bound:
 def chained(inherited: Bound, own: Bound) -> Bound:
     """For a result within `own` of a value that is itself within `inherited` of the true one."""
     if EXACT in (inherited, own):
-        return own if inherited == EXACT else inherited
+        return hull(own) if inherited == EXACT else inherited
     growth = 1 + Fraction(inherited.relative)
     return _bound(
         _plus(inherited.absolute, _times(own.absolute, growth)),
@@ -85,18 +86,19 @@ def exponential(bound: Bound) -> Bound:
 
 def sigmoid(bound: Bound) -> Bound:
     """For `1 / (1 + exp(-v))`. Its slope is at most 1/4, and so is its slope times `abs(v)`."""
-    error = min(bound.worst, _plus(bound.absolute, _ratio(bound)))
+    absolute = _times(bound.absolute, 1 / (1 - Fraction(bound.relative)))
+    error = min(bound.worst, _plus(absolute, _ratio(bound)))
     return Bound(_times(error, Fraction(1, 4)))
 
 
 def _keeps_sign(bound: Bound) -> bool:
     """Whether the committed and the true value have the same sign, and are 0 in the same rows."""
-    return not bound.absolute and bound.relative < 1
+    return not bound.absolute
 
 
 def _ratio(bound: Bound) -> float:
     """`r / (1 - r)`, the relative error as a share of the true value."""
-    return _up(Fraction(bound.relative) / (1 - Fraction(bound.relative))) if bound.relative < 1 else inf
+    return _up(Fraction(bound.relative) / (1 - Fraction(bound.relative)))
 
 
 def _bound(absolute: float, relative: float, worst: float = inf) -> Bound:
