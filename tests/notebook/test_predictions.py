@@ -96,5 +96,21 @@ def test_a_float_is_rounded_for_claims_about_it(sales: Notebook) -> None:
         "out.zkp.prove(zkp.predicted('guess', model), zkp.prediction_errors('id', 'guess'))"
     )
     assert "guess = count * " in proven[0]
-    assert "guess = guess rounded to the nearest multiple of 0.000001" in proven[1]
+    assert "guess = guess + 5e-07 rounded down to a multiple of 0.000001" in proven[1]
     assert "guess has a mean error of" in proven[1]
+
+
+def test_rounded_predictions_of_a_published_model_are_exact(sales: Notebook) -> None:
+    sales.run(
+        "import zkp_nb as zkp\n"
+        "from sklearn.ensemble import RandomForestRegressor\ncols = ['count', 'price']\n"
+        "model = RandomForestRegressor(3, max_depth=1, min_samples_leaf=10, random_state=0)\n"
+        "model.fit(sales[cols], sales['id'] % 17)\n"
+        "out = sales.assign(guess=model.predict(sales[cols]))"
+    )
+    assert sales.run("out.zkp.prove(zkp.predicted('guess', model))").exact
+    sales.run(
+        "few = sales[sales.id > 5]\nfew.zkp.prove()\nmore = few.assign(guess=model.predict(few[cols]).round(4))"
+    )
+    receipt = sales.run("more.zkp.prove()")
+    assert receipt.exact, (receipt.sentence, receipt.disclosed.withheld)

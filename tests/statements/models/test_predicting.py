@@ -85,9 +85,17 @@ def test_linear_models() -> None:
 def test_predictions_without_a_last_digit_are_said_to_be_rounded() -> None:
     model = linear_model.LinearRegression().fit(FRAME[NUMBERS], np.sqrt(RISK))
     case = scored(model, NUMBERS, scales={"guess": 5})
-    assert case.sentence.endswith(
-        "guess = guess rounded to the nearest multiple of 0.00001 (ties either way)."
-    )
+    assert case.sentence.endswith("guess = guess + 5e-06 rounded down to a multiple of 0.00001.")
+    assert case.holds()
+    assert not any(part.bounds(case.records) for part in case.statement.parts)
+
+
+def test_predictions_with_a_tie_that_went_down_are_rounded_either_way() -> None:
+    model = linear_model.LinearRegression().fit(FRAME[NUMBERS], RISK)
+    model.coef_, model.intercept_ = np.array([1.0, 1.0]), 0.0
+    frame = FRAME.assign(guess=model.predict(FRAME[NUMBERS]).round(1))
+    case = Case(claims.predicted("guess", model), committed(frame, "scored", [committed(FRAME, "people")]))
+    assert case.sentence.endswith("guess = guess rounded to the nearest multiple of 0.1 (ties either way).")
     assert case.holds()
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from decimal import Decimal
 from functools import partial, reduce
 from itertools import accumulate, combinations
 from math import log
@@ -14,9 +15,9 @@ from typing import Literal as OneOf
 import numpy as np
 
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.bound_table import BoundTable, records_of, source_of
 from zkp_nb.statements.claim import Claim, of_a_parent
-from zkp_nb.statements.claims.data_dependent import by_table, made_of, to_its_digits
+from zkp_nb.statements.claims.data_dependent import by_table, made_of, stated_of, to_its_digits
 from zkp_nb.statements.claims.estimators import (
     Feature,
     Leaf,
@@ -31,6 +32,8 @@ from zkp_nb.statements.claims.rewrites import choose, flag, scaled
 from zkp_nb.statements.columns.case_when import MAX_CASES
 from zkp_nb.statements.columns.derive import calculate, state_derive
 from zkp_nb.statements.expressions.formula import Col, Predicate, col, columns_of
+from zkp_nb.statements.inference.direct import tried
+from zkp_nb.statements.statement import Statement
 
 Method = OneOf["predict", "predict_proba", "decision_function"]
 
@@ -324,7 +327,21 @@ def _calculated(column: str, total: Col) -> Claim:
 
 
 def _to_its_digits(column: str) -> Claim:
-    return to_its_digits(column, partial(scaled, column, into=column))
+    return to_its_digits(column, partial(_rounded, column))
+
+
+def _rounded(column: str, digits: int) -> Claim:
+    """Rounding to the nearest. Where ties would make the step weak, they go up if the predictions allow it."""
+    nearest = scaled(column, digits=digits)
+    half_up = scaled(column, add=Decimal(5).scaleb(-digits - 1), digits=digits, rule="down")
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        statement = stated_of(nearest, parent, child)
+        if all(bound.is_tight for bound in statement.bounds(records_of(parent)).values()):
+            return statement
+        return tried(partial(stated_of, half_up, parent, child)) or statement
+
+    return Claim(nearest.text, of_a_parent(state), changes=(column,), makes=nearest.makes)
 
 
 def _unproven(method: str) -> ModelUnclear:

@@ -85,6 +85,12 @@ class Scaled(DocumentModel):
             raise StatementError("A remainder cannot be combined with a factor, an offset or digits.")
         return self
 
+    @property
+    def is_nearest(self) -> bool:
+        """Whether it rounds to the nearest, with ties either way or, by adding half a unit, up."""
+        offset = exact_number(self.add) * Fraction(10) ** self.digits / exact_number(self.divide)
+        return self.rule == "nearest" or (self.rule == "down" and offset == Fraction(1, 2))
+
     def __str__(self) -> str:
         text, into = quoted(self.column), quoted(self.into)
         if self.rule == "remainder":
@@ -209,7 +215,7 @@ class Scaling(Statement):
 
     @property
     def rounds(self) -> frozenset[str]:
-        return frozenset(each.into for each in self.columns if each.rule == "nearest")
+        return frozenset(each.into for each in self.columns if each.is_nearest)
 
     def bounds(self, records: Records) -> Mapping[str, Bound]:
         source, found = Source(self.inputs[0], records[self.inputs[0]]), {}
