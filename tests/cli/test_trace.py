@@ -89,7 +89,7 @@ def test_each_table_with_where_it_came_from(said: Said, receipts: Path) -> None:
     assert " | From `loans`, proven: `adults` is exactly the rows of `loans` with age >= 18" in blocks[1]
     assert " | Also proven: The mean of income in `adults` is 1,024.5 " in blocks[1]
     assert " | From `adults` and `grades`, proven: " in blocks[3]
-    assert "`train` came from `loans` and `grades` by 3 proven steps.\n" in out
+    assert "`train` came from `loans` and `grades` by 3 proven steps. One step is weak. How the rows" in out
 
 
 def test_an_asserted_step_is_no_proof(said: Said) -> None:
@@ -208,10 +208,10 @@ def test_a_table_called_as_the_id_of_another_is_not_that_one(
 
 
 def test_json_says_the_same(said: Said) -> None:
-    code, out, _ = said("--json", "--to", "train", "--from", "rated")
+    code, out, _ = said("--json", "--to", "adults", "--from", "loans")
     document = json.loads(out)
     assert (code, document["ok"]) == (0, True)
-    sentence = "`train` came from `rated` by 1 proven step."
+    sentence = "`adults` came from `loans` by 1 proven step."
     assert document["answers"] == [
         {"ok": True, "exact": True, "assumptions": [], "sentence": sentence, "bounds": {}}
     ]
