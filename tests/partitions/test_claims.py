@@ -80,6 +80,17 @@ def test_a_query_is_proven(shared, sql):
     assert "partition" not in verdict.sentence
 
 
+def test_the_choices_of_the_parts_are_disclosed(shared):
+    project, sales = shared
+    sql = "SELECT count(*) AS n FROM sales JOIN shops USING (shop)"
+    with project.dry_run() as dry:
+        receipt = dry.prove(result_of(sql), [zkp.query(sql, sales=sales, shops=SHOPS)], name="n")
+    assert receipt.file.entry.parts
+    (line,) = receipt.disclosed.properties
+    assert line.startswith("`n`: in the join of")
+    assert "the second key is unique" in line
+
+
 def test_a_filter_discloses_only_the_size_of_its_result(shared, tmp_path):
     project, sales = shared
     kept = result_of("SELECT * FROM sales WHERE price >= 3 AND units < 30 ORDER BY units")

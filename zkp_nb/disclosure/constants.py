@@ -1,32 +1,15 @@
-"""The constants of a statement, and what each is used for.
-
-Every field of a statement that can hold a value of any type is a constant. One that `_ROLES` does not name is
-taken for a label, which has the strictest rule, so that a new kind of statement is covered without being listed.
-"""
+"""The constants of a statement, and what each is used for. `fields` says which fields hold them."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
-from enum import Enum, auto
-from typing import Any, Final, get_args
+from dataclasses import dataclass, field
+from typing import Any, Final
 
 from pydantic import BaseModel
 
-from zkp_nb.statements.statement import ROLES, Statement
-
-
-class Role(Enum):
-    """What a statement does with a constant."""
-
-    LABEL = auto()
-    """Cells are tested for equality with it."""
-    NUMBER = auto()
-    """It is a bound, or a term of a formula."""
-    OUTPUT = auto()
-    """It is written into the output."""
-    PARAMETER = auto()
-    """It is no value of a column: a seed, a window, a format, a round limit."""
+from zkp_nb.disclosure.fields import CONSTANTS, Role, key_of, role_of
+from zkp_nb.statements.statement import Statement
 
 
 @dataclass(frozen=True)
@@ -36,59 +19,54 @@ class Use:
     Attributes:
         value: as the statement's document writes it.
         columns: the input columns that it is compared or combined with; empty if there are none.
+        key: the field that holds it, as `Class.field`.
+        holder: the model that has this field.
     """
 
     value: Any
     role: Role
     columns: tuple[str, ...]
+    key: str = field(default="", compare=False)
+    holder: Any = field(default=None, compare=False, repr=False)
 
-
-_ROLES: Final = {
-    Role.NUMBER: """AsofJoin.tolerance Between.high Between.low Clipped.high Clipped.low Constant.value Cut.edges
-        Histogram.edges Literal.value Moment.value Quotient.multiply Scaled.add Scaled.divide Scaled.multiply""",
-    Role.OUTPUT: "Cut.labels Filled.value Labelled.labels Melted.label Replacement.new",
-    Role.LABEL: "Parsed.missing",
-    Role.PARAMETER: """Parsed.formats Parsed.high Parsed.low PlaceLag.periods RunningSum.window Sample.seed
-        Shift.periods Slice.end Slice.start Stratified.tolerance""",
-}
-
-_ROLE_OF: Final = {field: role for role, fields in _ROLES.items() for field in fields.split()}
 
 _NEUTRAL: Final = {
     "Literal.value": "",
+    "Measure.fraction": "",
+    "Measure.frame": 0,
+    "Measure.offset": 0,
     "Quotient.multiply": 1,
     "Scaled.add": 0,
     "Scaled.divide": 1,
     "Scaled.multiply": 1,
+    "Sort.offset": 0,
 }
 """Defaults that change nothing, and that sentences leave out."""
 
 
 def constants_of(statement: Statement) -> list[Use]:
     """The constants among the parameters of a statement, without repeats. Its results are not among them."""
-    uses = (use for part in statement.parts for use in _walk(part, (), {*ROLES, *part.result_fields}))
+    uses = (use for part in statement.parts for use in uses_in(part))
     return [*{(repr(use.value), use.role, use.columns): use for use in uses}.values()]
 
 
-def _walk(model: BaseModel, columns: tuple[str, ...], skipped: set[str]) -> Iterator[Use]:
+def uses_in(model: BaseModel, columns: tuple[str, ...] = ()) -> Iterator[Use]:
+    """Each use of a constant in a statement, a plan, or a part of either."""
     columns = _columns(model) or columns
-    for name, field in type(model).model_fields.items():
-        if name in skipped:
+    for name in type(model).model_fields:
+        key, role = key_of(type(model), name), role_of(type(model), name)
+        if role is None or role is Role.PART:
+            role = Role.LABEL
+        elif role not in CONSTANTS:
             continue
-        key = f"{type(model).__name__}.{name}"
-        role = _ROLE_OF.get(key, Role.LABEL if _holds_any(field.annotation) else None)
         if key == "Compare.value" and getattr(model, "op", "") not in ("==", "!="):
             role = Role.NUMBER
         held = getattr(model, name)
-        for each in held if isinstance(held, tuple) else (held,):
-            if isinstance(each, BaseModel):
-                yield from _walk(each, columns, set())
-            elif role is not None and each is not None and each != _NEUTRAL.get(key):
-                yield Use(each, role, columns)
-
-
-def _holds_any(annotation: object) -> bool:
-    return annotation is Any or any(map(_holds_any, get_args(annotation)))
+        for value in held if isinstance(held, tuple) else (held,):
+            if isinstance(value, BaseModel):
+                yield from uses_in(value, columns)
+            elif value is not None and value != _NEUTRAL.get(key):
+                yield Use(value, role, columns, key, model)
 
 
 def _columns(model: BaseModel) -> tuple[str, ...]:

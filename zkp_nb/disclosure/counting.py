@@ -89,6 +89,22 @@ def rows_at_extremes(column: Column) -> int | None:
     )
 
 
+def is_numeric(column: Column) -> bool:
+    """Whether a column holds integers, decimals or floats."""
+    return column.type.kind in _NUMBERS
+
+
+def rows_near(column: Column, number: str) -> int:
+    """The rows whose magnitude, rounded or truncated to the digits of a number, is that number."""
+    if column.type.wide:
+        return 0
+    values = np.abs(float_values(as_floats(column)))
+    values = values if column.null is None else values[~column.null]
+    shown = Decimal(number)
+    step = float(Decimal(1).scaleb(int(shown.as_tuple().exponent)))
+    return int(np.count_nonzero((values >= float(shown) - step / 2) & (values < float(shown) + step)))
+
+
 def is_statistic(column: Column, value: object, *, median: bool) -> bool:
     """Whether a number is, but for its sign, the mean, sum, count, variance or standard deviation of a column."""
     if column.type.kind not in _NUMBERS or column.type.wide:

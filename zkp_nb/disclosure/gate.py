@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from zkp_nb.disclosure import counting
 from zkp_nb.disclosure.constants import constants_of
 from zkp_nb.disclosure.names import Naming, may_be_spread_from, naming
-from zkp_nb.disclosure.plans import PlanConstants
+from zkp_nb.disclosure.plans import PlanConstants, private_argument
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Basis, Notes, constant_key
 from zkp_nb.disclosure.screen import Screen, claim_key
@@ -153,8 +153,20 @@ class Gate:
             for name in names
         } - {""}
         return "values" not in self.policy.publish and any(
-            not screen.is_chosen(name) and screen.holds_private(name) for name in names
+            not screen.is_chosen(name) and screen.holds_private(name, names) for name in names
         )
+
+    def check_arguments(self, planned: Planned, written: Written) -> None:
+        """Refuses a plan with a private constant that is no literal, and so cannot be moved into a table.
+
+        Raises:
+            StatementError: a quantile, shift, window, limit or offset does not follow from the code.
+        """
+        if "values" not in self.policy.publish and (noun := private_argument(planned.plan, written)):
+            raise StatementError(
+                f"The {noun} is not written in the code, and may be a private cell value.",
+                todo="Write it as a literal to publish it.",
+            )
 
     def private_literals(
         self, planned: Planned, written: Written, *, computed: bool, codes: Collection[object],
@@ -179,7 +191,7 @@ class Gate:
         statement = planned.statement(subject)
         constants = PlanConstants(planned, self.screen(written, [*planned.tables.values()]))
         uses = constants_of(statement)
-        self._clear(statement, [(use, constants.basis_of(use.value)) for use in uses], withheld)
+        self._clear(statement, [(use, constants.basis_of(use)) for use in uses], withheld)
         return statement
 
     def explain(self, statement: Statement, note: str) -> None:

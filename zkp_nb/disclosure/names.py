@@ -105,7 +105,7 @@ def _in_order(table: Table, labels: Sequence[str], screen: Screen) -> bool:
 def _verdict(column: Column, table: Table, screen: Screen) -> str:
     """ "private", "label", "plain" for a name that has no value in it, or "unknown"."""
     name, written = column.name, screen.written
-    if screen.holds_private(name):
+    if screen.holds_private(name, table.names):
         return "private"
     spans = [*counting.pieces(name)]
     chosen = [(start, end) for start, end in spans if screen.is_chosen(name[start:end])]

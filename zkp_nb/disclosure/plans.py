@@ -8,11 +8,16 @@ from collections.abc import Collection, Iterator
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
+from zkp_nb.disclosure import arguments
+from zkp_nb.disclosure.constants import Use, uses_in
+from zkp_nb.disclosure.fields import Role
 from zkp_nb.disclosure.report import Basis
 from zkp_nb.disclosure.screen import Screen
+from zkp_nb.disclosure.written import Written
 
 if TYPE_CHECKING:
     from zkp_nb.plan.expressions import Expr, Literal
+    from zkp_nb.plan.operators import Plan
     from zkp_nb.planner.fitting import Planned
 
 _WITH_SETTINGS: Final = """contains ends_with ilike like ltrim regexp_extract regexp_full_match regexp_matches
@@ -22,6 +27,17 @@ _SETTINGS: Final = dict.fromkeys(_WITH_SETTINGS.split(), slice(1, None)) | {"dat
 """The arguments that choose what a function does."""
 
 _PATTERN_SYNTAX: Final = re.compile(r"\\[A-Za-z]|%[A-Za-z]|\(\?[a-z]+[:)]")
+
+
+def private_argument(plan: Plan, written: Written) -> str:
+    """What the first private constant that is no `Literal` is used as; "" if there is none."""
+    for use in uses_in(plan):
+        if use.role is Role.ARGUMENT:
+            if not (arguments.is_written(use, written) or arguments.is_from_row_count(use, written)):
+                return arguments.NOUNS[use.key]
+        elif use.key != "Literal.value" and use.value not in written:
+            return f"value of {use.key}"
+    return ""
 
 
 class PlanConstants:
@@ -60,8 +76,13 @@ class PlanConstants:
 
         return [each for each in dict.fromkeys(self._planned.literals) if not is_public(each)]
 
-    def basis_of(self, value: str) -> Basis:
-        """Why a constant that `private` let through is public."""
+    def basis_of(self, use: Use) -> Basis:
+        """Why a constant that was let through is public."""
+        value, written = str(use.value), self._screen.written
+        if use.role is Role.ARGUMENT and arguments.is_written(use, written):
+            return "literal"
+        if use.role is Role.ARGUMENT and arguments.is_from_row_count(use, written):
+            return "aggregate"
         if self._is_written(value):
             return "literal"
         if value in self._labels:

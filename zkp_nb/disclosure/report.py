@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import asdict, dataclass, field
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass, field, replace
 from itertools import groupby
 from typing import Any, Final, Literal
 
+from zkp_nb.disclosure.arguments import NOUNS
 from zkp_nb.disclosure.constants import constants_of
+from zkp_nb.disclosure.properties import Properties
 from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
 from zkp_nb.statements.naming import fenced, spelled
 from zkp_nb.statements.statement import Statement, parse
@@ -65,6 +67,8 @@ class DisclosedTable:
 
     def __str__(self) -> str:
         columns = ", ".join(f"{quoted(name)} ({type_})" for name, type_ in self.columns)
+        if self.intermediate and all(name == f"w{at}" for at, (name, _) in enumerate(self.columns)):
+            columns = count_of(len(self.columns), "witness column")  # Their types follow from the statement.
         sizes = [f"{len([*same]):,} of {rows:,}" for rows, same in groupby(self.partitions)]
         cut = f" in partitions ({', '.join(sizes)})" if sizes else ""
         return f"{fenced(self.name)}, {count_of(self.rows, 'row')}{cut}: {columns}"
@@ -72,12 +76,17 @@ class DisclosedTable:
 
 @dataclass(frozen=True)
 class DisclosedConstant:
-    """A constant in a statement of that kind, used with these columns."""
+    """A constant in a statement of that kind, used with these columns.
+
+    Attributes:
+        used_as: "quantile", "shift", "window", "window frame", "limit" or "offset"; empty for any other constant.
+    """
 
     value: Any
     kind: str
     columns: tuple[str, ...]
     basis: Basis = ""
+    used_as: str = ""
 
 
 @dataclass(frozen=True)
@@ -101,6 +110,7 @@ class Disclosure:
         code: the logged code of an asserted step, normally with its literals masked.
         reasons: why a step is only asserted.
         withheld: what was kept private, and what was logged instead. Only the owner sees this.
+        properties: what the prover's choices and tolerances reveal about the data. Computed on first use.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -116,6 +126,7 @@ class Disclosure:
     code: tuple[str, ...] = ()
     reasons: tuple[str, ...] = ()
     withheld: tuple[str, ...] = ()
+    properties: Sequence[str] = ()
 
     @classmethod
     def of(
@@ -123,12 +134,13 @@ class Disclosure:
     ) -> Disclosure:
         """What some entries disclose, together with the records of the tables that they name, by id."""
         entries, names = [*entries], names_of(records)
-        parts = [
-            part for each in entries if isinstance(each, ProofEntry) for part in parse(each.statement).parts
-        ]
+        proven = [entry for entry in entries if isinstance(entry, ProofEntry)]
+        parts = [part for entry in proven for part in parse(entry.statement).parts]
         asserted = [each for each in entries if isinstance(each, AssertedEntry)]
         constants = {
-            key: DisclosedConstant(use.value, part.kind, use.columns, notes.bases.get(key, ""))
+            key: DisclosedConstant(
+                use.value, part.kind, use.columns, notes.bases.get(key, ""), NOUNS.get(use.key, "")
+            )
             for part in parts
             for use in constants_of(part)
             for key in [constant_key(part.kind, use.columns, use.value)]
@@ -144,6 +156,7 @@ class Disclosure:
             code=tuple(each.code for each in asserted if each.code),
             reasons=tuple(each.reason for each in asserted if each.reason),
             withheld=notes.withheld,
+            properties=Properties(proven, records),
         )
 
     @property
@@ -163,6 +176,7 @@ class Disclosure:
             *([("steps", ", ".join(self.steps))] if self.steps else []),
             *(("constants", line) for line in self._constant_lines()),
             *(("result", each.sentence) for each in self.results),
+            *(("property", line) for line in self.properties),
             *(("code", each) for each in self.code),
             *(("reason", each) for each in self.reasons),
             *(("withheld", each) for each in self.withheld),
@@ -170,7 +184,7 @@ class Disclosure:
 
     def to_json(self) -> dict[str, Any]:
         """The fields and the warnings, as values that `json.dumps` takes."""
-        return asdict(self) | {"warnings": self.warnings}
+        return asdict(replace(self, properties=tuple(self.properties))) | {"warnings": self.warnings}
 
     def __str__(self) -> str:
         rows = [*self.rows(), *(("warning", each) for each in self.warnings)]
@@ -182,7 +196,8 @@ class Disclosure:
     def _constant_lines(self) -> Iterator[str]:
         grouped: dict[tuple[str, tuple[str, ...], Basis], list[str]] = {}
         for each in self.constants:
-            grouped.setdefault((each.kind, each.columns, each.basis), []).append(spelled(each.value))
+            value = f"{each.used_as} {each.value}" if each.used_as else spelled(each.value)
+            grouped.setdefault((each.kind, each.columns, each.basis), []).append(value)
         for (kind, columns, basis), values in grouped.items():
             where = f"{kind} on {listed(map(quoted, columns))}" if columns else kind
             yield f"{where}: {', '.join(values)}" + (f" ({_BASES[basis]})" if basis else "")

@@ -15,8 +15,9 @@ from itertools import chain
 from string import punctuation
 from typing import Final
 
-from zkp_nb.disclosure import counting
-from zkp_nb.disclosure.constants import Role, Use, constants_of
+from zkp_nb.disclosure import arguments, counting
+from zkp_nb.disclosure.constants import Use, constants_of
+from zkp_nb.disclosure.fields import Role
 from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Basis
 from zkp_nb.disclosure.written import Written, keys_of
@@ -33,6 +34,8 @@ LIBRARY_WORDS: Final = frozenset(
 """What pandas, polars and SQL put into column names by themselves."""
 
 _COMPUTED_BIN: Final = re.compile(r"\((-?\d+\.\d+), (-?\d+\.\d+)\]")
+_FORMATTED: Final = re.compile(r"(?:\d{1,3}(?:[,_]\d{3})+(?!\d)|\d+)(?:\.\d+)?(?:e[-+]\d{1,3}|%)?", re.ASCII)
+"""A number as Python's format specifications write it, without its sign."""
 _COUNTING: Final = ("codes", "rank", "time-part")
 _FORMULAS: Final = ("choice", "derive", "scaled")
 _NULL_MARKERS: Final = ("", "na", "n/a", "nan", "null", "none", "nil", "unknown", "missing")
@@ -106,6 +109,8 @@ class Screen:
         ]
         if claim_key(use) in self._claimed:
             return "claim"
+        if use.role is Role.ARGUMENT:
+            return self._argument(use, inputs)
         if self._is_written(value, related):
             return "literal"
         if use.role is Role.PARAMETER:
@@ -130,6 +135,22 @@ class Screen:
         if (isinstance(value, str) and len(keys_of(value)) == 1) or _only_strings(value, outputs):
             return self._string(value, statement, related, outputs)
         return self._number(use, statement, related, inputs)
+
+    def _argument(self, use: Use, inputs: Sequence[Table]) -> Basis | None:
+        """A quantile, shift, window, limit or offset that the search found."""
+        written, rows = self.written, inputs[0].n_rows
+        if written.closed or arguments.is_written(use, written, rows):
+            return "literal"
+        # Without any code, the tables alone determine it.
+        if not (written.known or written.values) or arguments.is_from_row_count(use, written):
+            return "aggregate"
+        numbers = (abs(number) for number in arguments.passed_as(use, rows))
+        texts = (str(Decimal(number.numerator) / number.denominator) for number in numbers)
+        return (
+            None
+            if written.picks or written.extremes or any(map(self._is_rare_number, texts))
+            else "aggregate"
+        )
 
     def _is_written(self, value: object, related: Sequence[Column]) -> bool:
         if value in self.written:
@@ -226,9 +247,13 @@ class Screen:
 
     # -- strings and names --------------------------------------------------------------------
 
-    def holds_private(self, text: str) -> bool:
-        """Whether a string is, or contains, a string that few rows hold and that the user did not write."""
-        if text in self.hidden or self._tells_an_extreme(text):
+    def holds_private(self, text: str, siblings: Collection[str] = ()) -> bool:
+        """Whether a string is, or contains, a value that few rows hold and that the user did not write.
+
+        Args:
+            siblings: for a name, the other names of its table.
+        """
+        if text in self.hidden or self._tells_an_extreme(text) or self._has_private_number(text, siblings):
             return True
         rare, allowed = [], []
         for start, end in counting.pieces(text):
@@ -238,6 +263,43 @@ class Screen:
             elif rows:
                 rare.append((start, end))
         return any(not any(low <= start and end <= high for low, high in allowed) for start, end in rare)
+
+    def _has_private_number(self, text: str, siblings: Collection[str]) -> bool:
+        """Whether the code may have formatted a private cell into a string, as in `f"above_{pay:,.0f}"`."""
+        written = self.written
+        if not written.formats or self.is_chosen(text):
+            return False
+        known = [*self.public, *(value for value in written.values if isinstance(value, str))]
+        known_numbers = {number for name in known for number in _FORMATTED.findall(name)}
+        for match in _FORMATTED.finditer(text):
+            number = re.sub("[,_]", "", match[0]).removesuffix("%")
+            if match[0] in known_numbers or Decimal(number) in written or _is_numbering(match, siblings):
+                continue
+            shown = str(Decimal(number).scaleb(-2)) if match[0].endswith("%") else number
+            if self._is_rare_number(shown, rounded=True):
+                return True
+            if (written.picks or written.extremes) and not self._rows_of_number(shown):
+                return True
+        return False
+
+    def _is_rare_number(self, number: str, *, rounded: bool = False) -> bool:
+        """Whether few rows hold a number, whatever its sign, and it is no label.
+
+        Args:
+            rounded: cells that round to it count too.
+        """
+        rows = self._rows_of_number(number)
+        if rows or not rounded:
+            return self.is_rare(rows)
+        return self.is_rare(max((counting.rows_near(column, number) for column in self._numeric), default=0))
+
+    def _rows_of_number(self, number: str) -> int:
+        signed = (number, f"-{number}")
+        return max((self.rows_with(column, value) for column in self._numeric for value in signed), default=0)
+
+    @cached_property
+    def _numeric(self) -> list[Column]:
+        return [column for table in self.sources for column in table.columns if counting.is_numeric(column)]
 
     def is_chosen(self, text: str) -> bool:
         """Whether a string is in the user's code, is a public column name, or is a library's word."""
@@ -291,6 +353,17 @@ def sort_key(value: object) -> tuple[int, float, str]:
         if (number := float(value)) == number:  # type: ignore[arg-type]
             return 0, number, str(value)
     return 1, 0, str(value)
+
+
+def _is_numbering(number: re.Match[str], names: Collection[str]) -> bool:
+    """Whether a number in a name only counts a family of columns from 0 or 1, as in `pc1`, `pc2`, `pc3`."""
+    if not number[0].isdecimal() or len(number[0]) > 6 or int(number[0]) > len(names):
+        return False
+    before, after = number.string[: number.start()], number.string[number.end() :]
+    return all(
+        f"{before}{lower}{after}" in names or f"{before}{lower:0{len(number[0])}}{after}" in names
+        for lower in range(1, int(number[0]))
+    )
 
 
 def _only_strings(value: object, outputs: Sequence[Table]) -> bool:

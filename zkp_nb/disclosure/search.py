@@ -8,7 +8,8 @@ from typing import Any, Final
 
 from pydantic import BaseModel
 
-from zkp_nb.disclosure.constants import Role, Use, constants_of
+from zkp_nb.disclosure.constants import Use, constants_of
+from zkp_nb.disclosure.fields import Role
 from zkp_nb.disclosure.report import Basis
 from zkp_nb.disclosure.screen import Screen, sort_key
 from zkp_nb.disclosure.witnesses import hidden_flags, with_witness
@@ -194,7 +195,9 @@ class Search:
         names = {name for each in tables if each.record.made_for_a_proof for name in each.table.names}
         names -= {*self._subject.table.names}
         private = {
-            name for name in names if not self._screen.is_chosen(name) and self._screen.holds_private(name)
+            name
+            for name in names
+            if not self._screen.is_chosen(name) and self._screen.holds_private(name, names)
         }
         self._private_names |= private
         return bool(private)

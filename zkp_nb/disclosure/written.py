@@ -37,6 +37,7 @@ class Written:
         picks: it takes single cells out of a frame.
         extremes: columns whose minimum or maximum it takes; "" if it does not name them.
         quantiles: it takes a median or another quantile, or fits a scaler or an imputer to some rows.
+        formats: it formats a value into a string, and that value does not follow from literals.
         spreads: it turns values into column names.
         frames: those that it reads, by variable; they need not be committed.
     """
@@ -51,6 +52,7 @@ class Written:
     quantiles: bool = False
     spreads: frozenset[Spread] = frozenset()
     frames: tuple[object, ...] = field(default=(), repr=False, compare=False)
+    formats: bool = False
 
     @classmethod
     def of(cls, literals: Iterable[object]) -> Written:

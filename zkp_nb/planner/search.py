@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
@@ -42,12 +42,20 @@ class Search:
 
     Args:
         partial: columns may be left unproven.
+        check: raises a `StatementError` for a plan that may not be used.
     """
 
     def __init__(
-        self, result: Result, tables: Mapping[str, BoundTable], table: Table, *, partial: bool
+        self,
+        result: Result,
+        tables: Mapping[str, BoundTable],
+        table: Table,
+        *,
+        partial: bool,
+        check: Callable[[Planned], None] = lambda _: None,
     ) -> None:
         self._result, self._tables, self._table, self._partial = result, tables, table, partial
+        self._check = check
         self._schemas = {name: each.table.names for name, each in tables.items()}
 
     def run(self) -> Fit:
@@ -130,6 +138,7 @@ class Search:
         if plan.columns == result_of(plan.input, self._schemas).columns:
             plan = plan.input
         planned = Planned(plan, {name: self._tables[name] for name in tables_of(plan)})
+        self._check(planned)
         return planned, planned.fitted(self._table)
 
 

@@ -143,7 +143,7 @@ class Planning:
         """
         for reading in self.readings:
             try:
-                return self._public(self._search(reading.result, table, partial), reading, name, partial)
+                return self._public(self._search(reading, table, partial), reading, name, partial)
             except StatementFalse:
                 self.why = "Its rows are not those that the code gives from the committed tables."
             except (StatementError, TableError) as error:
@@ -176,18 +176,26 @@ class Planning:
             self.why = error.what
             return None
 
-    def _search(self, result: Result | Plan, table: Table, partial: bool) -> Fit:
-        tables = self._inputs.tables
+    def _search(self, reading: Reading, table: Table, partial: bool) -> Fit:
+        def check(planned: Planned) -> None:
+            if self._is_computed(reading):
+                self._gate.check_arguments(planned, self._written)
+
+        result, tables = reading.result, self._inputs.tables
         if isinstance(result, Result):
-            return Search(result, tables, table, partial=partial).run()
+            return Search(result, tables, table, partial=partial, check=check).run()
         planned = Planned(result, {name: tables[name] for name in tables_of(result)})
+        check(planned)
         return Fit(planned, planned.fitted(table))
+
+    def _is_computed(self, reading: Reading) -> bool:
+        return reading.computed or self._written.outside or not self._written.known
 
     def _public(self, fit: Fit, reading: Reading, name: str, partial: bool) -> Fit:
         """The fit, with its private constants in a table of their own."""
         if self._gate.names_private_values(fit.planned, self._written):
             raise Unsupported("Some columns are named after private cell values, which a plan would publish.")
-        computed = reading.computed or self._written.outside or not self._written.known
+        computed = self._is_computed(reading)
         private = self._gate.private_literals(
             fit.planned, self._written, computed=computed, codes=reading.codes, places=reading.places
         )

@@ -59,6 +59,7 @@ _SCALED_BY_EXTREMES: Final = _words("MaxAbsScaler MinMaxScaler minmax_scale")
 _CELLS: Final = _words(
     "at first iat iloc item last nlargest nsmallest squeeze to_dict to_list to_numpy tolist unique"
 )
+_FORMATTING: Final = _words("add_prefix add_suffix format repr str")
 _GROUPED: Final = _words("agg aggregate cum_max expanding group_by groupby over resample rolling")
 _SPREADS: Final[Mapping[Spread, frozenset[str]]] = {
     "flags": _words("LabelBinarizer MultiLabelBinarizer OneHotEncoder get_dummies to_dummies"),
@@ -352,11 +353,23 @@ class _Reader:
             picks=any(map(self._is_picked, computed)),
             extremes=extremes,
             quantiles=bool(used & _QUANTILES) or bool(used & {"SimpleImputer", "StandardScaler"}),
+            formats=any(map(self._formats_data, self._nodes)),
             spreads=frozenset(kind for kind, names in _SPREADS.items() if used & names),
             frames=tuple(
                 self._variables[name] for name in sorted(self._names - {variable}) if self._is_source(name)
             ),
         )
+
+    def _formats_data(self, node: ast.AST) -> bool:
+        """Whether an expression turns a value into a string, and that value is not made from literals alone."""
+        match node:
+            case ast.FormattedValue(value=value) | ast.BinOp(ast.Constant(str()), ast.Mod(), value):
+                values = [value]
+            case ast.Call() if _called(node) in _FORMATTING:
+                values = [*node.args, *(keyword.value for keyword in node.keywords)]
+            case _:
+                return False
+        return not all(self._is_pure(value, set(), self._pure.keys()) for value in values)
 
     def _is_frame(self, name: str) -> bool:
         held = type(self._variables.get(name))
