@@ -82,7 +82,7 @@ def test_a_query_is_proven(shared, sql):
 
 def test_the_choices_of_the_parts_are_disclosed(shared):
     project, sales = shared
-    sql = "SELECT count(*) AS n FROM sales JOIN shops USING (shop)"
+    sql = "SELECT count(*) AS n FROM sales JOIN shops ON shop = id"
     with project.dry_run() as dry:
         receipt = dry.prove(result_of(sql), [zkp.query(sql, sales=sales, shops=SHOPS)], name="n")
     assert receipt.file.entry.parts
