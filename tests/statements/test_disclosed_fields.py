@@ -17,6 +17,7 @@ from zkp_nb.disclosure.plans import private_argument
 from zkp_nb.disclosure.properties import DESCRIPTIONS
 from zkp_nb.disclosure.written import Written
 from zkp_nb.plan.operators import Scan
+from zkp_nb.planner.fitting import Planned
 from zkp_nb.statements.plans.statement import PlanStatement
 from zkp_nb.statements.statement import Statement, kinds
 
@@ -58,8 +59,9 @@ def test_an_unclassified_field_is_a_constant():
     assert [(use.value, use.role) for use in constants_of(Every(inputs=("0" * 64,), step=17))] == [
         (17, Role.LABEL)
     ]
-    assert private_argument(Sampled(table="t", step=17), Written.of([3]))
-    assert not private_argument(Sampled(table="t", step=17), Written.of([17]))
+    planned = Planned(Sampled(table="t", step=17), {})
+    assert private_argument(planned, Written.of([3]))
+    assert not private_argument(planned, Written.of([17]))
 
 
 @pytest.fixture

@@ -162,7 +162,7 @@ class Gate:
         Raises:
             StatementError: a quantile, shift, window, limit or offset does not follow from the code.
         """
-        if "values" not in self.policy.publish and (noun := private_argument(planned.plan, written)):
+        if "values" not in self.policy.publish and (noun := private_argument(planned, written)):
             raise StatementError(
                 f"The {noun} is not written in the code, and may be a private cell value.",
                 todo="Write it as a literal to publish it.",

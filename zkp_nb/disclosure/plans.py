@@ -17,7 +17,6 @@ from zkp_nb.disclosure.written import Written
 
 if TYPE_CHECKING:
     from zkp_nb.plan.expressions import Expr, Literal
-    from zkp_nb.plan.operators import Plan
     from zkp_nb.planner.fitting import Planned
 
 _WITH_SETTINGS: Final = """contains ends_with ilike like ltrim regexp_extract regexp_full_match regexp_matches
@@ -29,15 +28,21 @@ _SETTINGS: Final = dict.fromkeys(_WITH_SETTINGS.split(), slice(1, None)) | {"dat
 _PATTERN_SYNTAX: Final = re.compile(r"\\[A-Za-z]|%[A-Za-z]|\(\?[a-z]+[:)]")
 
 
-def private_argument(plan: Plan, written: Written) -> str:
+def private_argument(planned: Planned, written: Written) -> str:
     """What the first private constant that is no `Literal` is used as; "" if there is none."""
-    for use in uses_in(plan):
+    for use in uses_in(planned.plan):
         if use.role is Role.ARGUMENT:
-            if not (arguments.is_written(use, written) or arguments.is_from_row_count(use, written)):
+            if not _argument_basis(use, planned, written):
                 return arguments.NOUNS[use.key]
         elif use.key != "Literal.value" and use.value not in written:
             return f"value of {use.key}"
     return ""
+
+
+def _argument_basis(use: Use, planned: Planned, written: Written) -> Basis:
+    if arguments.is_written(use, written, [bound.table.n_rows for bound in planned.tables.values()]):
+        return "literal"
+    return "aggregate" if arguments.is_from_row_count(use, written) else ""
 
 
 class PlanConstants:
@@ -78,11 +83,9 @@ class PlanConstants:
 
     def basis_of(self, use: Use) -> Basis:
         """Why a constant that was let through is public."""
-        value, written = str(use.value), self._screen.written
-        if use.role is Role.ARGUMENT and arguments.is_written(use, written):
-            return "literal"
-        if use.role is Role.ARGUMENT and arguments.is_from_row_count(use, written):
-            return "aggregate"
+        if use.role is Role.ARGUMENT and (basis := _argument_basis(use, self._planned, self._screen.written)):
+            return basis
+        value = str(use.value)
         if self._is_written(value):
             return "literal"
         if value in self._labels:

@@ -138,7 +138,7 @@ class Screen:
 
     def _argument(self, use: Use, inputs: Sequence[Table]) -> Basis | None:
         """A quantile, shift, window, limit or offset that the search found."""
-        written, rows = self.written, inputs[0].n_rows
+        written, rows = self.written, [inputs[0].n_rows]
         if written.closed or arguments.is_written(use, written, rows):
             return "literal"
         # Without any code, the tables alone determine it.
