@@ -43,7 +43,7 @@ _HOMES = {
     "Audit": "zkp_nb.auditing",
     "Dataset": "zkp_nb.receipt",
     "Disclosure": "zkp_nb.disclosure.report",
-    "Distributed": "zkp_nb.proving.distributed",
+    "Distributed": "zkp_nb.proving.optional",
     "Project": "zkp_nb.project",
     "Receipt": "zkp_nb.receipt",
     "Results": "zkp_nb.results",
