@@ -6,6 +6,7 @@ import queue
 import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from itertools import count
 from typing import Any, Final
 
@@ -14,6 +15,7 @@ from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.ledger.records import ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import FromCode, Layout
+from zkp_nb.notebook.isolation import Isolation
 from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import Progress
 from zkp_nb.project import Project
@@ -59,6 +61,7 @@ class Worker:
         tell: called after each change of a state.
 
     Attributes:
+        isolation: must be told when the user's code runs.
         unwritten: jobs that failed as the disk was full, or the server out of reach.
         unlogged: why the latest optional results were not logged, a line each.
     """
@@ -70,11 +73,13 @@ class Worker:
         self._numbers = count()
         self._stop = threading.Event()
         self._thread: threading.Thread | None = None
+        self.isolation = Isolation()
         self.unwritten: list[Job] = []
         self.unlogged: list[str] = []
 
     def put(self, job: Job) -> None:
         """Adds a job."""
+        self.isolation.prepare()
         self._jobs.put((job.version.optional, next(self._numbers), job))
         if self._thread is None or not self._thread.is_alive():
             self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
@@ -88,7 +93,7 @@ class Worker:
             job.version.state, job.version.trouble = "pending", ""
             self.put(job)
         finished = self._jobs.all_tasks_done
-        with finished:
+        with self.isolation.paused(), finished:
             steps = self._jobs.unfinished_tasks
             while left := self._jobs.unfinished_tasks:
                 if progress is not None:
@@ -108,8 +113,10 @@ class Worker:
             job.version.frame = None
             self._jobs.task_done()
         if self._thread is not None:
-            self._thread.join()
+            with self.isolation.paused():
+                self._thread.join()
             self._thread = None
+        self.isolation.close()
         self._stop.clear()
 
     def _work(self) -> None:
@@ -119,8 +126,7 @@ class Worker:
             except queue.Empty:
                 continue
             try:
-                with session.lock:
-                    self._prove(job, session.project())
+                self.isolation.run(partial(self._prove_locked, job))
             except (VaultError, LedgerError) as error:
                 job.version.state, job.version.trouble = "failed", f"{error.what} {error.why}"
                 self.unwritten.append(job)
@@ -130,8 +136,12 @@ class Worker:
                 self._fail(job, _bug(error))
             finally:
                 job.version.frame = None
-                self._tell()
+                self.isolation.run(self._tell)
                 self._jobs.task_done()
+
+    def _prove_locked(self, job: Job) -> None:
+        with session.lock:
+            self._prove(job, session.project())
 
     def _fail(self, job: Job, why: str) -> None:
         version = job.version

@@ -18,6 +18,7 @@ from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
+from traceback import walk_stack
 from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
@@ -120,6 +121,7 @@ class Tracker:
         if self.on:
             return
         self.on = True
+        self._worker.isolation.resume()
         self._bare = any(map(writes_past, cells()))
         for event, hook in self._hooks():
             self._shell.events.register(event, hook)
@@ -192,15 +194,22 @@ class Tracker:
         return (
             ("pre_execute", self._before_any),
             ("pre_run_cell", self._before),
+            ("post_execute", self._after_any),
             ("post_run_cell", self._after),
         )
 
     # -- looking ------------------------------------------------------------------------------
 
     def _before_any(self) -> None:
+        self._worker.isolation.resume()
         # Silent cells (widgets, front ends) fire no other event, and may have changed anything.
         self._look_if_silent()
         self._silent = True
+
+    def _after_any(self) -> None:
+        # A magic such as %%capture runs a cell inside another one, which then goes on.
+        if not any(is_cell(frame, self._shell.user_ns) for frame, _ in walk_stack(None)):
+            self._worker.isolation.pause()
 
     def _before(self, info: Any) -> None:
         self._silent = False
