@@ -39,7 +39,7 @@ class _Operation(NamedTuple):
     insertions: tuple[tuple[int, str], ...]
 
 
-def execute(query: str, tables: Mapping[str, pl.DataFrame]) -> pl.DataFrame:
+def execute(query: str, tables: Mapping[str, pl.DataFrame], *, streaming: bool = False) -> pl.DataFrame:
     """The result of a query. Its columns have the types that polars gives them, or 64 bits if their values need more.
 
     Raises:
@@ -48,20 +48,22 @@ def execute(query: str, tables: Mapping[str, pl.DataFrame]) -> pl.DataFrame:
     """
     operations = list(_operations(sqlglot.tokenize(query, read="duckdb")))
     if not operations:
-        return _run(query, tables)
+        return _run(query, tables, streaming)
     empty = {name: each.clear() for name, each in tables.items()}
     try:
         schema = _run(query, empty).schema
     except pl.exceptions.PolarsError:  # The query is wrong, or needs rows.
-        schema = _run(query, tables).schema
+        schema = _run(query, tables, streaming).schema
         empty = dict(tables)
-    wide = _run(_widened(query, _on_numbers(query, operations, empty, schema)), tables)
+    wide = _run(_widened(query, _on_numbers(query, operations, empty, schema)), tables, streaming)
     columns = zip(wide, schema.items(), strict=True)
     return pl.DataFrame([_narrowed(column.alias(name), dtype) for column, (name, dtype) in columns])
 
 
-def _run(query: str, tables: Mapping[str, pl.DataFrame]) -> pl.DataFrame:
-    return pl.SQLContext(tables).execute(query, eager=True)
+def _run(query: str, tables: Mapping[str, pl.DataFrame], streaming: bool = False) -> pl.DataFrame:
+    return (
+        pl.SQLContext(tables).execute(query, eager=False).collect(engine="streaming" if streaming else "auto")
+    )
 
 
 def _operations(tokens: Sequence[Token]) -> Iterator[_Operation]:

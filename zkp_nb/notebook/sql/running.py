@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import pyarrow as pa
 
-from zkp_nb.errors import ColumnMissing, StatementError
+from zkp_nb.errors import ColumnMissing, StatementError, reporting_memory
 from zkp_nb.notebook.shell import variables
 from zkp_nb.table.frames import at_hand, is_frame, is_pandas
 from zkp_nb.util.suggestions import did_you_mean
@@ -37,6 +37,7 @@ _results: Final[dict[int, tuple[Callable[[], object], str, Mapping[str, Callable
 """By the id of each frame that a query gave. Neither it nor those that it came from are kept alive for that."""
 
 
+@reporting_memory("run this query")
 def sql(query: str, /, **tables: object) -> Any:
     """Returns the result of a SQL query over frames, as a frame of the same library as the first table.
 
@@ -49,6 +50,7 @@ def sql(query: str, /, **tables: object) -> Any:
     Raises:
         ColumnMissing: the query names a column that its tables lack.
         StatementError: the query cannot be parsed or run, is not read-only, or names an unknown table.
+        OutOfMemory: a join or the result does not fit in memory.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -58,13 +60,14 @@ def sql(query: str, /, **tables: object) -> Any:
     """
     import polars as pl
 
-    from zkp_nb.notebook.sql import overflow, scopes
+    from zkp_nb.notebook.sql import memory, overflow, scopes
 
     parsed = _read(query)
     found = _named(parsed, tables, variables())
     frames = {name: _as_polars(name, frame) for name, frame in found.items()}
+    streaming = memory.needs_streaming(parsed, frames)
     try:
-        result = overflow.execute(scopes.without_shadowing(query, parsed), frames)
+        result = overflow.execute(scopes.without_shadowing(query, parsed), frames, streaming=streaming)
     except pl.exceptions.PolarsError as error:
         other = _in_duckdb(query, frames)
         result = _explain(error, found) if other is None else other

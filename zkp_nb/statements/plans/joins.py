@@ -38,6 +38,10 @@ from zkp_nb.statements.plans.strings.encodings import same_encoding
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, too_large
 from zkp_nb.statements.plans.values import Value, are_inexact, key_of, of_literal, rebuilt, terms_of, unified
 from zkp_nb.statements.wording import quoted
+from zkp_nb.util.memory import available_memory
+
+_PAIR_BYTES: Final = 1_024
+"""The least memory that proving takes for each listed pair: 32 columns of field elements."""
 
 
 class Strategy(IntEnum):
@@ -220,6 +224,10 @@ def _room(pairs: int) -> int:
     if 1 << bits > MAX_ROWS:
         raise Unsupported(
             f"A join has more than {1 << MAX_ROWS.bit_length() - 1:,} pairs of rows with equal keys."
+        )
+    if _PAIR_BYTES << bits > available_memory():
+        raise Unsupported(
+            "A join has more pairs of rows with equal keys than a proof can list in the free memory."
         )
     return bits
 
