@@ -86,6 +86,10 @@ class LedgerError(ZkpError):
     """The ledger cannot be read or written, or refuses an entry."""
 
 
+class EntryTooLarge(LedgerError):
+    """A statement and its proofs would exceed the size of a log entry."""
+
+
 class LedgerInconsistent(LedgerError):
     """A log shrank, forked or contradicts itself.
 
@@ -103,7 +107,16 @@ class ReceiptError(ZkpError):
 
 
 class ProvingInterrupted(ZkpError):
-    """Proving was stopped by the user before it finished; nothing was written."""
+    """Proving was stopped by the user before it finished."""
+
+
+def interrupted() -> ProvingInterrupted:
+    """The error for an interrupted command, which may have logged earlier steps."""
+    return ProvingInterrupted(
+        "Proving was stopped.",
+        why="Steps that had finished stay in the log; an unfinished step is not logged.",
+        todo="Run it again to continue.",
+    )
 
 
 class WorkersError(ZkpError):

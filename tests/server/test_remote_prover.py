@@ -262,7 +262,7 @@ def test_the_queue_is_shown_and_a_method_cancels(app: FastAPI, url: str, prover:
     assert prover.cancel() == 1
     threads[0].join(10)
     assert [str(error) for error in ended] == [
-        "The job was cancelled on the server; nothing was written."
+        "The job was cancelled on the server; its step is not logged."
     ] * 2
     assert prover.cancel() == 0
     until(lambda: left_behind(app.state.node.settings.server.data_folder) == [])

@@ -24,7 +24,7 @@ from zkp_nb.disclosure.policy import Policy
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.disclosure.source import RevealedSource
 from zkp_nb.disclosure.written import Written
-from zkp_nb.errors import ParentMissing, ProvingInterrupted, StatementError, TableError
+from zkp_nb.errors import ParentMissing, StatementError, TableError, interrupted
 from zkp_nb.notebook import registration
 from zkp_nb.notebook.code.ancestry import Ancestry
 from zkp_nb.notebook.code.lineage import (
@@ -348,10 +348,18 @@ def prove_split(
 ) -> Receipt:
     """Proves that each row of another frame is in exactly one of the parts, which are given by their variables."""
     (variable, first), *others = parts.items()
-    committed = [commit(each, called, quiet=quiet) for called, each in others]
-    # Of more parts than one proof holds, the claim about folds is the same.
-    claim = (claims.split if len(parts) <= MAX_SPLIT else claims.folds)(*committed)
-    return prove(first, [claim], parents=parents, name=name or variable, variable=variable, quiet=quiet)
+    workspace = project().workspace
+    with lock, workspace.tables.step():
+        with _watched(quiet) as progress:
+            committed = [
+                project().commit(part, called, progress=progress)
+                if workspace.streams.is_large(part)
+                else workspace.commit_part(part, called, progress)
+                for called, part in others
+            ]
+        # Of more parts than one proof holds, the claim about folds is the same.
+        claim = (claims.split if len(parts) <= MAX_SPLIT else claims.folds)(*committed)
+        return prove(first, [claim], parents=parents, name=name or variable, variable=variable, quiet=quiet)
 
 
 def opening(frame: object, *, quiet: bool = False) -> Opening:
@@ -488,4 +496,4 @@ def _watched(quiet: bool) -> Iterator[Progress | None]:
         with lock, progress_bar(quiet) as progress:
             yield progress
     except KeyboardInterrupt:
-        raise ProvingInterrupted("Stopped.", todo="Nothing was logged by this step; run it again.") from None
+        raise interrupted() from None

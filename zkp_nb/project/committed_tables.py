@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from itertools import chain, count
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -105,6 +106,7 @@ class CommittedTables:
         self._held: OrderedDict[str, CommittedTable] = OrderedDict()
         self._named: dict[str, bytes] = {}
         self._variables: dict[str, set[VariableAt]] = {}
+        self._unlogged: dict[str, DatasetRecord] = {}
 
     def __getitem__(self, dataset_id: str) -> CommittedTable:
         return self._held[dataset_id]
@@ -254,11 +256,14 @@ class CommittedTables:
         name: str | None,
         variable: VariableAt | None = None,
         progress: Progress | None = None,
+        *,
+        with_step: bool = False,
     ) -> tuple[DatasetRecord, float | None]:
         """Commits a frame, unless it is already committed in these types (and under that name, if one is given).
 
         Args:
             variable: the variable that holds the frame; a new dataset gets its name if none is given.
+            with_step: a new record is logged only with the first entry that names it. Requires `step`.
 
         Returns:
             The record, and the seconds that committing took; None if nothing had to be done.
@@ -276,14 +281,42 @@ class CommittedTables:
             started = time.perf_counter()
             made = self._commit(content, name or (variable and variable.name), {}, progress)
             found = made.record
-            self._append(DatasetEntry(record=found))
-            # Not before: what is at hand counts as logged, and the log may be out of reach.
+            if with_step:
+                self._unlogged[found.id] = found
+            else:
+                self._append(DatasetEntry(record=found))
+            # Not before: outside of a step a loaded table counts as logged, and the log may be out of reach.
             self._hold(content, made)
             seconds = time.perf_counter() - started
             note_recommit(self._ledger, found, self._vault.datasets_of(content.digest))
         if variable is not None:
             self._variables.setdefault(found.id, set()).add(variable)
         return found, seconds
+
+    @contextmanager
+    def step(self) -> Iterator[None]:
+        """Forgets, at the end, the tables whose step was not logged. Their records alone would look like sources."""
+        outer = {*self._unlogged}
+        try:
+            yield
+        finally:
+            for dataset_id in self._unlogged.keys() - outer:
+                record = self._unlogged.pop(dataset_id)
+                self._held.pop(dataset_id, None)
+                self._variables.pop(dataset_id, None)
+                if all(held.record.name != record.name for held in self._held.values()):
+                    self._named.pop(record.name, None)
+
+    def unlogged(self, dataset_ids: Collection[str] | None = None) -> list[DatasetEntry]:
+        """The records that wait for their step: those of some datasets, or all."""
+        waiting = self._unlogged.values()
+        return [DatasetEntry(record=it) for it in waiting if dataset_ids is None or it.id in dataset_ids]
+
+    def mark_logged(self, entries: Iterable[AnyEntry]) -> None:
+        """Notes that the records among these entries are in the log."""
+        for entry in entries:
+            if isinstance(entry, DatasetEntry):
+                self._unlogged.pop(entry.record.id, None)
 
     def adopt(self, frame: object, record: DatasetRecord, seed: bytes) -> None:
         """Imports a frame that somebody else committed, and logs its record."""

@@ -515,6 +515,7 @@ class Project:
         Raises:
             StatementFalse: a claim does not hold.
             StatementError: a claim does not apply to this frame.
+            EntryTooLarge: the claims do not fit in one entry of the log.
             TableError, SetupError, LedgerError: as in `commit`.
 
         Examples:
@@ -544,7 +545,7 @@ class Project:
                     todo='Call one, as in prove(zkp.mean("price")) or prove(zkp.filter("price > 5")).',
                 )
         self._tables.make_room()
-        with self._streams.reading_once():
+        with self._streams.reading_once(), self._tables.step():
             named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
             if any(
                 map(self._streams.is_large, [frame, *named, *(it for each in claims for it in each.others)])

@@ -4,23 +4,25 @@ from __future__ import annotations
 
 import base64
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from importlib.metadata import version
 from itertools import chain
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.disclosure.gate import Gate
+from zkp_nb.errors import EntryTooLarge, LedgerError
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.log import AnyEntry
-from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.ledger.records import MAX_LEAF_BYTES, DatasetEntry, DatasetRecord, ProofEntry, TypeProof
 from zkp_nb.progress import Progress
 from zkp_nb.project.committed_tables import CommittedTables
 from zkp_nb.project.row_order import unordered_inputs
 from zkp_nb.proving import Prover, Task
-from zkp_nb.proving.types import TypeProver
+from zkp_nb.proving.types import TypeProver, blank_proofs
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.statements import Statement
@@ -72,42 +74,68 @@ class Recorder:
                     return receipt
         return self.prove_anew(statement, progress)
 
+    def prove_all(self, statements: Sequence[Statement], progress: Progress | None) -> Receipt:
+        """Proves a chain of statements in order, if each fits in the log, and returns the last one's receipt."""
+        for statement in statements[1:]:  # the first is checked when it is proven
+            self._check_size(self._task(statement))
+        return [self.prove(statement, progress) for statement in statements][-1]
+
     def prove_anew(self, statement: Statement, progress: Progress | None) -> Receipt:
         """Proves a statement with the type proofs that it needs, and logs it."""
-        document = statement.document()
-        tables = {
-            name: self._tables[name] for role in ("inputs", "outputs", "witnesses") for name in document[role]
-        }
-        task = Task(statement, self._ledger.id, tables)
-        self._tables.check_receipt_size(tables)
+        task = self._task(statement)
+        self._check_size(task)
         started = time.perf_counter()
         type_proofs = () if self.is_dry else self._types.proofs_for(task, progress)
         proofs = self._prover.prove(task, progress)
         proven = time.perf_counter()
-        unordered = unordered_inputs(
-            self._ledger, statement, {name: it.record for name, it in tables.items()}
-        )
-        entry = ProofEntry(
+        entry = self._entry(task, proofs, type_proofs)
+        # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
+        records = [record for record in task.records.values() if record.made_for_a_proof]
+        index = self.append(*(DatasetEntry(record=record) for record in records), entry)
+        return self.receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
+
+    def _task(self, statement: Statement) -> Task:
+        named = (*statement.inputs, *statement.outputs, *statement.witnesses)
+        return Task(statement, self._ledger.id, {name: self._tables[name] for name in named})
+
+    def _entry(self, task: Task, proofs: Sequence[bytes], type_proofs: tuple[TypeProof, ...]) -> ProofEntry:
+        statement = task.statement
+        unordered = unordered_inputs(self._ledger, statement, task.records)
+        return ProofEntry(
             version=entry_version(statement, type_proofs, unordered),
-            statement=document,
+            statement=statement.document(),
             proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
-            layouts=statement.layouts({name: table.record for name, table in tables.items()}),
+            layouts=statement.layouts(task.records),
             prover=PROVER,
             type_proofs=type_proofs,
             unordered=unordered,
         )
-        # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
-        records = [table.record for table in tables.values() if table.record.made_for_a_proof]
-        index = self.append(*(DatasetEntry(record=record) for record in records), entry)
-        return self.receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
+
+    def _check_size(self, task: Task) -> None:
+        """Refuses, before any proof is made, an entry that the log or a verifier would refuse for its size."""
+        self._tables.check_receipt_size(task.tables)
+        if len(task.statement.canonical()) <= MAX_LEAF_BYTES:  # or else compiling it is wasted
+            entry = self._entry(task, blank_proofs(task), self._types.blanks_for(task))
+            self._tables.check_receipt_size(task.tables, entry)
+            with suppress(LedgerError):
+                entry.leaf()
+                return
+        raise EntryTooLarge(
+            f"The statement and its proofs exceed the {MAX_LEAF_BYTES:,} bytes of one entry of the log.",
+            why="Its size grows with the number of claims, columns, constants and published results.",
+            todo="Claim less in one statement.",
+        )
 
     def append(self, *entries: AnyEntry) -> int:
-        """Logs them all, and gives the last one's index."""
+        """Logs them all, after the records that wait for them, and gives the last one's index."""
         if not isinstance(last := entries[-1], DatasetEntry):
-            self._tables.check_receipt_size(chain(*last.named().values()), last)
+            named = [*chain(*last.named().values())]
+            self._tables.check_receipt_size(named, last)
+            entries = (*self._tables.unlogged(named), *entries)
         self._gate.admit(entries)
         extend = partial(self._ledger.extend, entries, verifier=self.verify)
         *_, index = extend() if self.is_dry else self._endorser.signing(entries, extend)
+        self._tables.mark_logged(entries)
         if not self.is_dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
             self._logs.observe(self._ledger)
         return index
@@ -118,7 +146,9 @@ class Recorder:
             verify_entry(entry, records, self._prover.verification_key(), self._ledger.id)
 
     def dataset(self, record: DatasetRecord, seconds: float | None = None) -> Dataset:
-        """The dataset of a logged record, whose commitment took that long."""
+        """The dataset of a record, whose commitment took that long. One that waits for its step is logged now."""
+        if waiting := self._tables.unlogged([record.id]):
+            self.append(*waiting)
         index = self._ledger.index_of(DatasetEntry(record=record))
         assert index is not None
         return Dataset(record, self.receipt(index, commit=seconds))

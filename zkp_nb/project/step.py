@@ -10,15 +10,18 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.disclosure.search import Found
 from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import (
+    EntryTooLarge,
+    OutOfMemory,
+    ReceiptError,
     StatementError,
     TableError,
 )
-from zkp_nb.ledger.records import AssertedEntry, ProofEntry
+from zkp_nb.ledger.records import MAX_LEAF_BYTES, AssertedEntry, ProofEntry
 from zkp_nb.progress import Progress
 from zkp_nb.project.partitions.routing import file_name
 from zkp_nb.project.workspace import tried
@@ -39,6 +42,9 @@ if TYPE_CHECKING:
     from zkp_nb.planner.search import Fit
     from zkp_nb.project.derivations import Derivation, Planning
     from zkp_nb.project.workspace import Workspace
+
+_MAX_REASON: Final = 2_000
+"""Characters of the longest reason that an asserted entry keeps if it is too large."""
 
 
 class Step:
@@ -79,14 +85,18 @@ class Step:
         """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
         workspace = self._workspace
         subject, _ = self._committed(self._as_calculated())
-        statements = [_stated_in_place(claim, subject) or stated(claim, subject) for claim in self._claims]
+        try:
+            statements = [
+                _stated_in_place(claim, subject) or stated(claim, subject) for claim in self._claims
+            ]
+        except StatementError:
+            self._recorder.dataset(subject.record)  # the frame stays committed for a corrected claim
+            raise
         self._gate.clear_claims(statements)
         parts = [part for each in statements for part in each.parts]
         steps = [each for each in parts if any(map(self._is_intermediate, each.outputs))]
-        for step in steps:
-            self._recorder.prove(step, self._progress)
-        receipt = self._recorder.prove(
-            conjunction([each for each in parts if each not in steps]), self._progress
+        receipt = self._recorder.prove_all(
+            [*steps, conjunction([each for each in parts if each not in steps])], self._progress
         )
         workspace.published |= {claim.publishes for claim in self._claims if claim.publishes}
         workspace.models = [*workspace.models, *(claim for claim in self._claims if claim.model)]
@@ -102,9 +112,29 @@ class Step:
         subject, sources = self._committed(fit.table if fit else table)
         origins = [each for each in sources if each != subject.dataset_id]
         unchanged = subject.dataset_id in sources
-        planning = None if unchanged else planning
         if unchanged and (known := self._logged(subject, ProofEntry)):
             return known
+        try:
+            found = self._derivation(subject, origins, None if unchanged else planning, fit, chosen)
+        except (EntryTooLarge, ReceiptError, OutOfMemory) as error:
+            if not subject.parents and not origins:
+                raise
+            found = Found(why=f"{error.what} Split the step, or use fewer columns or constants.")
+        if isinstance(found, Receipt):
+            return found
+        if unchanged and (known := self._logged(subject, AssertedEntry)):
+            return known
+        return self._asserted(subject, origins, code, found)
+
+    def _derivation(
+        self,
+        subject: BoundTable,
+        origins: Sequence[str],
+        planning: Planning | None,
+        fit: Fit | None,
+        chosen: Collection[str] | None,
+    ) -> Receipt | Found:
+        """The receipt of the strongest statement about a table's origin, or the search that found none."""
         if planning and fit and (receipt := self._proven_by(planning, fit, subject)):
             return receipt
         if not subject.table.n_rows and not origins:
@@ -119,11 +149,17 @@ class Step:
         why = planning.why if planning else ""
         if found.steps:
             return self._proven(found.steps, why)
-        if unchanged and (known := self._logged(subject, AssertedEntry)):
-            return known
         if why:
             found.why = why if found.why.startswith(NO_STATEMENT) else f"{why} {found.why}".strip()
+        return found
+
+    def _asserted(self, subject: BoundTable, origins: Sequence[str], code: str, found: Found) -> Receipt:
         entry = self._gate.asserted(subject, origins, code, found, self._written, self._hints)
+        if len(entry.canonical()) > MAX_LEAF_BYTES:
+            # Dropped whole: a part of a private value would not be recognized and masked.
+            why = found.why if len(found.why) <= _MAX_REASON else ""
+            found.why = f"{why} The code or the reason is too long for the log.".strip()
+            entry = self._gate.asserted(subject, origins, "", found, self._written, self._hints)
         return self._recorder.receipt(self._recorder.append(entry))
 
     def why_inexact(self, derivation: Derivation | None, unordered: Collection[str]) -> str:
@@ -144,7 +180,7 @@ class Step:
         workspace, parentage = self._workspace, self._workspace.parentage
         content = replace(self._content, table=table)
         content = workspace.screened(content, self._said, self._written, self._claims, self._hints)
-        record, _ = self._tables.commit(content, self._name, self._variable, self._progress)
+        record = workspace.commit_with_step(content, self._name, self._variable, self._progress)
         sources = self._named or parentage.tracked(record.id).parents or self._said
         origins = [each for each in sources if each != record.id]
         candidates = origins or ([] if self._named else parentage.possible(record.id))
@@ -217,13 +253,11 @@ class Step:
         facts = [
             each for each in earlier if not each.outputs and all(map(self._is_intermediate, each.inputs))
         ]
-        for step in earlier:
-            if step not in facts:
-                self._recorder.prove(step, self._progress)
         records = {name: self._tables[name].record for name in (*last.inputs, *last.outputs)}
         if why and any(Chain((), records, {}).freedoms(each) for each in last.parts if each.outputs):
             self._gate.explain(last, f"No exact statement was found. {why}")
-        return self._recorder.prove(conjunction([*facts, last]), self._progress)
+        steps = [step for step in earlier if step not in facts]
+        return self._recorder.prove_all([*steps, conjunction([*facts, last])], self._progress)
 
     def _logged(self, subject: BoundTable, kind: type[ProofEntry | AssertedEntry]) -> Receipt | None:
         """The newest receipt of that kind that says where the table came from."""

@@ -58,12 +58,36 @@ class Workspace:
         written: Written | None = None,
     ) -> tuple[DatasetRecord, float | None]:
         """Commits a frame unless it is known; see `CommittedTables.commit`."""
+        content, name, variable = self._read(frame, name, scales, widths, written)
+        return self.tables.commit(content, name, variable, progress)
+
+    def commit_with_step(
+        self, content: Content, name: str | None, variable: VariableAt | None, progress: Progress | None
+    ) -> DatasetRecord:
+        """Commits a derived table, whose record is logged with its step; see `CommittedTables.step`."""
+        record, _ = self.tables.commit(content, name, variable, progress, with_step=True)
+        self.gate.admit(
+            self.tables.unlogged([record.id])
+        )  # the step must know which column names are private
+        return record
+
+    def commit_part(self, frame: object, name: str, progress: Progress | None) -> DatasetRecord:
+        """As `commit_with_step`, for another output of the step that is about to be proven."""
+        return self.commit_with_step(*self._read(frame, name), progress)
+
+    def _read(
+        self,
+        frame: object,
+        name: str | None,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        written: Written | None = None,
+    ) -> tuple[Content, str | None, VariableAt | None]:
         variable = self.variable_of(frame)
         sources = self.parentage.said(variable)
         content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
         name = name or (None if content.known else file_name(frame))
-        content = self.screened(content, sources, written or self.written(variable))
-        return self.tables.commit(content, name, variable, progress)
+        return self.screened(content, sources, written or self.written(variable)), name, variable
 
     def written(self, variable: VariableAt | None) -> Written:
         """The literals in the code that produced a variable."""
@@ -122,7 +146,7 @@ class Workspace:
 
     def resolve(self, frame: object) -> str:
         """The id of a dataset, or of a frame, which is committed if it is new."""
-        if isinstance(frame, Dataset):
+        if isinstance(frame, (Dataset, DatasetRecord)):
             if frame.id not in self.tables:
                 raise VaultError(
                     f"The data of `{frame.name}` are not loaded.", todo="Load the frame and commit it again."

@@ -12,7 +12,7 @@ from typing import Final
 import numpy as np
 
 from zkp_nb import _core
-from zkp_nb.errors import OutOfMemory, ProvingInterrupted, SetupError, StatementFalse
+from zkp_nb.errors import OutOfMemory, SetupError, StatementFalse, interrupted
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.srs import MIN_DEPTH, current_srs
@@ -137,7 +137,7 @@ def translated() -> Iterator[None]:
     try:
         yield
     except (_core.Interrupted, KeyboardInterrupt) as error:
-        raise ProvingInterrupted("Proving was stopped; nothing was written.") from error
+        raise interrupted() from error
     except _core.CoreError as error:
         if "false" in str(error):
             raise StatementFalse("The statement does not hold for these cells.", why=str(error)) from error

@@ -333,7 +333,7 @@ def _numbers(text: str, *names: str) -> tuple[int, ...]:
 
 def _failure(job: Mapping[str, Any]) -> ZkpError:
     if job.get("state") == "cancelled":
-        return ProvingInterrupted("The job was cancelled on the server; nothing was written.")
+        return ProvingInterrupted("The job was cancelled on the server; its step is not logged.")
     error = job.get("error")
     fields = error if isinstance(error, dict) else {}
     slug = str(fields.get("type", "")).rpartition("/")[2]

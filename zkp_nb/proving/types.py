@@ -35,6 +35,19 @@ class TypeProver:
             StatementError: values of these types could wrap around the field in the statement.
             SetupError, ProvingInterrupted: see `Prover.prove`.
         """
+        reused, missing = self._needed(task)
+        for own in missing:
+            reused.append(proof := _type_proof(own, self._prover.prove(own, _as_type_stage(progress))))
+            self.remember(proof, task.records)
+        return tuple(reused)
+
+    def blanks_for(self, task: Task) -> tuple[TypeProof, ...]:
+        """As `proofs_for`, with zeros of the same length in place of the proofs that are still to be made."""
+        reused, missing = self._needed(task)
+        return (*reused, *(_type_proof(own, blank_proofs(own)) for own in missing))
+
+    def _needed(self, task: Task) -> tuple[list[TypeProof], list[Task]]:
+        """The known type proofs that a task needs, and the tasks of the missing ones."""
         records = task.records
         needed = relied_on(task.statement, records)
         check_no_overflow(task.statement, records)
@@ -43,18 +56,10 @@ class TypeProver:
             for dataset in {use.dataset for use in missing}:
                 self._read_log(dataset, records)
             reused, missing = self._reusable(needed)
-        for statement in type_statements(missing):
-            (dataset,) = statement.inputs
-            own = replace(task, statement=statement, tables={dataset: task.tables[dataset]})
-            proofs = self._prover.prove(own, _as_type_stage(progress))
-            proof = TypeProof(
-                statement=statement.document(),
-                proofs=tuple(base64.b64encode(each).decode() for each in proofs),
-                layouts=statement.layouts(own.records),
-            )
-            self.remember(proof, records)
-            reused.append(proof)
-        return tuple(reused)
+        return reused, [
+            replace(task, statement=statement, tables={name: task.tables[name] for name in statement.inputs})
+            for statement in type_statements(missing)
+        ]
 
     def _reusable(self, needed: Properties) -> tuple[list[TypeProof], Properties]:
         """Known proofs that cover what is needed, the smallest first, and what they leave uncovered."""
@@ -79,6 +84,19 @@ class TypeProver:
         statement = type_statement(proof)
         known = self._known.setdefault(statement.inputs[0], {})
         known.setdefault(statement.canonical(), (statement.covered(records), proof))
+
+
+def blank_proofs(task: Task) -> list[bytes]:
+    """Zeros of the length of each of a task's proofs."""
+    return [bytes(program.proof_bytes) for program in task.statement.programs(task.records)]
+
+
+def _type_proof(task: Task, proofs: Iterable[bytes]) -> TypeProof:
+    return TypeProof(
+        statement=task.statement.document(),
+        proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
+        layouts=task.statement.layouts(task.records),
+    )
 
 
 def _as_type_stage(progress: Progress | None) -> Progress | None:

@@ -126,7 +126,7 @@ class Distributed:
         raise WorkersError(
             f"Dask workers were lost in each of {ATTEMPTS} attempts.",
             why="They may have run out of memory.",
-            todo="Add workers, or raise their memory limit. Nothing was logged.",
+            todo="Add workers, or raise their memory limit.",
         )
 
     def _shares(
