@@ -60,7 +60,7 @@ PUBLIC = {
     "shift": ("out = src.assign(before=src.pay.shift(-17))", "shift -17"),
     "median()": ("out = src[src.pay > src.pay.median()]", "quantile 0.5"),
     "describe()": ("out = src[['pay']].describe()", "quantile 0.75"),
-    "percentile": ("out = src[src.pay > np.percentile(src.pay, 99.9)]", "quantile 0.9990000000000001"),
+    "percentile": ("out = src[src.pay > np.percentile(src.pay, 99.9)]", "quantile 0.999"),
     "qcut": ("out = src.assign(band=pd.qcut(src.pay, 5, labels=False))", "quantile 0.2"),
     "head()": ("out = src.sort_values('pay').head()", "limit 5"),
     "variable": ("n = 10 + 7\nout = src.nlargest(n, 'pay')", "limit 17"),
