@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Self
+from typing import Any, Final, Self
 
 import polars as pl
 
@@ -15,10 +15,14 @@ from zkp_nb.frontends.pandas.values import by_cases
 from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.python import branches
-from zkp_nb.frontends.symbolic import Source
+from zkp_nb.frontends.symbolic import Source, ignore
 from zkp_nb.plan.expressions import Unsupported
 
 __all__ = ["Dataset", "concatenate_datasets"]
+
+_HARMLESS: Final = (
+    "batch_size cache_file_name desc keep_in_memory load_from_cache_file num_proc writer_batch_size"
+)
 
 
 def _listed(names: str | Sequence[str] | None) -> list[str]:
@@ -51,6 +55,7 @@ class Dataset(Table):
 
     def _of_a_row(self, function: Any, options: Mapping[str, Any]) -> Callable[[], Any]:
         """The call of a function for all rows at once."""
+        ignore(options, f"batched input_columns with_indices fn_kwargs {_HARMLESS}")
         if options.get("batched"):
             raise Unsupported("Functions of batches are not supported.")
         row = {name: Scalar(replace(col, masked=False, dtype=None)) for name, col in self.cols.items()}

@@ -6,7 +6,7 @@ stand-in has the methods of the real object, and builds a plan instead of comput
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import date, datetime
@@ -137,6 +137,12 @@ class Unknown(Symbolic):
 def refusal(value: object, message: str) -> Unsupported:
     """The error for an argument that cannot be used. An `Unknown` has a reason of its own."""
     return Unsupported(value.reason if isinstance(value, Unknown) else message)
+
+
+def ignore(options: Mapping[str, Any], harmless: str = "") -> None:
+    """Refuses all keyword arguments but those named, which cannot change the result."""
+    if unknown := options.keys() - harmless.split():
+        raise Unsupported(f"The argument `{min(unknown)}` is not supported.")
 
 
 class Context:

@@ -73,6 +73,8 @@ def _reduction(name: str, value: Any, axis: Any = None, *, skipna: bool = False,
 
 
 def _quantile(scale: int, value: Any, q: Any, axis: Any = None) -> Any:
+    if getattr(value, "ndim", 1) == 2 and axis != 0:
+        raise Unsupported("A quantile of a matrix is supported only along its columns.")
     fractions = np.round(np.divide(q, scale), 12).tolist()
     return as_array(value.quantile(fractions))
 
@@ -139,6 +141,20 @@ def _filled(value: Any, shape: Any, dtype: Any = float) -> Any:
     rows, *width = shape if isinstance(shape, tuple) else [shape]
     found = _arange(rows).each(lambda _: constant(value)).astype(dtype)
     return as_array(found.but(cols=found.cols * width[0]), Matrix) if width else found
+
+
+def _diff(value: Any) -> Any:
+    if value.ndim != 1:
+        raise Unsupported("`diff` of a matrix is not supported.")
+    return as_array(value.diff())[1:]
+
+
+def _vectorize(function: Any, otypes: Any = None) -> Callable[..., Any]:
+    def called(*args: Any) -> Any:
+        found = as_array(data_frame(dict(enumerate(args))).apply(lambda row: function(*row), axis=1))
+        return found if otypes is None else found.astype(*otypes)
+
+    return called
 
 
 def _method(name: str) -> Callable[..., Any]:
@@ -212,7 +228,7 @@ _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "count_nonzero": lambda value, axis=None: _reduction("sum", value != 0, axis),
     "isin": lambda value, values: as_array(value.isin(values)),
     "sort": lambda value: as_array(value.sort_values()),
-    "diff": lambda value: as_array(value.diff())[1:],
+    "diff": _diff,
     "ravel": lambda value: as_array(value).ravel(),
     "reshape": lambda value, shape: as_array(value).reshape(shape),
     "nan_to_num": lambda value, nan=0: as_array(value.fillna(nan)),
@@ -227,9 +243,7 @@ _NAMES: Final[dict[str, Any]] = {
     **{name: getattr(np, name) for name in _CONSTANTS.split()},
     **dict.fromkeys(("NaN", "NAN"), np.nan),
     "c_": _Columns(),
-    "vectorize": lambda function, **_: (
-        lambda *args: as_array(data_frame(dict(enumerate(args))).apply(lambda row: function(*row), axis=1))
-    ),
+    "vectorize": _vectorize,
 }
 for _name in ("logical_and", "logical_or", "minimum", "maximum", "add"):
     _NAMES[_name].reduce = partial(reduce, _NAMES[_name])

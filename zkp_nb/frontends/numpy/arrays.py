@@ -24,7 +24,8 @@ class _Positional(Table):
     def __getitem__(self, key: Any) -> Any:
         if isinstance(self, Array) and isinstance(key, tuple) and key[1:] == (None,):
             return matrix_of(self.iloc[key[0]])
-        return as_array(self.iloc[key])
+        found = as_array(self.iloc[key])
+        return found.as_container(list) if self.container is list and isinstance(key, slice) else found
 
     def __setitem__(self, key: Any, value: Any) -> None:
         self.iloc[key] = value
@@ -89,7 +90,12 @@ def as_array(value: Any, cls: type | None = None) -> Any:
     return value.as_type(cls, columns=labels_index(range(len(value.cols)) if cls is Matrix else [None]))
 
 
-@method(Table, names="to_numpy tolist to_list")
+@method(Table, names="tolist to_list")
+def tolist(self: Table) -> Any:
+    return as_array(self).as_container(list)
+
+
+@method(Table)
 def to_numpy(self: Table, dtype: Any = None) -> Any:
     return as_array(self if dtype is None else self.astype(dtype))
 

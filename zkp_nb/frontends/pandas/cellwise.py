@@ -19,7 +19,7 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import Values, by_cases, elementwise, invoked, method
-from zkp_nb.frontends.symbolic import Symbolic, Unknown, literal
+from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore, literal
 from zkp_nb.plan.expressions import Unsupported
 
 _ABSENT: Final[Any] = object()
@@ -42,6 +42,9 @@ def _down(self: Values, value: Any, axis: Any = 0) -> Any:
 
 def _flexible(function: Callable[[Col, Col], Col], reverse: bool) -> Callable[..., Any]:
     def operation(self: Values, other: Any, axis: Any = 1, fill_value: Any = None, level: Any = None) -> Any:
+        if level is not None:
+            raise Unsupported("The argument `level` is not supported.")
+
         def cell(x: Col, y: Col) -> Col:
             found = function(
                 *(c.filled(each, constant(fill_value)) for each in ((y, x) if reverse else (x, y)))
@@ -62,7 +65,16 @@ for _name, _function in a.BINARY.items():
 method(Values, names="isna isnull")(lambda self: self.each(c.is_null))
 method(Values, names="notna notnull")(lambda self: self.each(c.not_null))
 method(Values, names="abs")(lambda self: abs(self))
-method(Values, names="copy infer_objects convert_dtypes")(lambda self, *_, **__: self.but())
+method(Values, names="copy")(lambda self, deep=True, order=None: self.but())
+method(Values, names="infer_objects")(lambda self: self.but())
+
+
+@method(Values)
+def convert_dtypes(self: Values, *_: bool, **options: Any) -> Any:
+    ignore(
+        options, "infer_objects convert_string convert_integer convert_boolean convert_floating dtype_backend"
+    )
+    return self.but()
 
 
 @method(Values)
@@ -135,6 +147,7 @@ def case_when(self: Series, caselist: Any) -> Any:
 
 @method(Values)
 def clip(self: Values, lower: Any = None, upper: Any = None, axis: Any = None, **bounds: Any) -> Any:
+    ignore(bounds, "min max")
     lower, upper = bounds.get("min", lower), bounds.get("max", upper)
     return elementwise(a.clipped, self, _down(self, lower, axis), _down(self, upper, axis), align=False)
 
@@ -153,6 +166,7 @@ def isin(self: Values, values: Any) -> Any:
         return _by_label(self, a.is_in, {each: values.get(each, ()) for each in self.columns})
     if not isinstance(values, Series):
         return self.each(a.is_in, values if isinstance(values, set | frozenset) else list(values))
+    values = values.index if values.container is dict else values
     if values.__dict__.get("distinct_of") is values.col:
         values = values.with_rows(values.every_row)
     groups = values.rows.group([values.col.expr])
@@ -259,8 +273,9 @@ def apply(
     if not is_columns(axis):
         return _of_results(self, [attempted(call, each, *args, **options) for _, each in self.items()])
     label, cols = Scalar(self.over().label), [c.once(each) for each in self.cols]
+    row = Row(self.columns, cols, label).but(by_position=raw)
     try:
-        found, sample = by_cases(lambda: call(Row(self.columns, cols, label), *args, **options), _cells)
+        found, sample = by_cases(lambda: call(row.but(), *args, **options), _cells)
     except Unsupported as error:
         return self.series(None, c.opaque(error.what))
     if isinstance(sample, Row):

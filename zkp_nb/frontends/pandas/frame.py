@@ -24,7 +24,7 @@ class DataFrame(Table):
 
     def attribute(self, name: str) -> Any:
         is_column = name in self.columns and not hasattr(pd.DataFrame, name)
-        return self.column(name) if is_column else getattr(self, name)
+        return self.column(name) if is_column else super().attribute(name)
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name == "columns":

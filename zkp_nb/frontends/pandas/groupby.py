@@ -32,7 +32,7 @@ from zkp_nb.frontends.pandas.table import Level, Scope, Table, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows, ascending, shared
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
 from zkp_nb.plan.expressions import Call, Column, Expr, Unsupported, call
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
@@ -323,6 +323,7 @@ class GroupBy(Symbolic):
     def value_counts(
         self, subset: Any = None, normalize: bool = False, sort: bool = True, **options: Any
     ) -> Any:
+        ignore(options, "dropna ascending")
         table = self.table if subset is None else self.whole[listed(subset)]
         counted = [Level(name, col) for name, col in zip(table.columns, table.cols, strict=True)]
         wider = replace(
@@ -476,6 +477,8 @@ def value_counts(
     bins: Any = None,
     **options: Any,
 ) -> Any:
+    if args[1:]:
+        raise Unsupported("`value_counts` with several positional arguments is not supported.")
     if args:
         subset, normalize = (args[0], normalize) if isinstance(self, DataFrame) else (None, args[0])
     if bins is not None:

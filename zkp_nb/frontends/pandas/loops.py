@@ -72,7 +72,7 @@ class Turns(Symbolic):
         table = table.kept(merged(tests, [constant(bool(each)) for each in lists]))
         if isinstance(sample, Mapping | Row):
             return table.as_type(DataFrame).renumbered(not isinstance(sample, Row))
-        return as_array(table, Array if labels == [None] else Matrix)
+        return as_array(table, Array if labels == [None] else Matrix).as_container(list)
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         if builtin not in ("list", "dict"):
@@ -88,7 +88,8 @@ def is_over_rows(self: Series) -> bool:
 
 @method(Series)
 def for_each(self: Series, *args: Any) -> Any:
-    return Turns(self, _item(self)).for_each(*args)
+    values = self.index if self.container is dict else self
+    return Turns(values, _item(values)).for_each(*args)
 
 
 def _item(values: Series) -> Scalar:
@@ -125,13 +126,15 @@ def to_dict(self: Series) -> Any:
     (label,) = (each.col for each in self.levels)
     values = label.values()
     if (label.expr,) == self.rows.key or (label.exact and values and len(values) == self.rows.count):
-        return self.but()
-    return self[~self.index.duplicated(keep="last")]
+        return self.as_container(dict)
+    return self[~self.index.duplicated(keep="last")].as_container(dict)
 
 
 @method(Series)
 def iterated_by(self: Series, builtin: str, *args: Any) -> Any:
     """What `zip` or `enumerate` gives."""
+    if any(isinstance(each, Series) and each.container in (set, dict) for each in args):
+        raise Unsupported(f"`{builtin}` of a set or dictionary is not supported.")
     if builtin == "enumerate" and self.is_over_rows():
         number = Cursor(self, self.places())
         return Turns(self, (number + args[1] if args[1:] else number, Scalar(self.col)))

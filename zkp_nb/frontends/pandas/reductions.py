@@ -10,7 +10,7 @@ from typing import Any, Final
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant, number
-from zkp_nb.frontends.symbolic import literal
+from zkp_nb.frontends.symbolic import ignore, literal
 from zkp_nb.plan.expressions import Expr, Literal, Unsupported
 from zkp_nb.plan.operators import SortKey
 
@@ -170,6 +170,7 @@ def reduced(name: str, over: Over, col: Col, *args: Any, skipna: bool = True, **
 
 def across(name: str, labels: Sequence[Any], cols: Sequence[Col], skipna: bool = True, **options: Any) -> Col:
     """A reduction of the values in one row."""
+    ignore(options, {"sum": "min_count", "var": "ddof", "std": "ddof"}.get(name, ""))
     cols = [c.once(each) for each in cols]
     if not skipna:
         missing = c.logic("or", map(c.is_null, cols))

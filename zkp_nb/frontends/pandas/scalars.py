@@ -346,6 +346,8 @@ class Row(Values):
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
         if builtin == "getitem" and isinstance(args[0], pd.Index):
             return SomeLabels()
+        if args:
+            return super().as_argument_of(builtin)
         if builtin == "sum":
             return Scalar(reduce(a.add, map(c.number, self.cols)))
         if builtin in ("len", "list"):

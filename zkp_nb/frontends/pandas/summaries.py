@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
+import numpy as np
 import pandas as pd
 
 from zkp_nb.frontends.numpy.arrays import as_array
@@ -22,6 +23,8 @@ from zkp_nb.plan.expressions import Unsupported
 
 MAX_PAIRED: Final = 16
 """Columns of a correlation matrix. Its proof grows with their square."""
+
+_SET_ORDER: Final = "The order of a set cannot be proven."
 
 
 def _reduction(name: str) -> Callable[..., Any]:
@@ -79,11 +82,18 @@ for _name, _function in _PROPERTIES.items():
 def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any:
     """See `Symbolic`."""
     if builtin == "len":
+        if self.container is set and self.col.nullable and self.col.kind in ("int", "float"):
+            raise Unsupported(
+                "The size of a set with NaN is not supported: Python tells one NaN from another."
+            )
         return length(self)
     if builtin == "dict" and len(self.cols) == self.ndim:
         return (self if self.ndim == 1 else self.as_type(DataFrame).set_index(0)[1]).to_dict()
     if builtin == "isinstance":
-        return issubclass(pd.DataFrame if isinstance(self, DataFrame) else pd.Series, *args)
+        labelled = pd.DataFrame if isinstance(self, DataFrame) else pd.Series
+        return issubclass(self.container or (np.ndarray if self.by_position else labelled), *args)
+    if self.container is dict:
+        return self.index.as_argument_of(builtin, *args, **options)
     if isinstance(self, DataFrame) and builtin in ("list", "sorted", "set") and not self.by_position:
         return {"list": list, "sorted": sorted, "set": set}[builtin](self.columns, **options)  # type: ignore[operator]
     if isinstance(self, Series) and not args:
@@ -93,13 +103,15 @@ def as_argument_of(self: Table, builtin: str, *args: Any, **options: Any) -> Any
             case "int" | "float":
                 return self.item().as_argument_of(builtin)
             case "list":
-                return as_array(self)
+                if self.container is set:
+                    return self.with_rows(self.rows.sort(sort_keys([c.opaque(_SET_ORDER)]))).tolist()
+                return self.tolist()
             case "set":
-                return self.unique()
+                return self.as_set()
             case "sorted" if "key" not in options:
                 if self.lists_values():
                     return sorted(self, **options)
-                return as_array(self.sort_values(ascending=not options.get("reverse")))
+                return self.sort_values(ascending=not options.get("reverse")).tolist()
     raise Unsupported(f"`{builtin}` is not supported here.")
 
 

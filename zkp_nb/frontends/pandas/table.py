@@ -89,7 +89,7 @@ class Table(Values):
     def as_type(self, cls: type, **changes: Any) -> Any:
         """The same rows as a stand-in of another class."""
         found: Any = object.__new__(cls)
-        found.__dict__.update(self.but(**changes).__dict__)
+        found.__dict__.update(self.but(**changes).__dict__, _container=None)
         return found
 
     # -- rows -----------------------------------------------------------------------------------------

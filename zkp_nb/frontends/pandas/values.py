@@ -55,6 +55,19 @@ class Values(Symbolic):
         found.__dict__.update(self.__dict__, taken_from=None, **changes)
         return found
 
+    @property
+    def container(self) -> type | None:
+        """`list`, `set` or `dict` if it stands for one; see `containers`. What is computed from it does not."""
+        kind, cols = self.__dict__.get("_container") or (None, None)
+        return kind if cols is self.cols else None
+
+    def as_container(self, kind: type | None) -> Self:
+        """The same values as those of a list, set or dictionary."""
+        return self.but(_container=(kind, self.cols))
+
+    def attribute(self, name: str) -> Any:
+        return self.container_method(name) if self.container else getattr(self, name)
+
     def become(self, other: Values) -> None:
         """Changes it in place."""
         self.__dict__.update(other.__dict__, taken_from=None)
@@ -177,8 +190,13 @@ def merged(tests: Sequence[Col], cols: Sequence[Col]) -> Col:
 
 
 def _add_operators(name: str, function: Callable[[Col, Col], Col]) -> None:
-    setattr(Values, f"__{name}__", lambda self, other: elementwise(function, self, other))
-    setattr(Values, f"__r{name}__", lambda self, other: elementwise(function, other, self))
+    def operated(self: Values, *operands: Any) -> Any:
+        has_container = any(isinstance(each, Values) and each.container for each in operands)
+        found = self.container_operator(name, *operands) if has_container else None
+        return elementwise(function, *operands) if found is None else found
+
+    setattr(Values, f"__{name}__", lambda self, other: operated(self, self, other))
+    setattr(Values, f"__r{name}__", lambda self, other: operated(self, other, self))
 
 
 for _name, _function in arithmetic.BINARY.items():

@@ -17,8 +17,8 @@ from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.joining import concat as concat
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Source, Symbolic, refusal
-from zkp_nb.plan.expressions import Column
+from zkp_nb.frontends.symbolic import Source, Symbolic, ignore, refusal
+from zkp_nb.plan.expressions import Column, Unsupported
 
 
 def stand_in(source: Source) -> Table:
@@ -33,8 +33,9 @@ def stand_in(source: Source) -> Table:
     return (series.Series if is_series else frame.DataFrame)(Rows.scan(source), cols)
 
 
-def converted(data: Any, *, include_index: bool = False, **_: Any) -> Table:
+def converted(data: Any, *, include_index: bool = False, **options: Any) -> Table:
     """The stand-in of any library as one of polars."""
+    ignore(options, "rechunk nan_to_null")
     if isinstance(data, Table):
         return data.clone() if isinstance(data, series.Series) else frame.DataFrame(data.rows, data.cols)
     if not isinstance(data, pandas_table.Table):
@@ -48,6 +49,8 @@ def converted(data: Any, *, include_index: bool = False, **_: Any) -> Table:
 
 
 def _data_frame(data: Any, schema: Any = None, *, orient: str | None = None) -> Any:
+    if orient == "row" and isinstance(data, list):
+        raise Unsupported("A frame whose rows are columns of other tables is not supported.")
     if isinstance(data, Mapping):
         data = pandas.DataFrame(
             {name: it.to_numpy() if isinstance(it, Table) else it for name, it in data.items()}

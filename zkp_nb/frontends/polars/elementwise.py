@@ -140,5 +140,6 @@ METHODS: Final[dict[str, Callable[..., Col]]] = {
     "replace_strict": _replace_strict,
     "cut": _cut,
     "bin_intervals": _bin_intervals,
-    **dict.fromkeys(("rechunk", "shrink_dtype", "set_sorted"), lambda col, **_: col),
+    **dict.fromkeys(("rechunk", "shrink_dtype"), lambda col: col),
+    "set_sorted": lambda col, descending=False, nulls_last=False: col,
 }

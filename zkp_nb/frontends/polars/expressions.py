@@ -16,7 +16,7 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.values import Values, by_cases, invoked
 from zkp_nb.frontends.polars import elementwise, namespaces, sequences
 from zkp_nb.frontends.polars.values import Scope, Series, Value, combined, masked, sort_keys
-from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore
 from zkp_nb.plan.expressions import Unsupported
 
 
@@ -113,7 +113,9 @@ class Expr(Symbolic):
             "filter", lambda scope, own: Series(scope, own).kept(condition(scope, predicates, constraints))
         )
 
-    def sort_by(self, *by: Any, descending: Any = False, nulls_last: Any = False, **_: Any) -> Expr:
+    def sort_by(self, *by: Any, descending: Any = False, nulls_last: Any = False, **options: Any) -> Expr:
+        ignore(options, "multithreaded maintain_order")
+
         def ordered(scope: Scope, own: Value) -> Value:
             keys = [each.col for each in evaluated(scope, by)]
             return sequences.sorted_by(Series(scope, own), keys, descending, nulls_last)

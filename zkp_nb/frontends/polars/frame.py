@@ -16,7 +16,7 @@ from zkp_nb.frontends.polars.functions import FUNCTIONS
 from zkp_nb.frontends.polars.series import Series
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.frontends.symbolic import Unknown, ignore
 from zkp_nb.plan.expressions import Unsupported
 
 _NUMERIC_ONLY = ("sum", "mean", "median", "std", "var", "quantile")
@@ -60,12 +60,14 @@ class DataFrame(Table):
     def lazy(self) -> Self:
         return self.clone()
 
-    def collect(self, **_: Any) -> Self:
+    def collect(self, **options: Any) -> Self:
+        ignore(options, "engine streaming optimizations no_optimization background")
         return self.clone()
 
     cache = collect
 
-    def set_sorted(self, *_: Any, **__: Any) -> Self:
+    def set_sorted(self, *_: Any, **options: Any) -> Self:
+        ignore(options, "descending nulls_last")
         return self.clone()
 
     def sql(self, query: str, *, table_name: str = "self") -> Any:

@@ -17,7 +17,7 @@ from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.polars.values import Value
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import refusal
+from zkp_nb.frontends.symbolic import ignore, refusal
 from zkp_nb.plan.expressions import NULL, Expr, Unsupported, all_of, call
 from zkp_nb.plan.operators import SortKey
 
@@ -180,8 +180,9 @@ def stacked(names: Sequence[str], parts: Sequence[tuple[Rows, Sequence[Col]]]) -
     }
 
 
-def concat(items: Iterable[Any], *, how: str = "vertical", **_: Any) -> Any:
+def concat(items: Iterable[Any], *, how: str = "vertical", **options: Any) -> Any:
     """Frames or series one after another, or side by side."""
+    ignore(options, "rechunk parallel strict")
     frames: list[Any] = [*map(table_of, flattened([items]))]
     if len(frames) == 1:
         return frames[0]

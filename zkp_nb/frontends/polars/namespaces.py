@@ -193,7 +193,6 @@ STR: Final[dict[str, Callable[..., Col]]] = {
             "strip_prefix": "removeprefix", "strip_suffix": "removesuffix", "pad_start": "rjust",
         }.items()
     },
-    "len_bytes": _pandas("len"),  # fits ASCII
     "contains": _contains,
     "contains_any": _contains_any,
     "starts_with": lambda col, prefix: computed("starts_with", "bool", col, prefix),

@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+import polars as pl
+
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.polars import dtypes, elementwise
@@ -13,7 +15,7 @@ from zkp_nb.frontends.polars.expressions import Expr
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.polars.values import Value
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, ignore
 from zkp_nb.plan.expressions import Unsupported
 
 if TYPE_CHECKING:
@@ -74,7 +76,8 @@ class Series(Table):
 
         return DataFrame(self.rows, {name or self.name: self.cols[self.name]})
 
-    def to_pandas(self, **_: Any) -> Any:
+    def to_pandas(self, **options: Any) -> Any:
+        ignore(options, "use_pyarrow_extension_array date_as_object")
         return self.as_pandas()[self.name]
 
     def to_list(self) -> Any:
@@ -100,8 +103,9 @@ class Series(Table):
         return self.to_frame().unique(maintain_order=maintain_order).to_series()
 
     def value_counts(
-        self, *, sort: bool = False, name: str | None = None, normalize: bool = False, **_: Any
+        self, *, sort: bool = False, name: str | None = None, normalize: bool = False, **options: Any
     ) -> Any:
+        ignore(options, "parallel")
         name = name or ("proportion" if normalize else "count")
         counts = self.to_frame().group_by(self.name).len(name)
         counts = counts.with_columns(counts[name] / self.len()) if normalize else counts
@@ -126,6 +130,8 @@ class Series(Table):
         return iter(known)
 
     def as_argument_of(self, builtin: str, *args: Any, **options: Any) -> Any:
+        if builtin == "isinstance":
+            return issubclass(pl.Series, *args)
         return self.to_pandas().as_argument_of(builtin, *args, **options)
 
 

@@ -14,7 +14,7 @@ from zkp_nb.frontends.pandas.table import stored
 from zkp_nb.frontends.polars.expressions import condition, evaluated
 from zkp_nb.frontends.polars.values import Scope, Value, masked, sort_keys
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import Result, Symbolic
+from zkp_nb.frontends.symbolic import Result, Symbolic, ignore
 from zkp_nb.plan.expressions import Expr, Unsupported
 
 
@@ -67,7 +67,8 @@ class Table(Symbolic):
     def forget(self, reason: str) -> None:
         self.cols = {name: c.opaque(reason, col.kind) for name, col in self.cols.items()}
 
-    def to_pandas(self, **_: Any) -> Any:
+    def to_pandas(self, **options: Any) -> Any:
+        ignore(options, "use_pyarrow_extension_array date_as_object")
         return self.as_pandas()
 
     def to_numpy(self) -> Any:

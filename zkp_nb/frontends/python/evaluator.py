@@ -6,6 +6,7 @@ import ast
 import operator
 import re
 import sys
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import reduce
@@ -124,7 +125,7 @@ class Evaluator:
         try:
             apply()
         except Exception as error:  # noqa: BLE001 - as in `value`
-            self._forget(target, scope, self.unknown(target, error))
+            self.forget(target, scope, self.unknown(target, error))
 
     def items(self, value: Any) -> list[Any]:
         """What a loop runs over."""
@@ -168,7 +169,7 @@ class Evaluator:
                 return of(body if of(test) else orelse)
             case ast.List(elts=parts) | ast.Tuple(elts=parts) | ast.Set(elts=parts):
                 kind = {ast.List: list, ast.Tuple: tuple, ast.Set: set}[type(node)]
-                return kind(self._spread(parts, scope))
+                return _comparable(kind(self._spread(parts, scope)))
             case ast.Dict(keys=keys, values=values):
                 pairs = zip(keys, map(of, values), strict=True)
                 return dict(
@@ -233,7 +234,7 @@ class Evaluator:
                 else error
             )
             if options.get("inplace") is True:
-                self._forget(node.func, scope, self.unknown(node, cause))
+                self.forget(node.func, scope, self.unknown(node, cause))
             raise cause from None
 
     def _spread(self, nodes: Iterable[ast.expr], scope: Scope) -> Iterator[Any]:
@@ -270,12 +271,13 @@ class Evaluator:
                 items[at:end] = [items[at:end]]
         return items if len(items) == len(parts) else [self.unknown(target, ValueError())] * len(parts)
 
-    def _forget(self, node: ast.expr, scope: Scope, unknown: Unknown) -> None:
+    def forget(self, node: ast.expr, scope: Scope, unknown: Unknown) -> None:
+        """Stops following the variable that holds an object, which has changed in an unknown way."""
         while isinstance(node, (ast.Attribute, ast.Subscript)):
             node = node.value
         if isinstance(node, ast.Name):
             values = scope.holder(node.id).values
-            if isinstance(held := values.get(node.id), Unknown):
+            if isinstance(held := values.get(node.id), Unknown | Library):
                 return
             if isinstance(held, Symbolic):
                 held.forget(unknown.reason)
@@ -378,14 +380,24 @@ def _called(function: Any, args: list[Any], options: dict[str, Any]) -> Any:
             return _asked(name, function, args, options)
         if isinstance(owner, str) or function is repr:
             raise Unsupported("Formatting a value of the data is not supported.")
-    return function(*args, **options)
+    return _comparable(function(*args, **options))
+
+
+def _comparable(value: Any) -> Any:
+    """Refuses a real set or counter of stand-ins, which it would tell apart even where their values are equal."""
+    if isinstance(value, (set, frozenset, Counter)) and any(isinstance(each, Symbolic) for each in value):
+        _require_known(value)
+        raise Unsupported("A set of single values of the data is not supported.")
+    return value
 
 
 def _asked(name: str, function: Callable[..., Any], args: list[Any], options: dict[str, Any]) -> Any:
     """A built-in function of a stand-in. One that lists constants, such as the columns, can just be iterated."""
     try:
+        if options and name != "sorted":
+            raise Unsupported(f"`{name}` with keyword arguments is not supported here.")
         return args[0].as_argument_of(name, *args[1:], **options)
     except Unsupported:
         if name in ("str", "format", "isinstance"):
             raise
-        return function(*args, **options)
+        return _comparable(function(*args, **options))

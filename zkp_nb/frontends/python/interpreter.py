@@ -11,6 +11,7 @@ from zkp_nb.frontends.python.branches import fails, in_a_row_function
 from zkp_nb.frontends.python.evaluator import OPERATORS, Evaluator, TooLong, operated
 from zkp_nb.frontends.python.libraries import Library
 from zkp_nb.frontends.python.scopes import Class, Scope
+from zkp_nb.frontends.python.slicing import changed_by
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
 from zkp_nb.plan.expressions import Unsupported
 
@@ -66,7 +67,9 @@ class Interpreter:
         evaluator = self._evaluator
         match statement:
             case ast.Expr(value=value):
-                evaluator.value(value, scope)
+                if isinstance(found := evaluator.value(value, scope), Unknown):
+                    for changed in changed_by(value):
+                        evaluator.forget(changed, scope, found)
             case ast.Assign(targets=targets, value=value):
                 found = evaluator.value(value, scope)
                 for target in targets:

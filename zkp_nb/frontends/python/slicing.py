@@ -7,7 +7,13 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
-from typing import NamedTuple
+from typing import Final, NamedTuple
+
+_CHANGES_OWNER: Final = re.compile(
+    "add|append|clear|discard|drop_in_place|extend|fill|fit|insert.*|partial_fit|set_params|partition|pop.*|put|remove|replace_column"
+    "|resize|reverse|scatter|setdefault|sort|subtract|.*update"
+)
+_CHANGES_ARGUMENT: Final = re.compile("copyto|fill_diagonal|heap.*|insort.*|place|put.*|shuffle")
 
 
 class Moment(NamedTuple):
@@ -129,8 +135,21 @@ def _writes(statement: ast.stmt) -> Iterator[str]:
                 yield from _changed(statement)
 
 
+def changed_by(statement: ast.expr) -> list[ast.expr]:
+    """What a call whose result is not used changes in place, as far as its spelling tells."""
+    if not isinstance(statement, ast.Call):
+        return []
+    name = ast.unparse(statement.func).rpartition(".")[2]
+    changed = [word.value for word in statement.keywords if word.arg == "out"]
+    if isinstance(statement.func, ast.Attribute) and _CHANGES_OWNER.fullmatch(name):
+        changed.append(statement.func)
+    return changed + (statement.args[:1] if _CHANGES_ARGUMENT.fullmatch(name) else [])
+
+
 def _changed(statement: ast.stmt) -> Iterator[str]:
     for node in _outside_functions(statement):
+        for changed in changed_by(node.value) if isinstance(node, ast.Expr) else ():
+            yield from _base(changed)
         match node:
             case ast.Call(func=ast.Attribute(value=subject, attr=method)) if method.startswith(
                 ("fit", "pop")

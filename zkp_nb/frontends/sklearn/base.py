@@ -18,7 +18,7 @@ from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, refusal
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, ignore, refusal
 from zkp_nb.plan.expressions import Column, Unsupported
 
 
@@ -41,18 +41,21 @@ def holding(frame: DataFrame, columns: Iterable[tuple[Any, Col]]) -> DataFrame:
 
 
 class Estimator(Symbolic):
-    """An estimator. Parameters that do not change what is proven are accepted and ignored.
+    """An estimator.
 
     Attributes:
         defaults: the parameters that matter, in the order of the positional ones.
+        harmless: those that do not change what is proven. None for all, where it is read from the real estimator.
         training: the table that it was fitted on, if that is known.
         locate: gives its real counterpart where no variable holds it, as inside a pipeline.
     """
 
     defaults: ClassVar[dict[str, Any]] = {}
+    harmless: ClassVar[str | None] = "copy"
 
     def __init__(self, *args: Any, **params: Any) -> None:
-        self.params = {**self.defaults, **dict(zip(self.defaults, args, strict=False)), **params}
+        self.params = {**self.defaults, **dict(zip(self.defaults, args, strict=False))}
+        self.set_params(**params)
         self.training: DataFrame | None = None
         self.locate: Callable[[], Any] = lambda: None
         self._output: str | None = None
@@ -65,6 +68,8 @@ class Estimator(Symbolic):
         return found
 
     def set_params(self, **params: Any) -> Self:
+        if self.harmless is not None:
+            ignore(params, " ".join([*self.defaults, self.harmless]))
         self.params = self.params | params
         return self
 
@@ -72,8 +77,9 @@ class Estimator(Symbolic):
         self._output = transform or self._output
         return self
 
-    def fit(self, X: Any, y: Any = None, **_: Any) -> Self:
-        known = isinstance(X, Table | PolarsTable)
+    def fit(self, X: Any, y: Any = None, **options: Any) -> Self:
+        # With weights or the like, the table alone does not tell what it learns.
+        known = isinstance(X, Table | PolarsTable) and (not options or self.harmless is None)
         self.training, self._tables = features(X) if known else None, {}
         return self
 
@@ -124,8 +130,8 @@ class Estimator(Symbolic):
     def transform(self, X: Any) -> Any:
         return self.formatted(self.transformed(features(X)))
 
-    def fit_transform(self, X: Any, y: Any = None, **_: Any) -> Any:
-        return self.fit(X, y).transform(X)
+    def fit_transform(self, X: Any, y: Any = None, **options: Any) -> Any:
+        return self.fit(X, y, **options).transform(X)
 
     def get_feature_names_out(self, input_features: Sequence[str] | None = None) -> Any:
         if self.training is None:

@@ -11,7 +11,7 @@ from typing import Any, ClassVar, Self
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
 from zkp_nb.frontends.sklearn.scaling import FunctionTransformer
-from zkp_nb.frontends.symbolic import Unknown, refusal
+from zkp_nb.frontends.symbolic import Unknown, ignore, refusal
 from zkp_nb.plan.expressions import Unsupported
 
 
@@ -33,6 +33,7 @@ def _attempted(step: Estimator, frame: Any) -> Any:
 
 class Pipeline(Estimator):
     defaults: ClassVar = {"steps": ()}
+    harmless = "memory verbose"
 
     def steps_of(self) -> list[Estimator]:
         """Its steps, which can find their real counterparts."""
@@ -68,10 +69,22 @@ class Pipeline(Estimator):
             step.set_output(transform=transform)
         return self
 
-    def fit(self, X: Any, y: Any = None, **_: Any) -> Self:
+    def fit(self, X: Any, y: Any = None, **options: Any) -> Self:
         *transformers, last = self.steps_of()
+        ignore(options, " ".join(each for each in options if self._is_for_the_model(each)))
         last.fit(reduce(lambda frame, step: _attempted(step.fit(frame), frame), transformers, X))
         return super().fit(X)
+
+    def _is_for_the_model(self, option: str) -> bool:
+        """Whether an option goes to a last step of which all is read from the real estimator."""
+        name, last = self.params["steps"][-1]
+        return option.startswith(f"{name}__") and _estimator(last).harmless is None
+
+    def set_params(self, **params: Any) -> Self:
+        for name in [each for each in params if "__" in each]:
+            step, _, own = name.partition("__")
+            self.named_steps[step].set_params(**{own: params.pop(name)})
+        return super().set_params(**params)
 
     def _prepared(self, frame: DataFrame) -> DataFrame:
         return reduce(lambda found, step: step.transformed(found), self.steps_of()[:-1], frame)
@@ -90,11 +103,12 @@ class Pipeline(Estimator):
 
 class ColumnTransformer(Estimator):
     defaults: ClassVar = {"transformers": (), "remainder": "drop", "verbose_feature_names_out": True}
+    harmless = "force_int_remainder_cols n_jobs sparse_threshold verbose"
     parts: Sequence[tuple[str, Estimator, Any]] = ()
     """The fitted transformers, each with its name and columns."""
 
-    def fit(self, X: Any, y: Any = None, **_: Any) -> Self:
-        super().fit(X)
+    def fit(self, X: Any, y: Any = None, **options: Any) -> Self:
+        super().fit(X, **options)
         if self.training is None:
             self.parts = ()
             return self

@@ -21,6 +21,7 @@ from zkp_nb.plan.expressions import Unsupported
 
 class _Encoder(Columnwise):
     defaults: ClassVar[dict[str, Any]] = {"categories": "auto", "min_frequency": None, "max_categories": None}
+    harmless = "dtype handle_unknown sparse sparse_output"
 
     def categories(self, at: int) -> Sequence[Any]:
         """The values of a training column in the order of their codes."""

@@ -90,6 +90,8 @@ METRICS: Final[tuple[Callable[..., Any], ...]] = (
 class Model(Estimator):
     """Any other estimator. Its predictions are opaque columns."""
 
+    harmless = None
+
     def predict(self, X: Any) -> Any:
         return _array(features(X), [c.opaque(_NOT_LINEAR, "float")])
 

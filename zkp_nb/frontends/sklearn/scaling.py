@@ -129,6 +129,7 @@ class MinMaxScaler(_Scaler):
 
 
 class SimpleImputer(Columnwise):
+    harmless = "copy keep_empty_features"
     defaults: ClassVar = {
         "missing_values": None,
         "strategy": "mean",
@@ -191,6 +192,7 @@ class Normalizer(Estimator):
 
 class PolynomialFeatures(Estimator):
     defaults: ClassVar = {"degree": 2, "interaction_only": False, "include_bias": True}
+    harmless = "order"
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         degree = self.params["degree"]
@@ -211,6 +213,7 @@ class PolynomialFeatures(Estimator):
 
 class FunctionTransformer(Estimator):
     defaults: ClassVar = {"func": None, "inverse_func": None, "kw_args": None}
+    harmless = "accept_sparse check_inverse feature_names_out inv_kw_args validate"
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         function = self.params["func"]
@@ -224,6 +227,7 @@ class PCA(Estimator):
     """The components are not proven to be those of the training table."""
 
     defaults: ClassVar = {"n_components": None, "whiten": False}
+    harmless = None
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         if self.params["whiten"]:

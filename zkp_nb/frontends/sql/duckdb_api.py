@@ -9,11 +9,15 @@ from weakref import WeakKeyDictionary
 
 from zkp_nb.frontends.polars.frame import DataFrame
 from zkp_nb.frontends.sql.running import run, with_parameters
-from zkp_nb.frontends.symbolic import CONTEXT, Context, Symbolic, Unknown, refusal
+from zkp_nb.frontends.symbolic import CONTEXT, Context, Symbolic, Unknown, ignore, refusal
 from zkp_nb.plan.expressions import Unsupported
 
 _CREATE: Final = re.compile(
     r"\s*create\s+(?:or\s+replace\s+)?(?:temp(?:orary)?\s+)?(?:table|view)\s+(?:if\s+not\s+exists\s+)?\"?(\w+)\"?\s+as\b",
+    re.IGNORECASE,
+)
+_CHANGE: Final = re.compile(
+    r"\s*(?:insert\s+(?:or\s+\w+\s+)?into|merge\s+into|delete\s+from|update|truncate|(?:alter|drop)\s+table)\s+\"?(\w+)",
     re.IGNORECASE,
 )
 
@@ -21,10 +25,12 @@ _CREATE: Final = re.compile(
 class Relation(DataFrame):
     """The result of a query. Other queries can read it."""
 
-    def df(self, **_: Any) -> Any:
+    def df(self, **options: Any) -> Any:
+        ignore(options, "date_as_object")
         return self.to_pandas()
 
-    def pl(self, **_: Any) -> DataFrame:
+    def pl(self, **options: Any) -> DataFrame:
+        ignore(options, "batch_size rows_per_batch lazy")
         return DataFrame(self.rows, self.cols)
 
     to_df = fetchdf = fetch_df = df
@@ -34,7 +40,8 @@ class Relation(DataFrame):
 class Connection(Symbolic):
     """A database. Only tables that come from frames are known."""
 
-    def __init__(self, *_: Any, **__: Any) -> None:
+    def __init__(self, database: Any = None, read_only: bool = False, config: Any = None) -> None:
+        ignore(config or {}, "threads memory_limit max_memory temp_directory enable_external_access")
         self._tables: dict[str, Any] = {}
         self._last: Any = Unknown("No query was run.")
 
@@ -52,6 +59,8 @@ class Connection(Symbolic):
             )
         except Unsupported as error:
             self._last = Unknown(error.what)
+            if changed := _CHANGE.match(query):
+                self._tables |= {it: self._last for it in self._tables if it.lower() == changed[1].lower()}
         if created:
             self._tables[created[1]] = self._last
         return self._last
