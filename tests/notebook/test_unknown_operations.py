@@ -72,7 +72,6 @@ def test_a_dictionary_is_a_container_of_its_keys(notebook):
         "out = pd.DataFrame({'n': [a.x.sum() * len({a.id.max(), b.id.max()})]})",
         "ids = set(a.id)\nids.difference_update(b.id + 9)\nout = pd.DataFrame({'n': [len(ids)]})",
         "ids = a.id.tolist()\nids.extend(b.id)\nout = pd.DataFrame({'n': [min(ids)]})",
-        "ids = a.one.to_numpy().copy()\nnp.random.shuffle(ids)\nout = pd.DataFrame({'n': [ids[0] + a.x.sum()]})",
         "out = pd.DataFrame({'n': [max(a[['x', 'id']].sum(), key=abs)]})",
         "out = pd.DataFrame({'n': a[['x', 'id']].prod(axis=1, min_count=1)})",
         "out = pd.DataFrame({'n': a.x.add(a.id, level=0) * a.x})",
@@ -84,6 +83,11 @@ def test_a_dictionary_is_a_container_of_its_keys(notebook):
 )
 def test_an_unknown_operation_or_argument_is_not_guessed(notebook, cell):
     assert plan_inputs(step(notebook, cell)) is None
+
+
+def test_an_array_that_a_function_changed_is_no_longer_its_column(notebook):
+    cell = "ones = a.one.to_numpy().copy()\nnp.random.shuffle(ones)\nout = pd.DataFrame({'n': [ones[0] + a.x.sum()]})"
+    assert "first(one" not in step(notebook, cell).sentence
 
 
 def test_no_stand_in_swallows_keyword_arguments():
