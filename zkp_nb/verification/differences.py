@@ -171,7 +171,12 @@ class _Analysis:
                 return self._union(plan, inputs)
             case op.Join():
                 # An outer join adds nulls, which change expressions such as `coalesce`.
-                signs = {e: it for each in inputs for e, it in each.signs.items() if isinstance(e, Column)}
+                signs = {
+                    _column(e.name): it
+                    for each in inputs
+                    for e, it in each.signs.items()
+                    if isinstance(e, Column)
+                }
                 known = _Known(signs, {**inputs[0].causes, **inputs[1].causes})
                 self.require_same(known.given(plan.on), plan.on)
                 return known
@@ -206,7 +211,7 @@ class _Analysis:
                 )
 
     def _union(self, plan: op.Union, inputs: Iterable[_Known]) -> _Known:
-        names, causes = op.names_of(plan, self._schemas), {}
+        names, causes = op.names_of(plan, self._schemas), dict[str, _Cause]()
         for each, known in zip(plan.inputs, inputs, strict=True):
             pairs = zip(names, op.names_of(each, self._schemas), strict=True)
             causes |= {name: known.causes[own] for name, own in pairs if own in known.causes}
