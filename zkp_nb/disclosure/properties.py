@@ -27,6 +27,23 @@ def _tolerances(tolerances: Sequence[tuple[str, int]]) -> Iterator[str]:
         yield f"the tolerance of {listed(names)} is 1e{exponent}, which follows from the largest magnitude"
 
 
+def _relative(tolerances: Sequence[tuple[str, int, int]]) -> Iterator[str]:
+    columns: dict[tuple[int, int], list[str]] = {}
+    for name, relative, worst in tolerances:
+        columns.setdefault((relative, worst), []).append(quoted(name))
+    for (relative, worst), names in columns.items():
+        yield (
+            f"the relative tolerance of {listed(names)} is 1e{relative}, and at most 1e{worst} in absolute terms, "
+            "which follows from the largest magnitude"
+        )
+
+
+def _ties(operators: Sequence[int]) -> Iterator[str]:
+    if operators:
+        numbers = listed(map(str, operators))
+        yield f"the keys that order the rows of operator {numbers} of the plan are distinct where that matters"
+
+
 def _margins(margins: Sequence[tuple[str, int]]) -> Iterator[str]:
     for decision, exponent in margins:
         yield f"the margin of a float {decision} is 1e{exponent}, which follows from the largest operand"
@@ -41,13 +58,14 @@ DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
     "FloatTerms.compact": None,  # only allows further `choices`
     "FloatTerms.floating": _if_set("some value in floating point differs from that in exact arithmetic"),
     "FloatTerms.margins": _margins,
+    "FloatTerms.relative": _relative,
     "FloatTerms.tolerances": _tolerances,
     "Part.choices": None,
     "Part.narrow": None,
     "Part.width": _width,
     "PlanStatement.choices": None,
     "PlanStatement.narrow": None,
-    "PlanStatement.ties": _if_set("the keys that order a limit, a window or an aggregate are distinct"),
+    "PlanStatement.ties": _ties,
     "PlanStatement.total_order": _if_set("the sort keys of the output are distinct"),
     "PlanStatement.width": _width,
     "Quotient.narrow": _if_set("all divisors and quotients fit 32 bits"),
