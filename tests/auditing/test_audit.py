@@ -24,6 +24,9 @@ signers = ["{signer}"]
 logs = ["{log}"]
 sources = ["{patients}"]
 
+[allow]
+chosen_splits = true
+
 [tables.test]
 from = ["patients"]
 min_rows = 20
@@ -60,7 +63,7 @@ def failed(audit):
 
 
 def lenient(**sections):
-    return sections | {"allow": {"untrusted_setup": True, **sections.get("allow", {})}}
+    return sections | {"allow": {"untrusted_setup": True, "chosen_splits": True, **sections.get("allow", {})}}
 
 
 def test_a_release_that_meets_the_policy_passes(release, policy, capsys):
@@ -68,7 +71,7 @@ def test_a_release_that_meets_the_policy_passes(release, policy, capsys):
     said = capsys.readouterr()
     assert "✗" not in said.out
     assert "`test.accuracy(ill, guess)` is 0.9, which is at least 0.9." in said.out
-    assert said.out.endswith("The audit passed under the policy 'Model release': 12 checks.\n")
+    assert said.out.endswith("The audit passed under the policy 'Model release': 13 checks, 3 exceptions.\n")
     assert not said.err
 
 
@@ -76,9 +79,9 @@ def test_a_development_setup_fails(release, capsys):
     assert run(["verify", str(release.receipts)]) == 0
     verdict = zkp.verify(release.receipts / "model.zkp")
     assert (verdict.ok, verdict.trusted) == (True, False)
-    assert failed(zkp.audit(release.receipts)) == ["setup"]
+    assert failed(zkp.audit(release.receipts / "model.zkp")) == ["setup"]
     capsys.readouterr()
-    assert run(["audit", str(release.receipts)]) == 1
+    assert run(["audit", str(release.receipts / "model.zkp")]) == 1
     said = capsys.readouterr()
     assert "✗ setup      This is a development setup" in said.out
     assert said.err.startswith("Error: The audit FAILED: 1 of ")
@@ -88,7 +91,9 @@ def test_a_development_setup_fails(release, capsys):
     "trust", [{"setups": ["public"]}, {"setups": ["0" * 64]}, {"contributions": "0" * 64}]
 )
 def test_a_development_setup_fails_under_a_policy_for_others(release, trust):
-    assert failed(zkp.audit(release.receipts, {"trust": trust})) == ["setup"]
+    assert failed(zkp.audit(release.receipts, {"trust": trust, "allow": {"chosen_splits": True}})) == [
+        "setup"
+    ]
 
 
 def test_an_asserted_step_fails(release, policy):

@@ -62,6 +62,9 @@ def test_encodings_and_line_ends(tmp_path, encoding, newline):
         ("[tables.test]\ncommitted_before = 2026-06-01", "A deadline needs"),
         ("[tables.test]\ncommitted_before = 2026-06-01T12:00:00", "has no time zone"),
         ('[tables.test]\ncommitted_before = "01/06/2026"', "must be a date such as"),
+        ("[tables.test]\nall_rows = true", "has all_rows, which needs the tables in from"),
+        ('[tables.test]\nfrom = "a"\nunchanged_columns = []', "must be a list of column names"),
+        ("[require]\nmax_error = -1", "must be 0, or a positive number"),
         ('[tables.test]\nform = ["patients"]', "Did you mean from?"),
     ],
 )
@@ -81,5 +84,6 @@ def test_the_example_in_the_manual_has_only_placeholders_to_fill_in(tmp_path, re
     manual = (Path(__file__).parents[2] / "docs" / "audit.md").read_text("utf-8")
     example = re.findall(r"^```toml\n(.*?)^```", manual, re.M | re.S)[0]
     (tmp_path / "tsa-root.pem").write_bytes(authority.root.read_bytes())
+    example = re.sub(r"<id of \w+>", "0" * 64, example)
     policy = read(tmp_path, re.sub(r'"ada@[^"]*"', f'"{release.signer}"', example))
     assert [each.kind for each in policy.claims] == ["disjoint-keys", "confusion"]

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import date, datetime
 from decimal import Decimal
 from fractions import Fraction
-from typing import Any, Final, NamedTuple
+from math import inf
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from zkp_nb.auditing.findings import Finding
 from zkp_nb.auditing.policy import Allowed, ClaimRule, Threshold
+from zkp_nb.auditing.precision import error_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.provenance import Table, Trace
 from zkp_nb.results import Result, Results
 from zkp_nb.results.readers import results_of
+from zkp_nb.statements.freedom import Bound, number_text
 from zkp_nb.statements.naming import fenced
 from zkp_nb.statements.statement import Statement
 from zkp_nb.statements.wording import listed, name_of, quoted, value_text
@@ -33,7 +37,14 @@ _ROWS_SCORED: Final = {
 }
 """Results that add up to the rows of a model's score. The others have nulls, and could be the wrong predictions."""
 
+_BY_GROUP: Final = ("precision", "recall", "f1", "support", "coefficient", "standard_error", "rate")
+"""Metrics that exist only for each class, term or group."""
+
 _LONGEST_SENTENCE: Final = 240
+
+
+_BoundsOf: TypeAlias = Callable[[str], Mapping[str, Bound]]
+"""The bounds of the approximate columns of the table with an id."""
 
 
 class _Match(NamedTuple):
@@ -44,15 +55,14 @@ class _Match(NamedTuple):
 
 
 def check_claim(
-    rule: ClaimRule, trace: Trace, table_called: Callable[[str], Table], allow: Allowed
-) -> Iterator[Finding]:
-    """Yields a finding on a required claim, or one for each of its thresholds."""
+    rule: ClaimRule, trace: Trace, table_called: Callable[[str], Table], bounds_of: _BoundsOf, allow: Allowed
+) -> tuple[list[Finding], list[ProvenanceEdge]]:
+    """A finding on a required claim, or one for each of its thresholds; and the statements that they rest on."""
     title = f"{rule.name.rstrip('.')}: " if rule.name else ""
     try:
         tables = [table_called(each).id for each in rule.tables]
     except ZkpError as error:
-        yield Finding("claim", False, f"{title}{error}")
-        return
+        return [Finding("claim", False, f"{title}{error}")], []
     edges = [*trace.order.facts, *trace.order.changes]
     fitting = [found for each in edges if each.proven and (found := _match(rule, tables, each, trace))]
     # The prover picks how coarse a copy is, so the policy has to say what it accepts.
@@ -66,28 +76,29 @@ def check_claim(
             fitting += facts
         elif facts:
             coarse.append(unit)
-    matches = [
-        each
-        for each in fitting
-        if (allow.weak or not each.edge.open_rows) and (allow.asserted or not each.edge.unproven)
-    ]
+    matches = [match for match in fitting if allow.accepts(match.edge.freedoms)]
     if fitting and not matches:
-        yield Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")
-    elif missing := _missing(rule, matches):
+        return [Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")], []
+    if missing := _missing(rule, matches):
         hint = (
             f" A receipt states such a fact of a copy whose floats are rounded to {max(coarse):e}. "
             f"To accept that, set rounding = {max(coarse):e}."
             if coarse
-            else ""
+            else _only_parts(rule, matches)
         )
         wanted = _wanted(rule, missing, tables, trace)
-        yield Finding("claim", False, f"{title}No receipt proves {wanted}.{hint}")
-    elif not rule.results:
-        yield Finding("claim", True, title + _shortened(matches[0].edge.sentence))
-    else:
-        for metric, threshold in rule.results.items():
-            ok, detail = _check_threshold(rule, metric, threshold, matches, trace)
-            yield Finding("threshold", ok, title + detail)
+        return [Finding("claim", False, f"{title}No receipt proves {wanted}.{hint}")], []
+    if not rule.results:
+        return [Finding("claim", True, title + _shortened(matches[0].edge.sentence))], [
+            it.edge for it in matches
+        ]
+    findings = []
+    for metric, threshold in rule.results.items():
+        ok, detail = _check_threshold(rule, metric, threshold, matches, trace, bounds_of)
+        findings.append(Finding("threshold", ok, title + detail))
+    return findings, [
+        it.edge for it in matches if any(_selected(rule, metric, [it]) for metric in rule.results)
+    ]
 
 
 def _copies(table: str, trace: Trace) -> Iterator[tuple[str, Decimal]]:
@@ -168,12 +179,36 @@ def _covers(rule: ClaimRule, results: Sequence[Result]) -> bool:
 
 
 def _selected(rule: ClaimRule, metric: str, matches: Sequence[_Match]) -> list[Result]:
-    """The values of a metric: in the rule's group, else of the whole table, else in every group."""
-    found = Results(each for match in matches for each in match.results if each.metric == metric)
+    """The values of a metric: in the rule's group, else of the whole table, else in every group that the rule fixes."""
+    results = (result for match in matches for result in match.results if result.metric == metric)
+    found = Results(result for result in results if result.condition == (rule.condition or ""))
     if rule.group:
         group = {name: float(key) if isinstance(key, Decimal) else key for name, key in rule.group.items()}
-        return [*found.select(group=group)]
-    return [*found.select(group={})] or [*found]
+        # A further key would make it a subgroup of the sender's choice.
+        return [
+            it for it in found.select(group=group) if len(it.group) == len(group) or _fixes_groups(rule, it)
+        ]
+    return [*found.select(group={})] or [it for it in found if metric in _BY_GROUP or _fixes_groups(rule, it)]
+
+
+def _fixes_groups(rule: ClaimRule, result: Result) -> bool:
+    """Whether the rule says how the groups of a result are formed."""
+    is_size = not result.columns and _columns(result) == rule.columns
+    return is_size or not rule.parameters.keys().isdisjoint({"by", "edges"})
+
+
+def _only_parts(rule: ClaimRule, matches: Sequence[_Match]) -> str:
+    """A hint if a metric is proven only for rows that the rule does not name."""
+    for metric in rule.results:
+        results = [result for match in matches for result in match.results if result.metric == metric]
+        if results and not _selected(rule, metric, matches):
+            if results[0].condition and not rule.condition:
+                return (
+                    f" One is about {fenced(results[0].condition)}. To accept that, set it as the condition."
+                )
+            if not rule.group:
+                return " It is proven only by group. Name a group, or the grouping as parameters.by."
+    return ""
 
 
 def _missing(rule: ClaimRule, matches: Sequence[_Match]) -> str:
@@ -199,7 +234,12 @@ def _wanted(rule: ClaimRule, what: str, tables: Sequence[str], trace: Trace) -> 
 
 
 def _check_threshold(
-    rule: ClaimRule, metric: str, threshold: Threshold, matches: Sequence[_Match], trace: Trace
+    rule: ClaimRule,
+    metric: str,
+    threshold: Threshold,
+    matches: Sequence[_Match],
+    trace: Trace,
+    bounds_of: _BoundsOf,
 ) -> tuple[bool, str]:
     """Every value that fits the rule must meet it, so that a good one cannot hide a bad one."""
     selected = _selected(rule, metric, matches)
@@ -220,9 +260,22 @@ def _check_threshold(
                     f"{value}, but only on {scored:,} of {rows:,} rows: the others have nulls. "
                     f"To accept that, set a threshold on results.{counts[0]}."
                 )
+    bounds = {table: bounds_of(table) for table in {result.dataset for result in selected}}
+    errors = [error_of(it, bounds[it.dataset], trace.records[it.dataset].n_rows) for it in selected]
+    for result, error in zip(selected, errors, strict=True):
+        if 0 < error < inf and not all(_meets(_moved(result, by), threshold) for by in (-error, error)):
+            return False, (
+                f"{fenced(result.name)} is {value_text(result.value)}, but only to within {number_text(error)}, "
+                f"so it may not be {demanded}."
+            )
+    unbounded = " That holds of the committed values: no bound follows on its error." if inf in errors else ""
     if len(selected) > 1:
-        return True, f"All {len(selected):,} values of {metric} are {demanded}."
-    return True, f"{value}, which is {demanded}."
+        return True, f"All {len(selected):,} values of {metric} are {demanded}.{unbounded}"
+    return True, f"{value}, which is {demanded}.{unbounded}"
+
+
+def _moved(result: Result, by: float) -> Result:
+    return replace(result, exact=Fraction(result.number or 0) + Fraction(by))
 
 
 def _meets(result: Result, threshold: Threshold) -> bool:

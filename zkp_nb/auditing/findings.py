@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypeAlias
+from typing import Any, Final, Literal, TypeAlias
 
 from zkp_nb.auditing.endorsements import Endorsement
 from zkp_nb.auditing.policy import AuditPolicy
@@ -25,7 +25,15 @@ Rule: TypeAlias = Literal[
     "table",
     "claim",
     "threshold",
+    "query",
+    "leakage",
+    "keys",
+    "precision",
 ]
+
+_LONGEST_STEP: Final = 400
+_MOST_STEPS: Final = 12
+_INDENT: Final = " " * 13
 
 
 @dataclass(frozen=True)
@@ -35,12 +43,14 @@ class Finding:
     Attributes:
         detail: what was found, in plain English.
         waived: the check failed, and passes only because the policy allows that.
+        steps: the whole sentences of the steps that it is about, the earliest first.
     """
 
     rule: Rule
     ok: bool
     detail: str
     waived: bool = False
+    steps: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         mark = "!" if self.waived else "✓" if self.ok else "✗"
@@ -101,8 +111,19 @@ class Audit:
         exceptions = f", {count_of(waived, 'exception')}" if waived else ""
         return f"The audit passed{under}: {checks}{exceptions}."
 
+    def lines(self) -> Iterator[str]:
+        """Yields each finding, followed by its steps. One that passed leaves out those that are quoted above it."""
+        shown = set[str]()
+        for finding in self.findings:
+            yield str(finding)
+            steps = [step for step in finding.steps if not finding.ok or step not in shown]
+            shown.update(steps[:_MOST_STEPS])
+            yield from (printable(f"{_INDENT}- {_shortened(step)}") for step in steps[:_MOST_STEPS])
+            if len(steps) > _MOST_STEPS:
+                yield f"{_INDENT}- … ({count_of(len(steps) - _MOST_STEPS, 'more step')} in the JSON output)"
+
     def __str__(self) -> str:
-        return "\n".join([*map(str, self.findings), "", printable(self.summary)])
+        return "\n".join([*self.lines(), "", printable(self.summary)])
 
     __repr__ = __str__
 
@@ -111,7 +132,7 @@ class Audit:
         return {
             "ok": self.ok,
             "policy": self.policy_name,
-            "findings": [vars(each) for each in self.findings],
+            "findings": [vars(each) | {"steps": [*each.steps]} for each in self.findings],
             "receipts": [
                 {
                     "file": each.name,
@@ -125,6 +146,14 @@ class Audit:
                 for each in self.trace.tables
             ],
         }
+
+
+def _shortened(step: str) -> str:
+    """Keeps the end too, which has the filter of a query."""
+    omitted, half = len(step) - _LONGEST_STEP, _LONGEST_STEP // 2
+    if omitted <= half:
+        return step
+    return f"{step[:half]} … ({omitted:,} more characters in the JSON output) … {step[-half:]}"
 
 
 def _json(endorsements: Mapping[str, tuple[Endorsement, ...]], of: str) -> list[dict[str, Any]]:

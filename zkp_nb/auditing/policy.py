@@ -31,6 +31,7 @@ from pydantic import (
 from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.ledger.endorsements import WitnessKey
 from zkp_nb.ledger.note import VerifierKey
+from zkp_nb.statements.freedom import Cause, Freedom
 from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.util.encoding import decode_text
 
@@ -134,8 +135,23 @@ def _unit(value: object) -> Decimal:
     return unit
 
 
+def _error(value: object) -> Decimal:
+    if isinstance(value, date) or not isinstance(limit := _limit(value), Decimal) or limit < 0:
+        raise ValueError("must be 0, or a positive number such as 1e-9.")
+    return limit
+
+
 def _expected(value: object) -> Decimal | date | str | bool:
     return value if isinstance(value, (str, bool)) else _limit(value)
+
+
+def _columns(value: object) -> tuple[str, ...] | bool:
+    if isinstance(value, bool):
+        return value
+    names = value if isinstance(value, (list, tuple)) else [value]
+    if not names or not all(isinstance(name, str) and name for name in names):
+        raise ValueError("must be a list of column names, or true for all columns.")
+    return tuple(map(str, names))
 
 
 def _certificates(value: object, info: ValidationInfo) -> tuple[x509.Certificate, ...]:
@@ -190,7 +206,19 @@ class Trusted(_Section):
         return [*{each.key.public: each for each in keys}.values()]
 
 
-class Required(_Section):
+class ErrorLimits(_Section):
+    """Each value `v` of an approximate column must be proven to within `max_error + max_relative_error * abs(v)`."""
+
+    max_error: Annotated[Decimal, PlainValidator(_error)] | None = None
+    max_relative_error: Annotated[Decimal, PlainValidator(_error)] | None = None
+
+    @property
+    def limits_error(self) -> bool:
+        """Whether either key is set."""
+        return self.max_error is not None or self.max_relative_error is not None
+
+
+class Required(ErrorLimits):
     """`[require]`: what every receipt must carry."""
 
     witnesses: Count | None = None
@@ -205,9 +233,19 @@ class Allowed(_Section):
     assumed_types: bool = False
     weak: bool = False
     asserted: bool = False
+    chosen_splits: bool = False
+    label_dependence: bool = False
+    rewritten_labels: bool = False
+    repeated_rows: bool = False
+    rewritten_keys: bool = False
+
+    def accepts(self, freedoms: Iterable[Freedom]) -> bool:
+        """Whether a proven step may leave these choices to its prover."""
+        own = {Cause.SPLIT: self.weak or self.chosen_splits, Cause.ASSERTED: self.asserted}
+        return all(own.get(freedom.cause, self.weak) for freedom in freedoms)
 
 
-class TableRule(_Section):
+class TableRule(ErrorLimits):
     """`[tables.NAME]`: a table that the receipts must have."""
 
     id: Id | None = None
@@ -215,6 +253,16 @@ class TableRule(_Section):
     signed_by: Signers = ()
     committed_before: Moment | None = None
     min_rows: Count | None = None
+    unchanged_columns: Annotated[tuple[str, ...] | bool, PlainValidator(_columns)] = False
+    all_rows: bool = False
+    query: Name | None = None
+
+    @model_validator(mode="after")
+    def _has_sources(self) -> Self:
+        for key in ("unchanged_columns", "all_rows", "query"):
+            if getattr(self, key) and not self.sources:
+                raise ValueError(f"has {key}, which needs the tables in from.")
+        return self
 
 
 class Threshold(_Section):

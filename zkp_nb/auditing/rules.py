@@ -3,21 +3,29 @@
 from __future__ import annotations
 
 import base64
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from typing import Final
 
 from zkp_nb.auditing.claims import check_claim
 from zkp_nb.auditing.endorsements import Endorsement, Endorsements, time_text, witnessed
 from zkp_nb.auditing.findings import Audit, Finding, Rule
-from zkp_nb.auditing.policy import PUBLIC, AnyPolicy, AuditPolicy, TableRule
+from zkp_nb.auditing.flow.graph import FlowGraph
+from zkp_nb.auditing.independence import ALWAYS_CHECKED, Independence
+from zkp_nb.auditing.policy import PUBLIC, AnyPolicy, AuditPolicy, ErrorLimits, TableRule
+from zkp_nb.auditing.precision import check_precision, columns_named, worst_bounds
+from zkp_nb.auditing.tables import check_query, check_unchanged, steps_of
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import DatasetEntry
-from zkp_nb.provenance import Answer, Table, Trace, trace
+from zkp_nb.provenance import Table, Trace, trace
 from zkp_nb.provenance.words import complaint
+from zkp_nb.statements.freedom import Bound, Cause
 from zkp_nb.statements.naming import fenced
 from zkp_nb.statements.wording import count_of, listed, name_of
+from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.trust import TRUSTED, trust_in
 from zkp_nb.verification.verdict import AnyReceipt, Verifier
 
@@ -65,6 +73,9 @@ class _Auditor:
     def __init__(self, trace: Trace, policy: AuditPolicy, verifier: Verifier) -> None:
         self._trace, self._policy, self._verifier = trace, policy, verifier
         self._files = {each.name: each.file for each in trace.receipts if each.file}
+        self._graph = FlowGraph(trace)
+        self._approved: set[str] = set()
+        """The tables that are the result of a query in the policy."""
         self._endorsements = Endorsements(policy)
         self._of_receipt = {
             name: self._endorsements.of(file, file.inclusion.index) for name, file in self._files.items()
@@ -83,9 +94,47 @@ class _Auditor:
                 findings += rule()
         for name, table in self._policy.tables.items():
             findings += self._table(name, table)
+        required: list[ProvenanceEdge] = []
         for claim in self._policy.claims:
-            findings += check_claim(claim, self._trace, self._called, self._policy.allow)
+            found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy.allow)
+            findings += found
+            required += matched
+        findings += self._independence(required)
+        findings += self._precision(required)
         return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
+
+    def _independence(self, required: Iterable[ProvenanceEdge]) -> Iterable[Finding]:
+        policy = self._policy
+        pinned = {*policy.trust.sources, *(rule.id for rule in policy.tables.values() if rule.id)}
+        checker = Independence(self._graph, policy.allow, pinned, self._approved)
+        facts = [fact for fact in self._trace.order.facts if fact.proven and fact.kind in ALWAYS_CHECKED]
+        return dict.fromkeys(finding for fact in (*facts, *required) for finding in checker.check(fact))
+
+    def _precision(self, required: Iterable[ProvenanceEdge]) -> Iterator[Finding]:
+        """The bounds of the columns of claims, and of the tables with a limit. `_derivation` states the others."""
+        graph, limits = self._graph, defaultdict[str, list[ErrorLimits]](list)
+        for name, rule in self._policy.tables.items():
+            with suppress(ZkpError):  # reported as a finding on the table
+                limits[self._called(name).id].append(rule)
+        require, tables = self._policy.require, (*limits, *(table.id for table in self._trace.results))
+        whole = (table for table in tables if any(it.limits_error for it in (require, *limits[table])))
+        columns = defaultdict(set, {table: {*graph.columns(table)} for table in whole})
+        for edge in required:
+            for table in edge.outputs or edge.inputs:
+                columns[table] |= {*graph.columns(table)} if edge.outputs else columns_named(edge)
+        for table in (it.id for it in self._trace.tables if it.id in columns):
+            bounds = {name: bound for name, bound in self._bounds(table).items() if name in columns[table]}
+            yield from check_precision(table, bounds, [require, *limits[table]], self._trace)
+
+    def _bounds(self, table: str) -> Mapping[str, Bound]:
+        rules = self._policy.tables
+        lists = [rule.sources for rule in rules.values() if rule.sources]
+        first = {name for names in lists for name in names if name not in rules or not rules[name].sources}
+        starts = []
+        for names in dict.fromkeys([*lists, tuple(sorted(first))] if first else lists):
+            with suppress(ZkpError):  # reported as a finding on the table
+                starts.append([self._called(name).id for name in names])
+        return worst_bounds(table, starts, self._trace)
 
     def _receipts(self) -> Iterator[Finding]:
         for each in self._trace.receipts:
@@ -172,12 +221,17 @@ class _Auditor:
 
     def _derivation(self, rule: Rule, table: str, *sources: str) -> Finding:
         strict, allow = self._trace.came_from(table, *sources), self._policy.allow
+        steps = tuple(dict.fromkeys(step.sentence for step in steps_of(strict)))
         if strict.ok and strict.exact:
-            return Finding(rule, True, strict.sentence)
+            return Finding(rule, True, strict.sentence, steps=steps)
         lenient = self._trace.came_from(table, *sources, allow_asserted=allow.asserted)
-        return _waivable(
-            rule, False, strict.sentence, lenient.ok and (allow.weak or not _is_weak(lenient, strict))
-        )
+        # Appended rows and unproven columns count as asserted, which `lenient` has judged.
+        proven = (step for step in steps_of(lenient) if step.proven and not step.grows)
+        freedoms = [it for step in proven for it in step.freedoms if it.cause is not Cause.ASSERTED]
+        allowed = lenient.ok and allow.accepts(freedoms)
+        only_splits = lenient.ok and not allowed and all(it.cause is Cause.SPLIT for it in freedoms)
+        hint = " To accept that, set allow.chosen_splits." if only_splits else ""
+        return Finding(rule, allowed, strict.sentence + hint, waived=allowed, steps=steps)
 
     def _who_and_when(self) -> Iterator[Finding]:
         trust, require, quorum = self._policy.trust, self._policy.require, self._policy.quorum
@@ -264,6 +318,13 @@ class _Auditor:
         yield Finding("table", ok, f"{called} has {pinned}{count_of(table.rows, 'row')}{fewer}.")
         if sources:
             yield self._derivation("table", table.id, *sources)
+            yield from check_unchanged(rule, table.id, sources[0], self._graph)
+        if rule.query:
+            named = dict(zip(rule.sources, sources, strict=True))
+            finding = check_query(rule.query, table.id, named, self._trace)
+            if finding.ok:
+                self._approved.add(table.id)
+            yield finding
         if rule.signed_by:
             ok = _is_signed(found, rule.signed_by)
             detail = (
@@ -288,14 +349,6 @@ class _Auditor:
 
 def _waivable(rule: Rule, ok: bool, detail: str, allowed: bool) -> Finding:
     return Finding(rule, ok or allowed, detail, waived=allowed and not ok)
-
-
-def _is_weak(lenient: Answer, strict: Answer) -> bool:
-    """Whether a proven step is weak. Appended rows and unproven columns count as asserted instead."""
-    if strict.ok:
-        return not strict.exact
-    steps = (step for table in lenient.tables if table.id not in lenient.begins for step in table.steps)
-    return any(each.proven and each.open_rows and not each.grows for each in steps)
 
 
 def _is_signed(found: Iterable[Endorsement], signers: Collection[str]) -> bool:

@@ -53,8 +53,8 @@ def audit(
     if as_json:
         click.echo(json.dumps(result.to_json(), indent=2))
     else:
-        for finding in result.findings:
-            say(str(finding))
+        for line in result.lines():
+            say(line)
     if not result or not as_json:
         say(result.summary if result else f"Error: {result.summary}", err=not result)
     return 0 if result else 1

@@ -52,7 +52,7 @@ def _dependencies(statement: Statement, records: Records) -> dict[Cell, frozense
     is_row_wise = ORDER_OF.get(statement.kind) is Order.KEPT and statement.kind not in _MIXING
     if not is_row_wise and statement.kind not in _BY_NAME:
         return dict.fromkeys(outputs, inputs)
-    named, kept = {*_strings(statement.document()["parameters"])}, {name for _, name in outputs}
+    named, kept = {*strings_in(statement.document()["parameters"])}, {name for _, name in outputs}
     known = {name for _, name in inputs}
     named |= {_ORDER} if statement.kind in ("sample", "slice") else set()
 
@@ -107,9 +107,10 @@ def _cells(tables: Iterable[str], records: Records) -> list[Cell]:
     return [(each, name) for each in tables for name in (*(it.name for it in records[each].columns), _ORDER)]
 
 
-def _strings(document: object) -> Iterable[str]:
+def strings_in(document: object) -> Iterable[str]:
+    """Every key and string of a JSON document."""
     if isinstance(document, Mapping):
-        return [*document, *_strings([*document.values()])]
+        return [*document, *strings_in([*document.values()])]
     if isinstance(document, (list, tuple)):
-        return [each for part in document for each in _strings(part)]
+        return [each for part in document for each in strings_in(part)]
     return [document] if isinstance(document, str) else []

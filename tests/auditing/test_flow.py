@@ -1,0 +1,40 @@
+"""The data flow of every kind of step."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from zkp_nb.auditing.flow.catalogue import RULES, catalogue_flow
+from zkp_nb.auditing.flow.model import union
+from zkp_nb.auditing.flow.plans import plan_flow
+from zkp_nb.ledger.records import ProofEntry
+from zkp_nb.statements.exactness import ORDER_OF
+from zkp_nb.statements.statement import parse
+from zkp_nb.verification.verdict import read_receipt
+
+RELEASED = Path(__file__).parents[1] / "compatibility"
+
+
+def test_every_kind_of_step_has_a_rule():
+    assert {*RULES, "plan"} == {*ORDER_OF}
+
+
+def test_the_flows_of_released_steps_fit_their_tables():
+    kinds = set()
+    for path in RELEASED.glob("v*/receipts/*.zkp"):
+        file = read_receipt(path)
+        records = file.records()
+        names = {table: {it.name for it in record.columns} for table, record in records.items()}
+        proofs = (entry for entry in file.entries if isinstance(entry, ProofEntry))
+        for step in (part for entry in proofs for part in parse(entry.statement).parts):
+            for output in step.made:
+                kinds.add(step.kind)
+                flow = (
+                    plan_flow(step, records) if step.kind == "plan" else catalogue_flow(step, output, records)
+                )
+                assert flow.columns.keys() == names[output], path
+                nodes = flow.rows | flow.order | union(column.inputs for column in flow.columns.values())
+                assert all(node.column in {"", *names[node.table]} for node in nodes), path
+                if step.kind not in ("plan", "choice", "derive"):  # these can make constants
+                    assert all(column.inputs for column in flow.columns.values()), path
+    assert kinds >= {*RULES}
