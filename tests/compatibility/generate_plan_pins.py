@@ -2,7 +2,7 @@
 
     python -m tests.compatibility.generate_plan_pins tests/compatibility/plan_pins/v2
 
-Run it once for each released version of the statement `plan`, with a new folder.
+Each version of the statement `plan` has its own folder. That of a released version is never written again.
 """
 
 from __future__ import annotations
@@ -10,10 +10,12 @@ from __future__ import annotations
 import json
 import lzma
 import sys
+from concurrent.futures import ProcessPoolExecutor
 from dataclasses import replace
 from datetime import date, timedelta
 from decimal import Context, Decimal
 from fractions import Fraction
+from multiprocessing import get_context
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -36,7 +38,7 @@ from zkp_nb.statements.plans.floats.decoding import codes, floats_of
 from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.statement import state_plan
 from zkp_nb.statements.plans.strings.encodings import memory_of
-from zkp_nb.statements.plans.terms import ONE
+from zkp_nb.statements.plans.terms import ONE, TooLarge
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.table import Table, from_frame
 
@@ -97,16 +99,19 @@ def cells(rows: Any, value: Any) -> pd.Series:
     return found.dt.tz_localize("UTC").dt.tz_convert(value.zone) if value.kind == "zoned time" else found
 
 
-def result_of(case: Case, inputs: dict[str, BoundTable]) -> pd.DataFrame:
+def result_of(case: Case, inputs: dict[str, BoundTable], width: int) -> pd.DataFrame:
     """The result as the lowering computes it. A pin needs a true statement; other tests check the semantics."""
-    circuit = Circuit(WIDTHS[-1], tables={table.dataset_id: table.table for table in inputs.values()})
+    circuit = Circuit(width, tables={table.dataset_id: table.table for table in inputs.values()})
     leeway_of(circuit).follow("numpy" if case.floating else None)
     builder = Builder({table.dataset_id: table.record for table in inputs.values()})
     sources = {name: builder.table(table.dataset_id, may_be_empty=True) for name, table in inputs.items()}
     no_output = SimpleNamespace(columns=(), extent=SimpleNamespace(rows=0))
-    with patch.object(lowering, "require_output") as output, patch.object(circuit, "finish"):
-        with patch.object(lowering.Lowering, "_copies", return_value={}):
-            lowering.Lowering(circuit, case.plan, sources, no_output).run()
+    with (
+        patch.object(lowering, "require_output") as output,
+        patch.object(lowering.Lowering, "_copies", return_value={}),
+        patch.object(circuit, "finish"),
+    ):
+        lowering.Lowering(circuit, case.plan, sources, no_output).run()
     placement, values = output.call_args.args[:2]
     rows, live = placement.rows, np.flatnonzero(placement.rows.mask)
     if placement.order.values:
@@ -131,11 +136,14 @@ def pin(case: Case) -> dict[str, Any]:
         records[made.dataset_id] = made.record
         return made
 
-    result = result_of(case, inputs)
+    try:
+        result = result_of(case, inputs, WIDTHS[-1])
+    except TooLarge:  # Narrower range checks bound the factors of a product.
+        result = result_of(case, inputs, WIDTHS[0])
     if case.scale is None:
         table = read(result, case)
     else:
-        # Scaled down by an irrational hair, so that the column is read as rounded.
+        # Without more digits than the scale, the column would be read as an exact decimal.
         table = read(
             result.assign(out=result.out.astype(float) * (1 + np.pi * 1e-13)),
             case,
@@ -155,7 +163,9 @@ def pin(case: Case) -> dict[str, Any]:
 def main(folder: Path) -> None:
     if folder.exists():
         sys.exit(f"{folder} exists. Released pins are never regenerated.")
-    pins = {name: pin(case) for name, case in cases().items()}
+    named = cases()
+    with ProcessPoolExecutor(mp_context=get_context("spawn")) as pool:
+        pins = dict(zip(named, pool.map(pin, named.values()), strict=True))
     folder.mkdir(parents=True)
     (folder / "pins.json.xz").write_bytes(lzma.compress(json.dumps(pins).encode(), preset=9))
 

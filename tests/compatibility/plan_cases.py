@@ -78,6 +78,8 @@ def table(rows: int, nullable: bool) -> pd.DataFrame:
         "zoned": times.tz_localize("UTC").tz_convert("Europe/Paris"),
         "date": times.date,
         "span": pd.to_timedelta([90, -30, 3600, 86_400, 7, 45, 100_000, 1], unit="s").as_unit("us"),
+        "spread": [1 / 3, 1e-200, 2e3 / 7, 0.0, -1e-90, 5 / 9, 1e-300, 1 / 7],
+        "blob": [b"a", b"b", b"a", b"c"] * 2,
     }
     frame = pd.DataFrame(columns)
     for at, name in enumerate(columns if nullable else ()):
@@ -143,7 +145,8 @@ EXACT = split("""
     (round_even price 0); (floor_div x y); (floor_mod x y); (floor_div price 0.4); (sqrt y); (pow x 2); (ln y)
     (+ wide x); (* wide y); (< wide x); (= wide x); (abs wide); (round wide 1); (/ wide y); (% wide y)
     (* huge huge); (< (* huge huge) x); (< (* huge (* huge huge)) x); (> (* wide huge) 0)
-    (* (/ huge y) (* (/ wide huge) (* (/ wide huge) (/ wide huge))))
+    (* (/ huge y) (* (/ wide huge) (* (/ wide huge) (/ wide huge)))); (* (* x y) (* x y)); (and a true)
+    (in (/ x y) 1 2 3 4 5); (+ x (% 7 2)); (+ (% x y) (* 2 (floor (/ x y)))); (case a null null); (+ a b)
 """) + [f"({name} x y)" for name in COMPARISONS]
 
 FLOATS = split("""
@@ -158,6 +161,9 @@ FLOATS = split("""
     (< (+ inf 1) f); (least inf x); (* single single); (- f f); (* f wide); (* (* f 1000000) (* pos huge))
     (= (* (sqrt pos) (sqrt pos)) pos); (floor (* (sqrt y) (sqrt y))); (sign (- (exp (ln pos)) pos))
     (round (sqrt pos) 2); (round_even (ln pos) 1); (trunc (ln pos)); (< (sqrt pos) 1)
+    (ln f); (sqrt f); (sqrt (+ (sqrt pos) 1)); (sqrt (ln pos)); (/ (sqrt pos) y); (- inf (neg inf)); (+ inf (neg inf))
+    (* f (to_float32 0.3)); (in f 0 1 2 3 4); (log1p (/ f 1000000000000)); (expm1 (/ f 1000000000000)); (+ f (sign 2))
+    (+ spread 1); (< (sqrt pos) (sqrt 2)); (= (* (sqrt 2) (sqrt 2)) 2)
 """) + [f"({name} (* f 3) x)" for name in COMPARISONS]
 
 FLOATING = split("""
@@ -167,10 +173,24 @@ FLOATING = split("""
 """)
 
 TIMES = [
-    *(f"({part} time)" for part in "year quarter month day day_of_year weekday hour minute second".split()),
+    *(
+        f"({part} time)"
+        for part in ["year", "quarter", "month", "day", "day_of_year", "weekday", "hour", "minute", "second"]
+    ),
     *(
         f"(date_trunc '{part}' time)"
-        for part in "year quarter month week day hour minute second millisecond microsecond".split()
+        for part in [
+            "year",
+            "quarter",
+            "month",
+            "week",
+            "day",
+            "hour",
+            "minute",
+            "second",
+            "millisecond",
+            "microsecond",
+        ]
     ),
     *(f"({sign} {kind} span)" for sign in "+-" for kind in ("time", "zoned", "span")),
     *split("""
@@ -180,6 +200,7 @@ TIMES = [
         (date_trunc 'hour' zoned); (make_date (+ y 2000) y g); (timezone 'Europe/Paris' time); (timezone 'UTC' zoned)
         (timezone '+05:30' zoned); (epoch time); (seconds span); (to_seconds x); (add_seconds time x); (add_days date x)
         (add_days zoned x); (add_months time x); (add_years date y); (< date @2024-01-31); (>= time date)
+        (+ time null); (< time '2024-01-31'); (+ y (year @2024-01-31))
     """),
 ]
 
@@ -191,7 +212,7 @@ STRINGS = split("""
     (to_number digits); (to_number decimals); (to_string x); (strptime iso '%Y-%m-%d')
     (strptime (concat iso ' 10:30:00') '%Y-%m-%d %H:%M:%S'); (= s r); (!= s 'ab'); (< s r); (>= s 'b'); (in s 'ab' 'b')
     (in s 'ab' 'b' 'c' 'd' 'Né'); (map s 'a' 'A' 'b' 'B' 'c' 'C' 'd' 'D' 'ab' 'E' r); (case a s 'none'); (coalesce s r)
-    (least s r); (not_distinct s r)
+    (least s r); (not_distinct s r); (to_string s); (regexp_matches s 'a.{7}$'); (< s null)
 """)
 
 PACKED = ("s", "r", "digits", "decimals", "iso", "out", "name")
@@ -334,7 +355,7 @@ def _joins() -> Iterator[tuple[str, Case]]:
 
 
 def _operators() -> Iterator[tuple[str, Case]]:
-    everything = " ".join(table(1, False).columns)
+    everything = " ".join(table(1, False).columns.drop(["spread", "blob"]))
     some = where(T, "(> x 9)")
     descending = by(expr("x"), expr("id"), descending=True, nulls_first=True)
     for name, plan in {
@@ -361,6 +382,11 @@ def _operators() -> Iterator[tuple[str, Case]]:
         "inner limit": aggregate(sort(T, "id", limit=3), "", _measure("sum")),
     }.items():
         yield name, Case(plan)
+    yield "rounded in place", Case(select(sort(T, "p"), out="f"), scale=3)
+    yield "offset beyond the end", Case(select(sort(T, "id", offset=99), "x"))
+    yield "few groups", Case(select(aggregate(T, "g", _measure("sum")), "out"))
+    yield "unproven order", Case(select(sort(T, "g", "blob"), "g"))
+    yield "limit with an unproven order", Case(select(sort(T, "id", "blob", limit=3), "id"))
     yield "empty input", Case(aggregate(T, "", _measure("count", "x")), rows=0)
     yield "one row", Case(select(T, "s", out="(+ x y)"), rows=1)
 
@@ -373,6 +399,7 @@ LARGE = split("""
     total sum; total var_samp; grouped avg; grouped max; grouped quantile; grouped count distinct; grouped avg f
     packed key; window rank [g] by x; window lag 1 [] by p; frame (1, 1) sum; frame (1, 1) min; inner join foreign key
     left join partial; semi join repeated; inner join repeated; filter in order; sort; limit; distinct
+    rounded in place; few groups; float (ln f)
 """)
 """The cases that are also pinned for large tables."""
 

@@ -1,4 +1,4 @@
-"""Released plans compile to the same programs as ever, and every feature of the lowering has a pin."""
+"""Released plans still compile to their pinned programs, and every feature of the lowering has a pin."""
 
 from __future__ import annotations
 
