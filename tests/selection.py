@@ -45,7 +45,6 @@ RULES: dict[str, dict[str, int]] = {
     },
     "witness": {"auditing/test_witnesses.py": NONE},
     "circuits": {
-        "compatibility/test_receipts.py::test_a_released_receipt": 12,
         "soundness/test_search.py": 12,
         "soundness/test_limbs_of_every_width.py": 8,
         "soundness/test_type_proofs.py": 4,
@@ -76,6 +75,7 @@ RULES: dict[str, dict[str, int]] = {
 
 A number N keeps one in N cases of each parametrized test, at least one, and every test without parameters.
 The first pattern that matches decides. A test that matches none is in the default run.
+No pattern may match `compatibility/`: released data is checked after every change, whatever `.ci/passed` holds.
 """
 
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 import hashlib
 import json
 import tarfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 import pandas as pd
+import pyarrow as pa
 
 from tests.server.conftest import JWT_SECRET, serving
 from zkp_nb.ledger.records import DatasetRecord, Layout
@@ -21,6 +22,8 @@ from zkp_nb.verdict import read_receipt
 
 SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")
 """Listings of the API that are recorded beside a server folder."""
+
+SPEEDS = "SELECT id, city, 100 / hours AS speed FROM trips WHERE city LIKE '_%' AND hours > 0 ORDER BY id"
 
 
 def loans() -> pd.DataFrame:
@@ -44,6 +47,31 @@ def visits() -> pd.DataFrame:
     return pd.DataFrame({"days": np.array([3, 0, 14, 7, 2], np.uint8)})
 
 
+def trips() -> pd.DataFrame:
+    """For format version 4: `city` is committed packed, and `hours` as floats."""
+    return pd.DataFrame(
+        {
+            "id": np.arange(6, dtype=np.uint8),
+            "city": ["Oslo", "Zürich", None, "Oslo", "東京", "Rome"],
+            "driver": ["a", "b", "a", "c", "b", "a"],
+            "hours": [1 / 3, 7 / 3, np.nan, 22 / 7, 5 / 9, 1 / 7],
+        }
+    )
+
+
+def speeds() -> pd.DataFrame:
+    """The result of `SPEEDS` for `trips()`."""
+    known = trips().dropna().reset_index(drop=True)
+    return pd.DataFrame({"id": known.id, "city": known.city, "speed": 100 / known.hours})
+
+
+def sales() -> pa.Table:
+    """Stored as a dataset with partitions of two rows."""
+    return pa.table(
+        {"shop": [1, 2, 1, 3, 2], "amount": [5, None, 20, 7, 1], "item": ["a", "b", "a", "c", "b"]}
+    )
+
+
 @contextmanager
 def server(folder: Path) -> Iterator[str]:
     """The address of a node in this process that keeps its data in the folder."""
@@ -61,6 +89,43 @@ def archived(path: Path) -> dict[str, bytes]:
     """The files of an archive, by name."""
     with tarfile.open(path) as archive:
         return {each.name: archive.extractfile(each).read() for each in archive if each.isfile()}
+
+
+def unpack(files: Mapping[str, bytes], folder: Path) -> Path:
+    """Writes the files of an archive, with the private modes that vaults and keys require."""
+    for name, content in files.items():
+        (folder / name).parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        (folder / name).touch(mode=0o600)
+        (folder / name).write_bytes(content)
+    return folder
+
+
+def unpack_setup(folder: Path) -> Path:
+    """A cache folder with the development setup under which all stored data is committed."""
+    files = archived(Path(__file__).with_name("v1") / "stored.tar.xz")
+    return unpack({name: files[name] for name in files if name.startswith("cache/")}, folder) / "cache"
+
+
+def write_archive(folder: Path, path: Path) -> None:
+    """An archive keeps the modes of private files, and no test can migrate it in place."""
+
+    def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:
+        member.uid = member.gid = 0
+        member.uname = member.gname = ""
+        return member
+
+    with tarfile.open(path, "w:xz") as archive:
+        for each in sorted(folder.iterdir()):
+            archive.add(each, each.name, filter=anonymous)
+
+
+def holds(now: Any, before: Any) -> bool:
+    """Whether a document has all that it had; objects may have gained fields."""
+    if isinstance(before, dict):
+        return all(name in now and holds(now[name], value) for name, value in before.items())
+    if isinstance(before, list):
+        return len(now) == len(before) and all(map(holds, now, before))
+    return now == before
 
 
 def receipts(folder: Path) -> dict[str, bytes]:

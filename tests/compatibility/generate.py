@@ -12,7 +12,6 @@ import json
 import os
 import shutil
 import sys
-import tarfile
 import tempfile
 from contextlib import closing
 from pathlib import Path
@@ -60,7 +59,7 @@ def main(target: Path) -> None:
         expected["ceremony"] = write_ceremony(stored)
         (stored / "expected.json").write_text(json.dumps(expected, indent=1))
         for folder in (stored, variants, large):
-            write_archive(folder, target / f"{folder.name}.tar.xz")
+            fixtures.write_archive(folder, target / f"{folder.name}.tar.xz")
     write_manifest(target)
 
 
@@ -168,19 +167,6 @@ def write_ceremony(stored: Path) -> dict[str, Any]:
         "contributions": [[each.name, each.id] for each in contributions],
         "visits": dataset.id,
     }
-
-
-def write_archive(folder: Path, path: Path) -> None:
-    """An archive keeps the modes of private files, and no test can migrate it in place."""
-
-    def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:
-        member.uid = member.gid = 0
-        member.uname = member.gname = ""
-        return member
-
-    with tarfile.open(path, "w:xz") as archive:
-        for each in sorted(folder.iterdir()):
-            archive.add(each, each.name, filter=anonymous)
 
 
 def write_manifest(target: Path) -> None:

@@ -11,5 +11,5 @@ from zkp_nb import verify
 
 @pytest.mark.parametrize("name", ["facts", "filter", "join"])
 def test_a_receipt_about_partitions_verifies(name: str) -> None:
-    verdict = verify(Path(__file__).with_name("partitions") / f"{name}.zkp", verifier="native")
+    verdict = verify(Path(__file__).with_name("partitions") / f"{name}.zkp", verifier="both")
     assert (verdict.failure, verdict.exact) == ("", True)

@@ -20,6 +20,6 @@ def test_a_receipt_of_a_plan_verifies(name: str) -> None:
     assert fixtures.pinned(receipt) == PINNED[name], (
         "A released program has changed: see docs/compatibility.md."
     )
-    verdict = verify(receipt, verifier="native")
+    verdict = verify(receipt, verifier="both")
     assert (verdict.failure, verdict.status) == ("", "proven")
     assert not verdict.assumptions

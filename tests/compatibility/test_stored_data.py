@@ -7,7 +7,6 @@ import shutil
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
-from typing import Any
 
 import httpx
 import pytest
@@ -26,41 +25,18 @@ FILES = fixtures.archived(Path(__file__).with_name("v1") / "stored.tar.xz")
 EXPECTED = json.loads(FILES["expected.json"])
 
 
-def unpack(folder: Path) -> Path:
-    for name, content in FILES.items():
-        (folder / name).parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        (folder / name).touch(mode=0o600)
-        (folder / name).write_bytes(content)
-    return folder
-
-
-@pytest.fixture(scope="module")
-def cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The released development setup. Tests share it, as its points take seconds to derive."""
-    return unpack(tmp_path_factory.mktemp("setup")) / "cache"
-
-
 @pytest.fixture
-def stored(cache: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def stored(released_setup: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A fresh copy of all that the released build left behind, in use as this user's."""
-    monkeypatch.setenv("ZKP_NB_CACHE", str(cache))
+    monkeypatch.setenv("ZKP_NB_CACHE", str(released_setup))
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "data"))
-    return unpack(tmp_path)
+    return fixtures.unpack(FILES, tmp_path)
 
 
 @pytest.fixture
 def old_project(stored: Path) -> Iterator[Project]:
     with closing(Project(stored / "project")) as project:
         yield project
-
-
-def holds(now: Any, before: Any) -> bool:
-    """Whether a document has all that it had; objects may have gained fields."""
-    if isinstance(before, dict):
-        return all(name in now and holds(now[name], value) for name, value in before.items())
-    if isinstance(before, list):
-        return len(now) == len(before) and all(map(holds, now, before))
-    return now == before
 
 
 def assert_proven_about(receipt: Receipt, dataset_id: str, ledger_key: str) -> None:
@@ -73,7 +49,7 @@ def assert_proven_about(receipt: Receipt, dataset_id: str, ledger_key: str) -> N
 def test_a_project_opens_whole(old_project: Project) -> None:
     expected = EXPECTED["project"]
     entries = [each.entry.model_dump(mode="json") for each in old_project.ledger.entries()]
-    assert holds(entries, expected["entries"])
+    assert fixtures.holds(entries, expected["entries"])
     assert old_project.ledger.check().size == len(entries)
     assert [line.status for line in reversed(old_project.log())] == expected["statuses"]
     receipts = [old_project.receipt(index) for index in range(len(entries))]
@@ -155,7 +131,7 @@ def test_a_server_starts_on_its_old_folder(folder: str, stored: Path) -> None:
         assert {each["index"]: each["submitter"] for each in answers["entries"]["entries"]} == audited != {}
         del answers["audit"]["events"][len(expected["answers"]["audit"]["events"]) :]  # Starting is an event.
         for name, answer in answers.items():
-            assert holds(answer, expected["answers"][name]), name
+            assert fixtures.holds(answer, expected["answers"][name]), name
 
         connected = Project.connect(url, expected["valid_key"], prover="remote", folder=stored / "client")
         with closing(connected) as project:

@@ -21,6 +21,6 @@ def test_a_receipt_with_string_functions_verifies(name: str, version: int) -> No
     assert fixtures.pinned(receipt) == PINNED[name], (
         "A released program has changed: see docs/compatibility.md."
     )
-    verdict = verify(receipt, verifier="native")
+    verdict = verify(receipt, verifier="both")
     assert (verdict.failure, verdict.status) == ("", "proven")
     assert not verdict.assumptions
