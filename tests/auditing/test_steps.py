@@ -334,7 +334,7 @@ def test_bounds_are_stated_limited_and_kept_clear_of_thresholds(sender):
         claim = {"tables": "large", "columns": "third", "rounding": 1, "results": {"mean": {"min": least}}}
         return sender.audit(["weak"], claims=[claim], **policy)
 
-    assert "are proven to within" in audit().findings[-1].detail
+    assert "third of `large as decimals` are proven to within" in str(audit())
     assert audit(mean - 1, require={"max_error": 1})
     assert "but only to within" in audit(mean - 1e-11).failures[0].detail
     assert failed(audit(tables={"large": {"max_error": 1e-12}})) == ["precision"]

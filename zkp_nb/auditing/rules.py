@@ -94,13 +94,13 @@ class _Auditor:
                 findings += rule()
         for name, table in self._policy.tables.items():
             findings += self._table(name, table)
+        on_claims: list[Finding] = []
         required: list[ProvenanceEdge] = []
         for claim in self._policy.claims:
             found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy.allow)
-            findings += found
+            on_claims += found
             required += matched
-        findings += self._independence(required)
-        findings += self._precision(required)
+        findings += [*self._independence(required), *self._precision(required), *on_claims]
         return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
 
     def _independence(self, required: Iterable[ProvenanceEdge]) -> Iterable[Finding]:
