@@ -27,8 +27,14 @@ class _Reach(NamedTuple):
 
 
 def numbered(plan: Plan) -> dict[Plan, int]:
-    """A number for each distinct operator, inputs first."""
-    return {operator: at for at, operator in enumerate(dict.fromkeys(operators_of(plan)))}
+    """A number for each distinct operator that can tell tied rows apart, inputs first."""
+
+    def has_ties(operator: Plan) -> bool:
+        if isinstance(operator, op.Sort):
+            return bool(operator.limit or operator.offset)
+        return isinstance(operator, op.Window | op.Aggregate) and any(map(reads_ties, operator.measures))
+
+    return {operator: at for at, operator in enumerate(dict.fromkeys(filter(has_ties, operators_of(plan))))}
 
 
 def reads_ties(measure: Measure) -> bool:
@@ -40,7 +46,10 @@ def open_ties(plan: Plan, schemas: Schemas) -> Sites:
     """The limits, windows and aggregates whose keys may have ties that matter, judging by the plan alone."""
     reach = _reach(plan, schemas)
     found = reach.rows.union(*reach.columns.values())
-    return found - {top_sort(plan)} if found and has_total_order(plan, schemas) else found
+    if (sort := top_sort(plan)) and sort in found and isinstance(plan, op.Project):
+        keys, shown = [key.expr for key in sort.keys], [column.expr for column in plan.columns]
+        return found - {sort} if ties_are_equal(sort.input, keys, shown, schemas) else found
+    return found
 
 
 def _reach(plan: Plan, schemas: Schemas) -> _Reach:

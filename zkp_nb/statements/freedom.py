@@ -64,9 +64,10 @@ class Bound:
 
     def __str__(self) -> str:
         """The text that follows "to within"."""
-        relative = [f"{number_text(self.relative)} of each value"] if self.relative else []
-        absolute = [number_text(self.absolute)] if self.absolute or not relative else []
-        return " plus ".join(relative + absolute)
+        if not self.relative:
+            return number_text(self.absolute)
+        absolute = f" plus {number_text(self.absolute)} absolute" if self.absolute else ""
+        return f"{number_text(self.relative)} relative{absolute}"
 
 
 UNLIMITED: Final = Bound(inf)

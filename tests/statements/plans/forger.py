@@ -33,11 +33,11 @@ class Forger(Circuit):
             allocates it, and by how many that function has allocated before: "subset 1".
     """
 
-    def __init__(self, plan, inputs, output, lies=(), choices=()):
+    def __init__(self, plan, inputs, output, lies=(), choices=(), version=1):
         self.inputs = {name: committed(each, name) for name, each in inputs.items()}
         self.output = committed(output, "result")
         named = [*self.inputs.values(), self.output]
-        super().__init__(64, choices, {each.dataset_id: each.table for each in named})
+        super().__init__(64, choices, {each.dataset_id: each.table for each in named}, version)
         self.proving = False  # The prover's own checks would stop at the first lie.
         self._lies, self._allocated = dict(lies), Counter()
         self.columns_by_name = {}

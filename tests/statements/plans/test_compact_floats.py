@@ -103,9 +103,9 @@ def bound(table, name):
     return uncommitted(table, name, committed(pd.DataFrame({"x": [0]})))
 
 
-def forged(plan, given, true, claimed=None, *, change=list, lie=None, instead=None):
+def forged(plan, given, true, claimed=None, *, change=list, lie=None, instead=None, version=1):
     """The circuit of a claimed result, or of another input, with the public choices of the true ones."""
-    honest, _ = evaluated(plan, {"t": bound(given, "t")}, bound(true, "result"))
+    honest, _ = evaluated(plan, {"t": bound(given, "t")}, bound(true, "result"), version)
     table, output = bound(instead or given, "t"), bound(claimed or true, "result")
     liar = allowed(Liar([table, output], change(honest.choices), lie=lie, honest=honest))
     Lowering(

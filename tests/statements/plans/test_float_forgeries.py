@@ -37,7 +37,8 @@ class Liar(Forger):
     """Changes one cell of the witness column with that number, and computes the later columns from it."""
 
     def __init__(self, tables, choices, width=64, lie=None, honest=None):
-        Circuit.__init__(self, width, choices, {each.dataset_id: each.table for each in tables})
+        version = honest.version if honest else 1
+        Circuit.__init__(self, width, choices, {each.dataset_id: each.table for each in tables}, version)
         self.proving, self._lie, self._honest, self.wires = False, lie, honest, []
 
     def choose(self, options, pick, reveals):
@@ -145,10 +146,10 @@ def test_the_table_and_the_cubic_are_as_precise_as_stated():
     assert exponentials.POWER_ERROR / 4 < worst < exponentials.POWER_ERROR
 
 
-def forged(plan, frame, true, claimed, change=lambda choices: choices):
+def forged(plan, frame, true, claimed, change=lambda choices: choices, version=1):
     """The circuit of a claimed result, with the public choices of the true one."""
     table, output = committed(pd.DataFrame(frame), "t"), committed(pd.DataFrame(claimed), "result")
-    honest, _ = evaluated(plan, {"t": table}, committed(pd.DataFrame(true), "result"))
+    honest, _ = evaluated(plan, {"t": table}, committed(pd.DataFrame(true), "result"), version)
     liar = Liar([table, output], change(honest.choices), honest.width, honest=honest)
     leeway_of(liar).floating = leeway_of(honest).floating
     source = Builder(records_of(table, output)).table(table.dataset_id)
@@ -223,8 +224,9 @@ def test_a_statement_cannot_understate_its_tolerance():
     output = committed(pd.DataFrame({"r": VALUES**2}), "result")
     output = type(output)(output.dataset_id, output.record, output.table, commit=commit)
     statement = state_plan(project(r=f("*", X, X)), {"t": table}, output)
-    assert "is the result (r to within 1e-9)" in statement.sentence({})
-    for terms in (None, statement.floats.model_copy(update={"tolerances": (("r", -12),)})):
+    assert "is the result (r to within 1e-9 relative)" in statement.sentence({})
+    understated = [(("r", -12, statement.floats.relative[0][2]),), (("r", -9, -20),), ()]
+    for terms in (None, *(statement.floats.model_copy(update={"relative": it}) for it in understated)):
         with pytest.raises(StatementError, match="do not fit its plan"):
             statement.model_copy(update={"floats": terms}).circuit(Builder(records_of(table, output, *made)))
 

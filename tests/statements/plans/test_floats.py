@@ -49,7 +49,10 @@ def check(plan, frame, result):
     table, output = committed(pd.DataFrame(frame), "t"), committed(pd.DataFrame(result), "result")
     circuit, _ = evaluated(plan, {"t": table}, output)
     assert [each for each in circuit.constraints if not holds(circuit, each)] == []
-    builder, derived = Builder(records_of(table, output)), Circuit(circuit.width, circuit.choices)
+    builder, derived = (
+        Builder(records_of(table, output)),
+        Circuit(circuit.width, circuit.choices, version=circuit.version),
+    )
     leeway_of(derived).floating = leeway_of(circuit).floating
     leeway_of(derived).allows_compact = leeway_of(circuit).is_compact
     with pytest.MonkeyPatch.context() as patch:
@@ -196,7 +199,10 @@ def test_any_magnitude_keeps_nine_digits(name, scale):
 @pytest.mark.parametrize("name", ["log1p", "expm1"])
 def test_small_arguments_keep_their_digits(name):
     x = _RANDOM[0] * 1e-15
-    assert check(project(r=f(name, X)), {"x": x}, {"r": getattr(np, name)(x)}).tolerances["r"] <= -24
+    assert (
+        check(project(r=f(name, X)), {"x": x}, {"r": getattr(np, name)(x)}).terms().bounds()["r"].worst
+        <= 1e-22
+    )
 
 
 MEASURES = dict(sum="sum", avg="mean", min="min", max="max", var_samp="var", quantile="median", count="count")
@@ -229,7 +235,9 @@ def z_scores(input=SCAN):
 
 @pytest.mark.parametrize("x", [_RANDOM[0], _RANDOM[0].round(1), _RANDOM[0] + 1e5, _RANDOM[0] * 1e-30])
 def test_z_scores_in_any_order(x):
-    assert check(z_scores(), {"x": x}, {"x": ((x - x.mean()) / x.std())[::-1]}).tolerances == {"x": -9}
+    assert check(z_scores(), {"x": x}, {"x": ((x - x.mean()) / x.std())[::-1]}).terms().notes() == [
+        "x to within 1e-9 relative"
+    ]
 
 
 @pytest.mark.parametrize("constant", [0.1, 7, 1e6 / 3])
@@ -249,7 +257,7 @@ def test_a_constant_column_is_scaled_to_zeros(constant):
 def test_a_mean_that_cancels_is_proven_beside_its_addends():
     z = (_RANDOM[0] - _RANDOM[0].mean()) / _RANDOM[0].std()
     plan = op.Aggregate(input=SCAN, measures=(op.Measure(name="m", function="avg", arg=X),))
-    assert check(plan, {"x": z}, {"m": [z.mean()]}).tolerances == {"m": -12}
+    assert check(plan, {"x": z}, {"m": [z.mean()]}).tolerances["m"] <= -12
     with pytest.raises(StatementFalse):
         check(plan, {"x": z}, {"m": [1e-10]})
 
@@ -257,7 +265,9 @@ def test_a_mean_that_cancels_is_proven_beside_its_addends():
 def test_an_addend_that_a_filter_drops_does_not_loosen_the_tolerance():
     plan = op.Filter(input=project(d=f("-", X, Y), x=X), predicate=f("<", X, 100))
     frame = {"x": [1e12 / 3, 1 / 3], "y": [0.1, 1 / 700]}
-    assert check(plan, frame, {"d": [1 / 3 - 1 / 700], "x": [1 / 3]}).tolerances == {"d": -10}
+    assert check(plan, frame, {"d": [1 / 3 - 1 / 700], "x": [1 / 3]}).terms().notes() == [
+        "d to within 1e-9 relative"
+    ]
     with pytest.raises(StatementFalse):
         check(plan, frame, {"d": [0.3319], "x": [1 / 3]})
 
@@ -291,7 +301,7 @@ def test_floats_mix_with_decimals_that_were_floats():
     frame = {"x": [0.1, 1 / 3, 0.7], "y": [0.1, 0.3, 0.8]}
     assert check(project(r=f("=", X, Y)), frame, {"r": [True, False, False]}).margins == {"comparison": -13}
     both = op.Union(inputs=(project(r=X), project(r=Y)))
-    assert check(both, frame, {"r": frame["x"] + frame["y"]}).tolerances == {"r": -10}
+    assert check(both, frame, {"r": frame["x"] + frame["y"]}).terms().notes() == ["r to within 1e-9 relative"]
 
 
 def test_calculated_floats_as_keys():

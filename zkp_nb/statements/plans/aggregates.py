@@ -6,24 +6,26 @@ import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from fractions import Fraction
-from functools import cache
-from typing import Final
+from functools import cache, partial
+from typing import Final, NamedTuple
 
 import numpy as np
 
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.plan.operators import Measure
+from zkp_nb.plan.ties import reads_ties
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.calls import evaluate
 from zkp_nb.statements.plans.frames import Frame
 from zkp_nb.statements.plans.guide import Guide
-from zkp_nb.statements.plans.integers import Places
+from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import Groups, look_up
 from zkp_nb.statements.plans.numbering import Numbering
 from zkp_nb.statements.plans.ordering import Order
 from zkp_nb.statements.plans.relation import Relation, null_unless
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
+from zkp_nb.statements.plans.ties import Site, Ties, ties_between
 from zkp_nb.statements.plans.values import Value, as_number, key_of
 from zkp_nb.statements.programs.compare import Mask
 
@@ -60,10 +62,22 @@ def grouped(rows: Rows, keys: Sequence[Value], count: int | None = None) -> Grou
     return Groups.of(rows, key_of(keys, nulls=True) if keys else None, count)
 
 
+class Picking(NamedTuple):
+    """What `first` and `last` need to know of their operator.
+
+    Attributes:
+        measures: all that it computes.
+    """
+
+    guide: Guide
+    site: Site
+    measures: Sequence[Measure]
+
+
 def aggregate(
-    relation: Relation, groups: Groups, keys: Sequence[Value], measure: Measure, guide: Guide
+    relation: Relation, groups: Groups, keys: Sequence[Value], measure: Measure, picking: Picking | None
 ) -> Value:
-    """A measure on the representatives of the groups."""
+    """A measure on the representatives of the groups. Only `first` and `last` need `picking`."""
     function = measure.function
     if measure.arg is None:
         return Value("number", groups.size)
@@ -78,17 +92,68 @@ def aggregate(
     if function == "quantile":
         found = _quantile(groups, rows, without_nulls(value), count, null, Fraction(measure.fraction))
         return null_unless(1 - null, found)
-    order = Order.total(relation, measure.order) if function in ("first", "last") else Order.of(rows, value)
+    if function in ("min", "max"):
+        order = Order.of(rows, value)
+        return _least(groups, rows, order.reversed() if function == "max" else order, value, null)
+    assert picking
+    return _picked(relation, groups, rows, measure, value, null, picking)
+
+
+def _picked(
+    relation: Relation,
+    groups: Groups,
+    rows: Rows,
+    measure: Measure,
+    value: Value,
+    null: Term,
+    picking: Picking,
+) -> Value:
+    """The first or last value of each group, among the rows that have one."""
+    is_last, order = measure.function == "last", Order.total(relation, measure.order)
+
+    def directed(order: Order) -> Order:
+        return order.reversed() if is_last else order
 
     def preferred(tied: Places) -> Places:
-        if function in ("min", "max"):
-            return tied
-        tied = tied[::-1] if function == "last" else tied
-        return tied[np.argsort(~guide.including({measure.name: value}, tied).is_shown()[tied], kind="stable")]
+        tied = tied[::-1] if is_last else tied
+        is_shown = picking.guide.including({measure.name: value}, tied).is_shown()
+        return tied[np.argsort(~is_shown[tied], kind="stable")]
 
-    return _least(
-        groups, rows, order.reversed() if function in ("max", "last") else order, value, null, preferred
-    )
+    def found() -> Ties:
+        live, best = np.flatnonzero(rows.mask), np.flatnonzero(_best(groups, rows, directed(order)))
+        of_group = np.zeros(groups.heads.count, np.int64)
+        of_group[groups.places()[best]] = best
+        picked = of_group[groups.places()[live]]
+        tied = (live != picked) & order.tied(rows, live, picked)
+        return ties_between(rows, live[tied], picked[tied], [value])
+
+    ties = order.settle(rows, picking.site, found, groups.key.order if groups.key else ())
+    alike = [it for it in picking.measures if reads_ties(it) and it.order == measure.order]
+    if ties is Ties.OPEN and len(alike) > 1:
+        # Otherwise each could pick another row, and their values together would be those of no order.
+        numbering = Numbering.of(
+            relation.rows,
+            groups.key,
+            order,
+            partial(_tie_break, relation, groups, order, alike, picking.guide),
+        )
+        order = Order((Value("number", numbering.place),), 1)
+    return _least(groups, rows, directed(order), value, null, preferred, ties)
+
+
+def _tie_break(
+    relation: Relation, groups: Groups, order: Order, measures: Sequence[Measure], guide: Guide
+) -> list[Integers]:
+    """Sort keys that put a row with all the first values of the output first, and one with the last ones last."""
+    found: list[Integers] = []
+    for function, direction in (("first", order), ("last", order.reversed())):
+        picks = [it for it in measures if it.function == function and it.frame == (None, None)]
+        values = {it.name: relation.value(it.arg) for it in picks if it.arg and guide.shows(it.name)}
+        if values:
+            is_shown = guide.including(values, _leading(groups, relation.rows, direction)).is_shown()
+            found.append(is_shown if function == "last" else ~is_shown)
+    numbers = [it.name for it in measures if it.function == "row_number"]
+    return [*guide.tie_break(numbers), *found] if numbers else found
 
 
 def without_nulls(value: Value) -> Value:
@@ -133,28 +198,37 @@ def summed(scope: Groups | Frame, rows: Rows, function: str, value: Value) -> Va
     return Value("number", spread, null, value.unit**2, divisor, clean=True)
 
 
+def _leading(groups: Groups, rows: Rows, order: Order) -> Places:
+    """The rows that no row of their group comes before; for the prover."""
+    live = np.flatnonzero(rows.mask)
+    places, ranks = groups.places()[live], order.ranks(rows)[live]
+    least = np.full(rows.count, rows.count)
+    np.minimum.at(least, places, ranks)
+    return np.asarray(live[ranks == least[places]])
+
+
+def _best(
+    groups: Groups, rows: Rows, order: Order, preferred: Callable[[Places], Places] | None = None
+) -> Mask:
+    """One such row of each group. `preferred` puts tied rows into the order in which they are picked."""
+    tied = _leading(groups, rows, order)
+    if preferred and len(np.unique(groups.places()[tied])) < len(tied):
+        tied = preferred(tied)
+    found = np.zeros(rows.count, np.bool_)
+    found[tied[np.unique(groups.places()[tied], return_index=True)[1]]] = True
+    return found
+
+
 def _least(
-    groups: Groups, rows: Rows, order: Order, value: Value, null: Term, preferred: Callable[[Places], Places]
-) -> Value:
+    groups: Groups, rows: Rows, order: Order, value: Value, null: Term,
+    preferred: Callable[[Places], Places] | None = None, ties: Ties | None = None,
+) -> Value:  # fmt: skip
     """The value of one of the rows of each group that none of them comes before.
 
     Args:
-        preferred: puts tied rows into the order in which the prover picks them.
+        ties: what is proven of the rows that tie with it.
     """
-
-    def best() -> Mask:
-        live = np.flatnonzero(rows.mask)
-        places, ranks = groups.places()[live], order.ranks(rows)[live]
-        least = np.full(rows.count, rows.count)
-        np.minimum.at(least, places, ranks)
-        tied = live[ranks == least[places]]
-        if len(tied) > (least < rows.count).sum():
-            tied = preferred(tied)
-        found = np.zeros(rows.count, np.bool_)
-        found[tied[np.unique(groups.places()[tied], return_index=True)[1]]] = True
-        return found
-
-    picked = rows.subset(best).live
+    picked = rows.subset(lambda: _best(groups, rows, order, preferred)).live
     groups.heads.zero(groups.total(picked) + null - 1)
 
     def of_picked(term: Term) -> Term:
@@ -167,7 +241,15 @@ def _least(
 
     found = value.of_terms(map(of_picked, without_nulls(value).terms))
     bound = order.of_terms(groups.spread([*map(of_picked, order.terms())]))
-    rows.not_below(order.minus(rows, bound))
+    steps = order.minus(rows, bound)
+    if ties is Ties.NONE:
+        rows.zero(rows.ordered(order.apart(steps, 1 - picked)) * (1 - picked))
+    elif ties is Ties.EQUAL:
+        tied, own = rows.ordered(steps), without_nulls(value).terms
+        for term, other in zip(own, groups.spread(found.terms), strict=True):
+            rows.zero(tied * (term - other))
+    else:
+        rows.not_below(steps)
     divisor = found.divisor
     if divisor.constant is None:
         divisor = (divisor + null).within(1, divisor.high)

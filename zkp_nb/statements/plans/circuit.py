@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, S
 from contextlib import contextmanager
 from functools import cached_property, partial
 from hashlib import sha256
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, Literal, TypeAlias, TypeVar, cast
 
 import numpy as np
 
@@ -23,6 +23,11 @@ from zkp_nb.statements.plans.leaks import Choice, Reveals
 from zkp_nb.statements.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift
 from zkp_nb.statements.programs.usage import Property
 from zkp_nb.table import Column, ColumnType, Table
+
+Version: TypeAlias = Literal[1, 2]
+
+LATEST: Final = 2
+"""The version of the lowering that the prover uses."""
 
 WIDTHS: Final = (64, 128, 192)
 """The widths of range checks that a prover chooses from."""
@@ -65,12 +70,14 @@ class Circuit:
         width: no range check is wider. Any of `WIDTHS` is sound; one that is too small cannot be satisfied.
         choices: those that the prover made; None for the prover.
         tables: the data by dataset id, for the prover.
+        version: of the lowering. Version 1 is released, so its constraints never change.
     """
 
     def __init__(
-        self, width: int, choices: Sequence[int] | None = None, tables: Mapping[str, Table] | None = None
-    ) -> None:
-        self.width, self.proving = width, tables is not None
+        self, width: int, choices: Sequence[int] | None = None, tables: Mapping[str, Table] | None = None,
+        version: Version = 1,
+    ) -> None:  # fmt: skip
+        self.width, self.proving, self.version = width, tables is not None, version
         self.constraints: dict[Constraint, None] = {}
         self.choices: list[int] = []
         self.described_choices: list[Choice] = []
@@ -78,6 +85,10 @@ class Circuit:
         self.witness_types: dict[int, list[ColumnType]] = {}
         self.proven_types: dict[tuple[str, int], Property] = {}
         """What its constraints prove of the types of committed columns, by dataset id and column number."""
+        self.settled_ties: tuple[int, ...] = ()
+        """The numbers of the operators whose ties it proves not to matter."""
+        self.has_total_order = False
+        """Whether it proves that no two rows of the output are tied in its order."""
         self.string_literals: list[str] = []
         self._given, self._tables = choices, tables or {}
         self._cells: dict[Wire, Integers] = {}

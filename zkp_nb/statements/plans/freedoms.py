@@ -32,7 +32,8 @@ def tie_freedoms(plan: Plan, schemas: Schemas, settled: Collection[int], output:
 
 def margin_freedoms(plan: Plan, floats: FloatTerms | None, output: str) -> Iterator[Freedom]:
     """The decisions about floats that may go either way. One that only orders the output changes no row."""
-    margins = [it for it in (floats.margins if floats else ()) if it[0] != "order" or _reads_order(plan)]
+    harmless = ("output order",) if _reads_order(plan) else ("output order", "order")
+    margins = [margin for margin in (floats.margins if floats else ()) if margin[0] not in harmless]
     if margins:
         clauses = listed(margin_text(*margin) for margin in margins)
         yield Freedom(Cause.MARGIN, f"In {output}, {clauses}: the prover could pick.")

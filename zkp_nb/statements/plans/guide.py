@@ -48,6 +48,10 @@ class Guide:
         numbers = [each for name in row_numbers if (each := self._numbers(name)) is not None]
         return [self.places < 0, *numbers, *([] if self._is_sorted else [self.places])]
 
+    def shows(self, name: str) -> bool:
+        """Whether a column of that name reaches the output unchanged."""
+        return name in self._shown
+
     def is_shown(self) -> Mask:
         """The rows that have a partner."""
         return self.places >= 0

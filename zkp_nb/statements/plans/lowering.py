@@ -14,7 +14,8 @@ from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Column, Expr, Literal, Opaque, Unsupported, columns_of, conjuncts, walk
 from zkp_nb.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.plan.positions import top_sort
-from zkp_nb.statements.plans.aggregates import aggregate, check_measure, grouped
+from zkp_nb.plan.ties import numbered
+from zkp_nb.statements.plans.aggregates import Picking, aggregate, check_measure, grouped
 from zkp_nb.statements.plans.circuit import SMALL, Circuit
 from zkp_nb.statements.plans.floats.decisions import as_key
 from zkp_nb.statements.plans.floats.measures import Measures
@@ -26,6 +27,7 @@ from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.relation import Relation, union
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.order import Budget
+from zkp_nb.statements.plans.ties import Site
 from zkp_nb.statements.plans.values import Value, of_column
 from zkp_nb.statements.plans.windows import windowed
 from zkp_nb.statements.programs.sources import Source, SourceColumn
@@ -53,6 +55,7 @@ class Lowering:
         self._readers: Counter[Plan] = Counter()
         self._lowered: dict[Plan, Relation] = {}
         self._scanned: list[tuple[Value, SourceColumn]] = []
+        self._sites: dict[Plan, Site] = {}
 
     def run(self) -> int:
         """Adds all constraints, and returns by how many of the top sort's keys the output is proven to be ordered."""
@@ -74,9 +77,19 @@ class Lowering:
         ]
         copies = self._copies(values)
         computed = [None if at in copies else value for at, value in enumerate(values)]
-        require_output(Placement(relation.rows, order, [*copies.values()]), computed, self._output)
+        placement = Placement(relation.rows, order, [*copies.values()])
+        require_output(placement, computed, self._output)
+        if self._circuit.version > 1:
+            self._circuit.has_total_order = bool(order.values) and not placement.site.is_open
+            settled = (plan for plan, site in self._sites.items() if not site.is_open)
+            numbers = numbered(self._plan)
+            self._circuit.settled_ties = tuple(sorted(numbers[plan] for plan in settled if plan in numbers))
         self._circuit.finish({each.extent.rows for each in (*self._sources.values(), self._output)})
         return order.keys
+
+    def _site(self, plan: Plan, words: str, values: Mapping[str, Value]) -> Site:
+        site = self._sites[plan] = Site(self._circuit, words, [*values.values()])
+        return site
 
     def _value(self, relation: Relation, name: str, expr: Expr) -> Value:
         with self._circuit.computing(name):
@@ -159,7 +172,8 @@ class Lowering:
                 if plan.limit is None and not plan.offset:
                     return relation
                 guide = Guide(relation.rows, relation.columns, self._shown[plan])
-                return sliced(relation, plan.keys, plan.offset, plan.limit, guide.is_shown)
+                site = self._site(plan, "a limit", relation.only(needed))
+                return sliced(relation, plan.keys, plan.offset, plan.limit, guide.is_shown, site)
 
     def _scan(self, plan: op.Scan, needed: Collection[str]) -> Relation:
         source = self._sources[plan.table]
@@ -187,7 +201,8 @@ class Lowering:
         if isinstance(plan, op.Window):
             guide = Guide(rows, relation.columns, shown, is_sorted=top_sort(self._plan) is not None)
             values = [as_key(rows, relation.value(each)) for each in plan.partition if measures]
-            found = windowed(exact.relation, values, exact.measures, guide).only(
+            site = self._site(plan, "a window", relation.only(needed))
+            found = windowed(exact.relation, values, exact.measures, guide, site).only(
                 {each.name for each in measures}
             )
             return Relation(rows, relation.columns | exact.results(rows, found))
@@ -196,7 +211,10 @@ class Lowering:
         count = self._output.extent.rows
         is_few = keys and 0 < 2 * count <= rows.count > SMALL and plan == _counted(self._plan)
         groups = grouped(rows, values, count if is_few else None)
-        found = {each.name: aggregate(exact.relation, groups, values, each, guide) for each in exact.measures}
+        picking = Picking(guide, self._site(plan, "a first or last value", {}), exact.measures)
+        found = {
+            each.name: aggregate(exact.relation, groups, values, each, picking) for each in exact.measures
+        }
         moved = {
             name: it.of_terms(iter(groups.on_heads(it.terms))) for name, it in keys.items() if name in needed
         }

@@ -14,6 +14,8 @@ from zkp_nb.statements.plans.keys import Groups, Key, Lookup, key_ranks
 from zkp_nb.statements.plans.ordering import Order
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, lift, select
+from zkp_nb.statements.plans.ties import Site, Ties, ties_between, varying
+from zkp_nb.statements.plans.values import Value
 
 TieBreak: TypeAlias = Callable[[], Sequence[Integers]]
 """Further sort keys that the prover uses among ties, the most significant first."""
@@ -48,8 +50,8 @@ class Numbering:
         later = rows.where(has_previous)
         steps = [each - self.previous(each) for each in parts]
         before = order.of_terms([*map(self.previous, order.terms())])
-        is_key = rows.is_key([*parts, *(each.number for each in order.values if each.divisor == ONE)])
-        tied = later.ties([*steps, *order.minus(later, before)], strict=is_key)
+        self._steps = order.minus(later, before)
+        tied = later.ties([*steps, *self._steps], strict=order.is_key(rows, parts))
         self.continues = all_bits([has_previous, tied[len(parts)]]).flat()
         self.is_peer = all_bits([has_previous, tied[-1]])
         for each in key.rest if key else ():
@@ -60,6 +62,30 @@ class Numbering:
         """The numbering, shared with every other measure that has the same rows, partitions and order."""
         name = "numbering", rows.count, rows.live, key, order
         return rows.circuit.once(name, lambda: cls(rows, key, order, tie_break))
+
+    def settle(self, order: Order, site: Site, values: Sequence[Value]) -> None:
+        """Proves, if the prover can, that tied rows are none, or equal in these values.
+
+        Args:
+            order: its own, with the caller's blurs.
+        """
+        rows = self.rows
+
+        def found() -> Ties:
+            ours, theirs = self.sorted[1:], self.sorted[:-1]
+            tied = (self.along(self.continues)[1:] != 0) & order.tied(rows, ours, theirs)
+            return ties_between(rows, ours[tied], theirs[tied], values)
+
+        ties = (
+            None if self._is_public else order.settle(rows, site, found, self.key.order if self.key else ())
+        )
+        if ties is Ties.NONE and order.blurs:
+            rows.where(self.continues).ordered(order.apart(self._steps), strict=True)
+        elif ties is Ties.NONE:
+            rows.zero(self.is_peer)
+        elif ties is Ties.EQUAL:
+            for term in varying(values):
+                rows.zero(self.is_peer.flat() * (term - self.previous(term)))
 
     # -- for the prover
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from functools import cache
 
@@ -12,7 +12,8 @@ import numpy as np
 from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.plan.operators import SortKey
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.floats.decisions import as_key
+from zkp_nb.statements.plans.floats.decisions import Blur, blurred
+from zkp_nb.statements.plans.floats.leeway import Decision
 from zkp_nb.statements.plans.functions import difference
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import Groups, copied, look_up
@@ -20,19 +21,21 @@ from zkp_nb.statements.plans.relation import Relation
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.order import sort_key
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term
+from zkp_nb.statements.plans.ties import Site, Ties, ties_between, varying
 from zkp_nb.statements.plans.values import Value, described, rebuilt, terms_of
 from zkp_nb.statements.programs.compare import Mask
 
 
-def ascending(rows: Rows, value: Value) -> list[Value] | None:
+def ascending(rows: Rows, value: Value) -> tuple[list[Value] | None, Blur | None]:
     """Numbers without nulls whose lexicographic order is that of the value; None if its order cannot be proven.
 
     Where the value is null they must be the same on every row.
     """
     if value.rest:
-        return sort_key(rows, value)
-    value = as_key(rows, value, "order").cleaned()
-    return [Value("number", value.number, divisor=value.divisor)]
+        return sort_key(rows, value), None
+    value, blur = blurred(rows, value, "order")
+    value = value.cleaned()
+    return [Value("number", value.number, divisor=value.divisor)], blur
 
 
 @dataclass(frozen=True)
@@ -41,27 +44,30 @@ class Order:
 
     Attributes:
         keys: how many sort keys they stand for: those before the first one whose order cannot be proven.
+        blurs: of the approximate values, by their index. Whoever orders rows by them must call `settle`.
     """
 
     values: tuple[Value, ...]
     keys: int
+    blurs: Mapping[int, Blur] = field(default_factory=dict, compare=False)
 
     @classmethod
     def by(cls, relation: Relation, keys: Sequence[SortKey]) -> Order:
         """The order by these keys."""
-        rows, found = relation.rows, list[Value]()
+        rows, found, blurs = relation.rows, list[Value](), dict[int, Blur]()
         for at, key in enumerate(keys):
             value = relation.value(key.expr)
-            numbers = ascending(rows, value)
+            numbers, blur = ascending(rows, value)
             if numbers is None:
-                return cls(tuple(found), at)
+                return cls(tuple(found), at, blurs)
             null = Value("number", -value.null if key.nulls_first else value.null)
             for each in (null, *(replace(it, number=-it.number) if key.descending else it for it in numbers)):
                 if each.number.constant is None or each.divisor.constant is None:
+                    blurs |= {len(found): blur} if blur and each is not null else {}
                     found.append(each)
             if rows.is_key([each.number for each in found if each.divisor == ONE]):
                 break
-        return cls(tuple(found), len(keys))
+        return cls(tuple(found), len(keys), blurs)
 
     @classmethod
     def total(cls, relation: Relation, keys: Sequence[SortKey]) -> Order:
@@ -74,14 +80,58 @@ class Order:
     @classmethod
     def of(cls, rows: Rows, value: Value) -> Order:
         """The order of a value that is not null on these rows."""
-        numbers = ascending(rows, replace(value, null=ZERO))
+        numbers, blur = ascending(rows, replace(value, null=ZERO))
         if numbers is None:
             raise _unordered(value)
+        if blur:
+            blur.leave_open("order")
         return cls(tuple(numbers), 1)
 
     def reversed(self) -> Order:
         """The opposite order."""
-        return Order(tuple(replace(each, number=-each.number) for each in self.values), self.keys)
+        return replace(self, values=tuple(replace(each, number=-each.number) for each in self.values))
+
+    def is_key(self, rows: Rows, partition: Sequence[Term] = ()) -> bool:
+        """Whether it is proven already that no two rows of a partition tie."""
+        return rows.is_key([*partition, *(value.number for value in self.values if value.divisor == ONE)])
+
+    def settle(
+        self, rows: Rows, site: Site, found: Callable[[], Ties], partition: Sequence[Term] = (),
+        decision: Decision = "order",
+    ) -> Ties | None:  # fmt: skip
+        """What the caller must prove of tied rows; None if there is nothing to prove.
+
+        Args:
+            found: what the prover can prove.
+            decision: what a blur leaves open.
+        """
+        if rows.circuit.version == 1 or (not self.blurs and self.is_key(rows, partition)):
+            return None
+        ties = site.choose(found, is_blurred=bool(self.blurs))
+        for blur in self.blurs.values() if ties is Ties.OPEN else ():
+            blur.leave_open(decision)
+        return ties
+
+    def apart(self, steps: Sequence[Term], where: Term = ONE) -> list[Term]:
+        """Of the differences between two rows, those whose first nonzero one is positive only if the true keys differ.
+
+        Args:
+            where: on other rows they have the sign of the approximations' difference.
+        """
+        if not self.blurs:
+            return [*steps]
+        at = min(self.blurs)
+        return [*steps[:at], steps[at] - where * self.blurs[at].gap]
+
+    def tied(self, rows: Rows, ours: Places, theirs: Places) -> Mask:
+        """Which pairs of rows `apart` cannot tell apart; for the prover."""
+        at = min(self.blurs, default=len(self.values))
+        ranks = Order(self.values[:at], 0).ranks(rows)
+        found = ranks[ours] == ranks[theirs]
+        if self.blurs:
+            numbers = rows.values(self.values[at].number).astype(object)
+            found &= np.abs(numbers[ours] - numbers[theirs]) <= self.blurs[at].gap
+        return np.asarray(found)
 
     def is_position(self, rows: Rows) -> bool:
         """Whether it is the order in which the rows lie in their space."""
@@ -96,7 +146,7 @@ class Order:
 
     def of_terms(self, terms: Sequence[Term]) -> Order:
         """The same order, from copies of its terms."""
-        return Order(tuple(rebuilt(dict(enumerate(self.values)), terms).values()), self.keys)
+        return replace(self, values=tuple(rebuilt(dict(enumerate(self.values)), terms).values()))
 
     def minus(self, rows: Rows, other: Order) -> list[Term]:
         """Terms with the signs of the differences from the values of another row."""
@@ -122,8 +172,9 @@ def _unordered(value: Value) -> Unsupported:
 
 
 def sliced(
-    relation: Relation, keys: Sequence[SortKey], offset: int, limit: int | None, shown: Callable[[], Mask]
-) -> Relation:
+    relation: Relation, keys: Sequence[SortKey], offset: int, limit: int | None, shown: Callable[[], Mask],
+    site: Site,
+) -> Relation:  # fmt: skip
     """At most `limit` rows after the first `offset`.
 
     Args:
@@ -137,13 +188,15 @@ def sliced(
         return relation.where((rows.space.first(end) - rows.space.first(offset)).within(0, 1))
     is_partial = order.keys < len(keys)
     if end < rows.count:
-        rows = _first(rows, order, end, shown, strict=is_partial)
+        rows = _first(rows, order, end, shown, site, strict=is_partial)
     if offset:
-        rows = rows.where(1 - _first(rows, order, offset, lambda: ~shown(), strict=is_partial).live)
+        rows = rows.where(1 - _first(rows, order, offset, lambda: ~shown(), site, strict=is_partial).live)
     return Relation(rows, relation.columns)
 
 
-def _first(rows: Rows, order: Order, limit: int, preferred: Callable[[], Mask], *, strict: bool) -> Rows:
+def _first(
+    rows: Rows, order: Order, limit: int, preferred: Callable[[], Mask], site: Site, *, strict: bool
+) -> Rows:
     """The first rows: none of them comes after a pivot row, and no other row comes before it.
 
     Args:
@@ -166,24 +219,49 @@ def _first(rows: Rows, order: Order, limit: int, preferred: Callable[[], Mask], 
     def places() -> Places:
         return np.where(rows.mask, first()[-1] if len(first()) else -1, -1)
 
-    bound = order.of_terms(look_up(rows, [ZERO], pivot, [ZERO], order.terms(), places))
+    def found() -> Ties:
+        live = np.flatnonzero(rows.mask)
+        tied = live[order.tied(rows, live, places()[live])]
+        return Ties.NONE if taken.mask[tied].all() else ties_between(rows, tied, places()[tied], site.values)
+
+    ties = None if strict and not order.blurs else order.settle(rows, site, found)
+    own, compared = order.terms(), varying(site.values) if ties is Ties.EQUAL else []
+    of_pivot = look_up(rows, [ZERO], pivot, [ZERO], [*own, *compared], places)
     sign = (2 * taken.live - 1).within(-1, 1)
-    steps = [sign * each for each in bound.minus(rows, order)]
-    if strict:
+    steps = [sign * each for each in order.of_terms(of_pivot[: len(own)]).minus(rows, order)]
+    if ties is Ties.NONE:
+        steps = order.apart(steps, 1 - taken.live)
+    if strict or ties is Ties.NONE:
         rows.zero(rows.ordered(steps) * (1 - taken.live))
+    elif ties is Ties.EQUAL:
+        tied = rows.ordered(steps)
+        for term, other in zip(compared, of_pivot[len(own) :], strict=True):
+            rows.zero(tied * (term - other))
     else:
         rows.not_below(steps)
     return taken
 
 
-def require_ascending(rows: Rows, order: Order) -> None:
-    """Requires that no row of a whole space comes after the next one."""
+def require_ascending(rows: Rows, order: Order, site: Site) -> None:
+    """Requires that no row of a whole space comes after the next one; or, if the prover can, that it comes before."""
     space, terms = rows.space, order.terms()
     if space.rows == 1 or all(each.constant is not None for each in terms):
+        site.is_open = space.rows > 1
         return
     before_last, after_first = rows.where(space.first(space.rows - 1)), rows.where(1 - space.first(1))
     following = copied(terms, space, space, lambda: np.append(np.arange(1, space.rows), -1))
     rows.circuit.balance(
         [before_last.side([space.index + 1, *following])], [after_first.side([space.index, *terms])]
     )
-    before_last.not_below(order.of_terms(following).minus(before_last, order))
+
+    def found() -> Ties:
+        places = np.arange(space.rows)
+        return Ties.OPEN if order.tied(rows, places[:-1], places[1:]).any() else Ties.NONE
+
+    steps = order.of_terms(following).minus(before_last, order)
+    ties = order.settle(rows, site, found, decision="output order")
+    if ties is Ties.NONE:
+        before_last.ordered(order.apart(steps), strict=True)
+    else:
+        site.is_open |= ties is not None
+        before_last.not_below(steps)

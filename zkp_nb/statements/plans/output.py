@@ -15,6 +15,7 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.floats import compact, reals
 from zkp_nb.statements.plans.floats.emulation import emulated
+from zkp_nb.statements.plans.floats.relative import Deviation, refine_rounded, rounding_reach
 from zkp_nb.statements.plans.floats.results import is_approximate, is_compact_copy, require_near
 from zkp_nb.statements.plans.functions import difference
 from zkp_nb.statements.plans.integers import Integers, Places
@@ -58,8 +59,8 @@ def about_column(name: str) -> Iterator[None]:
 def require_output(placement: Placement, columns: Sequence[Value | None], output: Source) -> None:
     """Requires the live rows to be those of the output, in the placement's order.
 
-    A column of a rounded type may differ from the exact result by one unit of its last digit, and a calculated float
-    by a tolerance. Nothing is required of a column whose value is None.
+    A column of a rounded type may differ from the exact result by its `rounding_reach`, and a calculated float by a
+    tolerance. Nothing is required of a column whose value is None.
     """
     rows = placement.rows
     if len(columns) != len(output.columns):
@@ -99,11 +100,20 @@ def require_output(placement: Placement, columns: Sequence[Value | None], output
                 continue
             excess = difference(target, shown, value).flat()
             if column.type.rounded:
-                step = int(of_column(column, target.space).unit / shown.unit)
-                for side in (excess, -excess):
-                    target.nonnegative(value.divisor * step + side)
+                _require_rounded(target, column, shown, value, excess)
             else:
                 target.zero(excess)
+
+
+def _require_rounded(target: Rows, column: SourceColumn, shown: Value, value: Value, excess: Term) -> None:
+    """Requires an exact value to be near its rounded column. `excess` is their difference times the divisor."""
+    reach = rounding_reach(target, of_column(column, target.space).unit)
+    step = reach / shown.unit
+    for side in (excess, -excess):
+        target.nonnegative(value.divisor * step.numerator + side * step.denominator)
+    if target.circuit.version > 1:
+        sides = (reals.made(term, shown.unit, reals.EXACT) for term in (excess, shown.number * value.divisor))
+        refine_rounded(target, column, reach, Deviation(*sides))
 
 
 def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_place: bool) -> _Tied:

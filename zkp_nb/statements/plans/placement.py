@@ -14,6 +14,7 @@ from zkp_nb.statements.plans.keys import copied
 from zkp_nb.statements.plans.ordering import Order, require_ascending
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, Wire
+from zkp_nb.statements.plans.ties import Site
 from zkp_nb.statements.programs.sources import SourceColumn
 
 
@@ -28,6 +29,8 @@ class Placement:
         self.rows, self.order, self.copies = rows, order, copies
         self.in_order = rows.count == 1 or order.is_position(rows)
         """Whether the output has the live rows in the order in which they lie."""
+        self.site = Site(rows.circuit, "the output")
+        """It is open unless the order of the output is proven to be total."""
 
     def copied_terms(self, target: Rows) -> tuple[list[Term], list[Term]]:
         """The terms that each side begins with: 1, and the parts of the copied columns."""
@@ -59,11 +62,12 @@ class Placement:
                     target.zero(each)
             if linear := tuple(each for each in differences if not each.products and each != ZERO):
                 circuit.add(Zero(rows.count, ONE, linear, copies))
+            self.site.is_open = not (rows.count == 1 or self.order.is_position(rows))
             return [*sent]
         carried = [*sent, *self.order.terms()]
         moved = copied(carried, rows.space, target.space, places)
         circuit.balance([rows.side([*ours, *carried])], [target.side([*theirs, *moved])], copies)
-        require_ascending(target, self.order.of_terms(moved[len(sent) :]))
+        require_ascending(target, self.order.of_terms(moved[len(sent) :]), self.site)
         return moved[: len(sent)]
 
     def _only_copied(self, others: Sequence[Term]) -> tuple[Copy, ...]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self
+from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
 from weakref import WeakKeyDictionary, ref
 
 from pydantic import Field, model_validator
@@ -17,17 +17,18 @@ from zkp_nb.plan.positions import has_total_order, position_dependence, top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.decimals import decimal_text
-from zkp_nb.statements.freedom import Bound, Freedom, power_of_ten
-from zkp_nb.statements.plans.circuit import NARROW, WIDTHS, Circuit, TooNarrow
+from zkp_nb.statements.freedom import Bound, Freedom
+from zkp_nb.statements.plans.circuit import LATEST, NARROW, WIDTHS, Circuit, TooNarrow, Version
 from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative, packing_order
 from zkp_nb.statements.plans.floats import compact
 from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, cast_notes, leeway_of
+from zkp_nb.statements.plans.floats.relative import ROUNDING_REACH
 from zkp_nb.statements.plans.freedoms import margin_freedoms, tie_freedoms
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.statement import Records, Statement, register
+from zkp_nb.statements.statement import FormatVersion, Records, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Table
@@ -39,14 +40,17 @@ class PlanStatement(Statement):
     """The output is the result of a plan over the inputs, which are in the order of `tables_of(plan)`.
 
     Attributes:
+        version: of the lowering.
         width: of the widest range check.
         narrow: the row counts of the tables whose range checks have at most 32 bits.
         choices: what the prover chose, such as the order and the strategies of joins.
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
-        rounded: the output columns of a rounded type with their scales; they may be off by one unit.
+        rounded: the output columns of a rounded type with their scales.
         renamed: the names of all output columns if they are not those of the plan; otherwise empty.
         has_rowid: an input has a column called `rowid`, which is otherwise the name of row numbers in the sentence.
         floats: the tolerances of calculated floats; None if the result is exact.
+        ties: the operators whose ties are proven not to matter, by their numbers in `plan.ties.numbered`.
+        total_order: no two rows of the output are tied in the keys that it is ordered by.
     """
 
     kind: ClassVar[str] = "plan"
@@ -62,6 +66,9 @@ class PlanStatement(Statement):
     renamed: tuple[str, ...]
     has_rowid: bool
     floats: FloatTerms | None = Field(default=None, exclude_if=lambda terms: terms is None)
+    version: Version = Field(default=1, exclude_if=lambda version: version == 1)
+    ties: tuple[int, ...] = Field(default=(), exclude_if=lambda ties: not ties)
+    total_order: bool = Field(default=False, exclude_if=lambda total: not total)
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -76,8 +83,8 @@ class PlanStatement(Statement):
         return self
 
     @property
-    def format_version(self) -> Literal[1, 4]:
-        return 4 if self.floats and self.floats.compact else 1
+    def format_version(self) -> FormatVersion:
+        return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
 
     @property
     def rounds(self) -> frozenset[str]:
@@ -93,20 +100,23 @@ class PlanStatement(Statement):
 
     def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
         output = name_of(names, self.outputs[0])
-        yield from tie_freedoms(self.plan, self._schemas(records), (), output)
+        yield from tie_freedoms(self.plan, self._schemas(records), self.ties, output)
         yield from margin_freedoms(self.plan, self.floats, output)
 
     def bounds(self, records: Records) -> Mapping[str, Bound]:
-        rounded = {name: Bound(power_of_ten(-scale)) for name, scale in self.rounded}
-        found = rounded | (self.floats.bounds() if self.floats else {})
+        found = self.floats.bounds() if self.floats else {}
+        for name, scale in self.rounded:
+            reach = float(ROUNDING_REACH[self.version] / 10**scale)
+            found[name] = replace(found[name], worst=reach) if name in found else Bound(reach)
         return {name: bound for name, bound in found.items() if name not in self.unproven}
 
     def positions(self, records: Records) -> tuple[list[str], list[str] | None]:
         """The inputs on whose row order its content depends, and its own order; None if that is open anyway."""
         ids, schemas = dict(zip(tables_of(self.plan), self.inputs, strict=True)), self._schemas(records)
         content, order = ([ids[name] for name in it] for it in position_dependence(self.plan, schemas))
-        is_sharp = not self.floats or "order" not in dict(self.floats.margins)
-        return content, order if is_sharp and has_total_order(self.plan, schemas, self.ordered_by) else None
+        is_sharp = not self.floats or {"order", "output order"}.isdisjoint(dict(self.floats.margins))
+        is_total = self.total_order or (is_sharp and has_total_order(self.plan, schemas, self.ordered_by))
+        return content, order if is_total else None
 
     def _schemas(self, records: Records) -> Schemas:
         tables = zip(tables_of(self.plan), self.inputs, strict=True)
@@ -127,7 +137,9 @@ class PlanStatement(Statement):
             notes.insert(0, f"nothing is proven about {listed(map(quoted, self.unproven))}")
         if self.renamed:
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
-        notes += [f"{quoted(name)} to within {decimal_text(1, scale)}" for name, scale in self.rounded]
+        for name, scale in self.rounded:
+            reach = decimal_text(1, scale) if self.version == 1 else decimal_text(51, scale + 2)
+            notes.append(f"{quoted(name)} to within {reach}")
         inexact = [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]
         notes += inexact
         exactly = "" if inexact else "exactly "
@@ -162,7 +174,8 @@ class PlanStatement(Statement):
         Raises:
             StatementError: the plan does not fit the records, or the other fields do not fit the plan.
         """
-        circuit, output = Circuit(self.width, self.choices), builder.table(self.outputs[0], may_be_empty=True)
+        circuit = Circuit(self.width, self.choices, version=self.version)
+        output = builder.table(self.outputs[0], may_be_empty=True)
         inputs = (builder.table(each, may_be_empty=True) for each in self.inputs)
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
         leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
@@ -173,7 +186,11 @@ class PlanStatement(Statement):
             raise StatementError("The parameters of the statement do not fit its tables.")
         narrow = tuple(each for each in circuit.narrowable() if each in self.narrow)
         derived = narrow, leeway_of(circuit).terms(), *found
-        if derived != (self.narrow, self.floats, self.ordered_by, self.rounded, self.renamed, self.choices):
+        stated = self.narrow, self.floats, self.ordered_by, self.rounded, self.renamed, self.choices
+        if derived != stated or (circuit.settled_ties, circuit.has_total_order) != (
+            self.ties,
+            self.total_order,
+        ):
             raise StatementError("The parameters of the statement do not fit its plan.")
         return circuit
 
@@ -200,7 +217,9 @@ def _renamed(plan: Plan, sources: Mapping[str, Source], output: Source) -> tuple
     return () if names == output.names else output.names
 
 
-def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> tuple[Circuit, int]:
+def evaluated(
+    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version = LATEST
+) -> tuple[Circuit, int]:
     """The circuit with its witness, and by how many keys the output is ordered.
 
     Raises:
@@ -216,7 +235,7 @@ def evaluated(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) 
 
     def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
         nonlocal circuit
-        circuit = Circuit(width, tables=data)
+        circuit = Circuit(width, tables=data, version=version)
         leeway = leeway_of(circuit)
         leeway.follow(arithmetic)
         leeway.allows_compact = allows_compact
@@ -256,14 +275,10 @@ class Evaluation(NamedTuple):
     """What a statement takes from the prover's circuit. Nothing in it depends on the ids of the datasets."""
 
     witnesses: list[Table]
-    width: int
-    narrow: tuple[int, ...]
-    choices: tuple[int, ...]
-    ordered_by: int
-    floats: FloatTerms | None
+    fields: dict[str, Any]
 
 
-_LATEST: Final[WeakKeyDictionary[Table, tuple[object, Evaluation]]] = WeakKeyDictionary()
+_EVALUATED: Final[WeakKeyDictionary[Table, tuple[object, Evaluation]]] = WeakKeyDictionary()
 """The latest evaluation of each output, and what it was of. A plan is tried before its output is committed, and the
 step to a copy of floats is stated again for every fact."""
 
@@ -272,14 +287,16 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
     """`evaluated`, unless it is known for these very tables. Raises as that does."""
     ids = [each.dataset_id for each in (*tables.values(), output)]
     asked = plan, {name: ref(each.table) for name, each in tables.items()}, [*map(ids.index, ids)]
-    known = _LATEST.get(output.table)
+    known = _EVALUATED.get(output.table)
     if known is None or known[0] != asked:
         circuit, ordered_by = evaluated(plan, tables, output)
-        found = Evaluation(
-            circuit.witness_tables(), circuit.width, circuit.narrowable(), tuple(circuit.choices), ordered_by,
-            leeway_of(circuit).terms(),
-        )  # fmt: skip
-        known = _LATEST[output.table] = asked, found
+        fields = {
+            "version": circuit.version, "width": circuit.width, "narrow": circuit.narrowable(),
+            "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
+            "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
+        }  # fmt: skip
+        found = Evaluation(circuit.witness_tables(), fields)
+        known = _EVALUATED[output.table] = asked, found
     return known[1]
 
 
@@ -293,11 +310,7 @@ def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable)
         outputs=(output.dataset_id,),
         witnesses=witnesses.ids,
         plan=plan,
-        width=found.width,
-        narrow=found.narrow,
-        choices=found.choices,
-        ordered_by=found.ordered_by,
+        **found.fields,
         **stated_of_tables(plan, {name: tables[name].source for name in tables_of(plan)}, output.source),
-        floats=found.floats,
     )
     return witnesses.committed(statement, *tables.values())

@@ -10,9 +10,11 @@ import numpy as np
 
 from zkp_nb.plan.expressions import Column
 from zkp_nb.plan.operators import Measure
+from zkp_nb.plan.ties import reads_ties
 from zkp_nb.statements.plans.aggregates import (
     PICKS,
     RANKS,
+    Picking,
     aggregate,
     counted,
     grouped,
@@ -26,24 +28,35 @@ from zkp_nb.statements.plans.keys import look_up
 from zkp_nb.statements.plans.numbering import Numbering
 from zkp_nb.statements.plans.ordering import Order
 from zkp_nb.statements.plans.relation import Relation, null_unless
+from zkp_nb.statements.plans.ties import Site
 from zkp_nb.statements.plans.values import Value, key_of
 
 
 def windowed(
-    relation: Relation, keys: Sequence[Value], measures: Sequence[Measure], guide: Guide
+    relation: Relation, keys: Sequence[Value], measures: Sequence[Measure], guide: Guide, site: Site
 ) -> Relation:
     """The relation with a column for each measure."""
     rows, found = relation.rows, dict[str, Value]()
+    numbered: dict[Numbering, tuple[Order, list[Measure]]] = {}
     for measure in measures:
         if measure.frame == (None, None) and measure.function not in (*RANKS, "lag"):
             groups = grouped(rows, keys)
-            value = aggregate(relation, groups, keys, measure, guide)
+            value = aggregate(relation, groups, keys, measure, Picking(guide, site, measures))
             found[measure.name] = value.of_terms(iter(groups.spread(value.terms)))
             continue
         numbers = [it.name for it in measures if it.function == "row_number" and it.order == measure.order]
         key, order = key_of(keys, nulls=True) if keys else None, Order.total(relation, measure.order)
         numbering = Numbering.of(rows, key, order, partial(guide.tie_break, numbers))
+        numbered.setdefault(numbering, (order, []))[1].append(measure)
         found[measure.name] = _in_order(relation, numbering, measure)
+    for numbering, (order, own) in numbered.items() if rows.circuit.version > 1 else ():
+        if any(map(reads_ties, own)):
+            # Equal rows may swap their results of one numbering, but not if another one tells them apart.
+            others = [found[measure.name] for measure in measures if measure not in own]
+            args = [relation.value(measure.arg) for measure in own if measure.arg]
+            numbering.settle(order, site, [*site.values, *args, *others])
+        elif order.blurs:
+            numbering.settle(order, replace(site), [])
     return Relation(rows, relation.columns | found)
 
 
@@ -78,7 +91,7 @@ def _listed(frame: Frame, measure: Measure, value: Value) -> Value:
     relation, keys = Relation(rows, {"": value.of_terms(iter(terms))}), [Value("number", owner)]
     of_groups = measure.model_copy(update={"arg": Column(name=""), "frame": (None, None)})
     groups = grouped(rows, keys)
-    found, heads = aggregate(relation, groups, keys, of_groups, Guide(rows, {}, {})), groups.heads
+    found, heads = aggregate(relation, groups, keys, of_groups, None), groups.heads
     filled = frame.heads.where(frame.filled)
 
     def places() -> Places:

@@ -260,14 +260,40 @@ def rounded(
     return reals.made(sign * found, step, reals.EXACT, value.null, value.infinite)
 
 
-def as_key(rows: Rows, value: Value, decision: Decision = "key") -> Value:
-    """An exact value that is equal and ordered as this one is. Reals that are too near to tell apart are left open."""
+class Blur(NamedTuple):
+    """What it takes to order rows by an approximation.
+
+    Attributes:
+        gap: numbers that are further apart than this are in the order of the true values.
+        leave_open: states the margin within which rows may be in either order.
+    """
+
+    gap: int
+    leave_open: Callable[[Decision], object]
+
+
+def as_key(rows: Rows, value: Value) -> Value:
+    """An exact value that is equal where this one is. Reals that are too near to tell apart are left open."""
+    return blurred(rows, value, "key")[0]
+
+
+def blurred(rows: Rows, value: Value, decision: Literal["key", "order"]) -> tuple[Value, Blur | None]:
+    """An exact value that is equal and ordered as this one is, but for a blur. That of an order is the caller's to
+    settle, from version 2 on.
+    """
     if value.kind != "real" and (value.divisor == ONE or decision == "order"):
-        return value
+        return value, None
     exact, value = reals.real(rows, value), fixed(rows, value, 112)
     # Different fractions are at least the inverse of the product of their divisors apart.
     error = error_of(value) if error_of(exact) or value.unit * exact.divisor.high**2 > exact.unit else 0
-    if error:
+
+    @cache
+    def leave_open(decision: Decision) -> None:
         margin(rows, decision, [value], lambda: reals.EXACT, 2 * error_of(value))
+
+    if error and (decision == "key" or rows.circuit.version == 1):
+        leave_open(decision)
+        error = 0
     number = value.number + value.infinite * (value.number.size + 1)
-    return Value("number", number, value.null, clean=True)
+    blur = Blur(ceil(2 * error / value.unit), leave_open) if error else None
+    return Value("number", number, value.null, clean=True), blur

@@ -11,7 +11,7 @@ from pydantic import Field
 
 from zkp_nb.plan import expressions
 from zkp_nb.plan.operators import Plan, expressions_of, operators_of
-from zkp_nb.statements.freedom import Bound, power_of_ten
+from zkp_nb.statements.freedom import Bound, number_text, power_of_ten
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.statement import DocumentModel
@@ -20,7 +20,7 @@ from zkp_nb.statements.wording import listed, quoted
 Arithmetic: TypeAlias = Literal["numpy", "python", "float32"]
 """How the user's library may have computed. Python differs from numpy only in how it rounds to digits."""
 
-Decision: TypeAlias = Literal["comparison", "rounding", "sign", "key", "order"]
+Decision: TypeAlias = Literal["comparison", "rounding", "sign", "key", "order", "output order"]
 
 Exponent: TypeAlias = Annotated[int, Field(ge=-400, le=400)]
 
@@ -30,6 +30,7 @@ _OPEN: Final[dict[Decision, str]] = {
     "sign": "a number within {} of 0 may count as 0 or have either sign",
     "key": "keys within {} of each other may count as equal or as different",
     "order": "numbers within {} of each other may be in either order",
+    "output order": "rows whose sort keys are within {} of each other may be listed in either order",
 }
 
 
@@ -40,25 +41,30 @@ class FloatTerms(DocumentModel):
     tolerances: tuple[tuple[str, Exponent], ...]
     margins: tuple[tuple[Decision, Exponent], ...]
     compact: bool = Field(default=False, exclude_if=lambda compact: not compact)
+    relative: tuple[tuple[str, Exponent, Exponent], ...] = Field(default=(), exclude_if=lambda it: not it)
 
     def notes(self) -> list[str]:
         """What they leave open, as clauses of the sentence."""
-        columns: dict[int, list[str]] = {}
-        for name, exponent in self.tolerances:
-            columns.setdefault(exponent, []).append(quoted(name))
+        columns: dict[str, list[str]] = {}
+        for name, bound in self.bounds().items():
+            columns.setdefault(str(bound), []).append(quoted(name))
         return [
-            *(f"{listed(names)} to within {_power(exponent)}" for exponent, names in columns.items()),
+            *(f"{listed(names)} to within {bound}" for bound, names in columns.items()),
             *(margin_text(*margin) for margin in self.margins),
         ]
 
     def bounds(self) -> dict[str, Bound]:
         """The tolerance of each column that has one."""
-        return {name: Bound(power_of_ten(exponent)) for name, exponent in self.tolerances}
+        found = {name: Bound(power_of_ten(exponent)) for name, exponent in self.tolerances}
+        for name, relative, worst in self.relative:
+            absolute = found[name].absolute if name in found else 0
+            found[name] = Bound(absolute, power_of_ten(relative), power_of_ten(worst))
+        return found
 
 
 def margin_text(decision: Decision, exponent: int) -> str:
     """What a margin leaves open."""
-    return _OPEN[decision].format(_power(exponent))
+    return _OPEN[decision].format(number_text(power_of_ten(exponent)))
 
 
 def cast_notes(plan: Plan) -> list[str]:
@@ -70,10 +76,6 @@ def cast_notes(plan: Plan) -> list[str]:
     return ["casts to FLOAT are taken not to round"] if is_skipped else []
 
 
-def _power(exponent: int) -> str:
-    return f"{10**exponent:,g}" if -3 <= exponent <= 3 else f"1e{exponent}"
-
-
 @dataclass
 class Leeway:
     """Tolerances and margins are powers of ten, and are given by their exponents.
@@ -81,7 +83,8 @@ class Leeway:
     Attributes:
         floating: decisions and results that could be exact may follow floating point instead. It is public.
         arithmetic: that the prover then follows.
-        tolerances: by the name of the output column.
+        tolerances: the absolute ones, by the name of the output column.
+        relative: the relative ones, which add to those, each with a bound on the sum of both.
         margins: the largest of each kind of decision.
         doubts: for the prover, whether each decision or result could be another in some arithmetic.
         allows_compact: the gadgets for large tables may be used.
@@ -92,6 +95,7 @@ class Leeway:
     floating: bool = False
     arithmetic: Arithmetic = "numpy"
     tolerances: dict[str, int] = field(default_factory=dict)
+    relative: dict[str, tuple[int, int]] = field(default_factory=dict)
     margins: dict[Decision, int] = field(default_factory=dict)
     doubts: list[Callable[[Arithmetic], bool]] = field(default_factory=list)
     saw_float32: bool = False
@@ -114,13 +118,14 @@ class Leeway:
 
     def terms(self) -> FloatTerms | None:
         """What the statement says of it."""
-        if not (self.floating or self.tolerances or self.margins or self.is_compact):
+        if not (self.floating or self.tolerances or self.relative or self.margins or self.is_compact):
             return None
         return FloatTerms(
             floating=self.floating,
             tolerances=tuple(self.tolerances.items()),
             margins=tuple(self.margins.items()),
             compact=self.is_compact,
+            relative=tuple((name, *exponents) for name, exponents in self.relative.items()),
         )
 
     def leave_open(self, decision: Decision, exponent: int) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from functools import cache
@@ -19,6 +19,14 @@ from zkp_nb.statements.plans.floats.emulation import emulated
 from zkp_nb.statements.plans.floats.gadgets import at_least_zero, flag, pick
 from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.floats.reals import error_of
+from zkp_nb.statements.plans.floats.relative import (
+    TIGHT,
+    Deviation,
+    refine_rounded,
+    require_relative,
+    rounding_reach,
+    wants_relative,
+)
 from zkp_nb.statements.plans.floats.tolerances import (
     EXPONENTS,
     LOOSEST,
@@ -62,10 +70,13 @@ def is_compact_copy(target: Rows, value: Value, committed: Value, column: Source
     """Whether a float on the output's rows is compared with a rounded column without being decoded."""
     if value.kind != "float64" or not column.type.rounded:
         return False
-    unit = committed.unit
+    unit, reach = committed.unit, rounding_reach(target, committed.unit)
     return compact.is_chosen(
         target,
-        lambda: compact.can_compare(floats_of(target, codes(value)), unit, unit),
+        lambda: (
+            not wants_relative(column, reach)
+            and compact.can_compare(floats_of(target, codes(value)), unit, reach)
+        ),
         either(_ORDINARY, _NOT_ORDINARY, value.number),
     )
 
@@ -79,7 +90,9 @@ def require_near(
         value: a real without a divisor, or a float for which `is_compact_copy` holds.
     """
     if value.kind == "float64":
-        compact.require_within(target, value, reals.real(target, committed), committed.unit)
+        compact.require_within(
+            target, value, reals.real(target, committed), rounding_reach(target, committed.unit)
+        )
         return
     if (
         committed.kind == "float64"
@@ -98,23 +111,32 @@ def require_near(
     error = error_of(excess)
     exact = either("{subject} has no rounding error", "{subject} has a rounding error", committed.number)
     if column.type.rounded:
-        _within_last_digit(target, excess, committed.unit, column)
+        reach = rounding_reach(target, committed.unit)
+        _within_last_digit(target, excess, reach, column)
+        refine_rounded(target, column, reach, Deviation(excess, shown))
     elif flag(target, lambda: _is_exact(target, excess, shown), exact):
         target.zero((shown.present - reals.is_infinite(shown)) if error else excess.number)
     else:
         if target.circuit.proving:
             leeway_of(target.circuit).note(emulated(target, committed, "numpy"))
-        own = [reals.as_addend(target, shown, target)]
-        zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
-        if flag(target, lambda: not target.values(shown.number).any(), zeros):
-            # A column of zeros has no magnitude of its own.
-            target.zero(shown.number)
-            addends = [*addends, reals.as_addend(target, reals.constant(1), target)]
-        exponent = tolerance(own, addends, DIGITS, lambda: provable(target, excess), error, head)
-        if exponent is None:
-            raise _false(column)
-        require_small(target, excess, TEN**exponent)
-        leeway_of(target.circuit).tolerances[column.name] = exponent
+
+        def absolute(at_most: Callable[[], int] | None = None) -> int:
+            own, more = [reals.as_addend(target, shown, target)], [*addends]
+            zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
+            if flag(target, lambda: not target.values(shown.number).any(), zeros):
+                # A column of zeros has no magnitude of its own.
+                target.zero(shown.number)
+                more.append(reals.as_addend(target, reals.constant(1), target))
+            exponent = tolerance(own, more, DIGITS, lambda: provable(target, excess), error, head, at_most)
+            if exponent is None:
+                raise _false(column)
+            leeway_of(target.circuit).tolerances[column.name] = exponent
+            return exponent
+
+        if target.circuit.version == 1:
+            require_small(target, excess, TEN ** absolute())
+        else:
+            require_relative(target, column.name, Deviation(excess, shown), absolute)
 
 
 def _is_compactly_near(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
@@ -122,7 +144,9 @@ def _is_compactly_near(target: Rows, value: Value, committed: Value, column: Sou
     floats = cache(lambda: floats_of(target, codes(committed)))
 
     def usual() -> int:
-        return decade(Fraction(float(np.abs(floats()).max()))) - DIGITS
+        exponent = decade(Fraction(float(np.abs(floats()).max()))) - DIGITS
+        # This gadget has only an absolute tolerance, so a larger one would make the step weak.
+        return exponent if target.circuit.version == 1 else min(exponent, TIGHT)
 
     def fits() -> bool:
         if not np.isfinite(floats()).all() or 2 * error_of(value) > TEN ** usual():
@@ -131,7 +155,8 @@ def _is_compactly_near(target: Rows, value: Value, committed: Value, column: Sou
         return not leeway.saw_float32 and compact.can_compare(floats(), value.unit, TEN ** usual())
 
     def reveals(exponent: int) -> Leak:
-        return Leak(LARGEST, TEN ** (exponent + DIGITS), TEN ** (exponent + DIGITS + 1), committed.number)
+        high = None if target.circuit.version > 1 and exponent == TIGHT else TEN ** (exponent + DIGITS + 1)
+        return Leak(LARGEST, TEN ** (exponent + DIGITS), high, committed.number)
 
     leeway = leeway_of(target.circuit)
     if not compact.is_chosen(target, fits, either(_ORDINARY, _NOT_ORDINARY, committed.number)):
@@ -149,12 +174,12 @@ def _is_exact(target: Rows, excess: Value, shown: Value) -> bool:
 
 
 def _within_last_digit(target: Rows, excess: Value, digit: Fraction, column: SourceColumn) -> None:
-    if 4 * error_of(excess) > digit:
+    if (4 if target.circuit.version == 1 else 128) * error_of(excess) > digit:
         raise Imprecise
     units = floor((digit - error_of(excess)) / excess.unit)
     if target.circuit.proving and integers.largest(target.values(excess.number)) > units:
         raise _false(column)
-    if units.bit_count() == 1 and units > 1:
+    if units.bit_count() == 1 and units > 1 and target.circuit.version == 1:
         require_small(target, excess, digit)
     else:
         at_least_zero(target, units + excess.number, 2 * units)

@@ -55,7 +55,7 @@ def decade(number: Fraction) -> int:
 
 def tolerance(
     own: Sequence[Addend], addends: Sequence[Addend], digits: int, needed: Callable[[], Fraction],
-    error: Fraction, head: Term | None = None,
+    error: Fraction, head: Term | None = None, at_most: Callable[[], int] | None = None,
 ) -> int | None:  # fmt: skip
     """The exponent of a tolerance above `error`; None if the prover finds none that is enough.
 
@@ -64,6 +64,7 @@ def tolerance(
         digits: of their magnitude that the prover keeps, unless cancellation or float32 has lost them.
         needed: the least tolerance that is enough.
         head: see `Decoded`; if the first of `own` is a float, this proves its magnitude more cheaply.
+        at_most: an exponent that is enough, because a relative tolerance covers the rest.
     """
     rows, references = own[0].rows, [*own, *addends]
 
@@ -96,16 +97,18 @@ def tolerance(
     def magnitude(exponent: int) -> Leak:
         """The usual tolerance keeps `digits` digits, and the loosest one `LOOSEST`."""
         fewest, most = (LOOSEST, max(digits, LOOSEST)) if at < len(own) else (CANCELLED, CANCELLED)
-        return Leak(LARGEST, TEN ** (exponent + fewest), TEN ** (exponent + most + 1))
+        return Leak(LARGEST, TEN ** (exponent + fewest), None if at_most else TEN ** (exponent + most + 1))
 
     def reference(at: int) -> Leak | None:
         if at >= len(own):
             return Leak(f"addends cancel in {{subject}}, and addend {at - len(own) + 1} bounds the error")
         return Leak(f"operand {at + 1} of a comparison is the larger one") if len(own) > 1 else None
 
-    exponent = pick(rows, *EXPONENTS, lambda: best()[0], magnitude)
+    exponent = pick(
+        rows, *EXPONENTS, lambda: min(best()[0], at_most() if at_most else EXPONENTS[1]), magnitude
+    )
     at = rows.circuit.choose(len(references), lambda: best()[1], reference)
-    if TEN**exponent <= error:
+    if TEN**exponent <= error and not at_most:
         raise Imprecise
     size = TEN ** (exponent + (LOOSEST if at < len(own) else CANCELLED))
     if at == 0 and head and head.constant is None:
