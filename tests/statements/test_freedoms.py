@@ -13,6 +13,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.notebook.views.graph import graph_of
 from zkp_nb.statements import Statement, claims
 from zkp_nb.statements.columns.scaling import can_tie
 from zkp_nb.statements.exactness import ORDER_OF, Chain
@@ -287,3 +288,11 @@ def test_an_aggregate_has_a_bound_if_some_group_can_tie(rows, function, of) -> N
     )
     is_found = any((10 * of(group)).denominator == 2 for group in groups)
     assert bool(case.statement.bounds(case.records)) is is_found
+
+
+def test_a_split_counts_before_an_earlier_selection(project: zkp.Project) -> None:
+    project.commit(PEOPLE, "people")
+    first = project.prove(PEOPLE[:3], [zkp.rows_of()], name="test", parents=PEOPLE)
+    split = project.prove(PEOPLE[3:], [zkp.split(project.commit(PEOPLE[:3]))], name="train", parents=PEOPLE)
+    assert "are split into" in zkp.trace([first, split]).came_from("test", "people").sentence
+    assert all("are split into" in node.sentence for node in graph_of(project).nodes[1:])

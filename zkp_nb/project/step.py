@@ -142,6 +142,8 @@ class Step:
         if not subject.parents and not origins:
             return self._recorder.prove(conforms().state(subject), self._progress)
         found = self._searched(subject, chosen, made_from=bool(origins))
+        if planning and planning.why and {*origins} - {it for step in found.steps for it in step.inputs}:
+            found.steps = []  # unknown code read a table that the search left out, so its match may be chance
         if planning and (not found.steps or found.withheld):
             fit = planning.fit(subject.table, subject.name, partial=not found.steps)
             if fit and fit.table is subject.table and (receipt := self._proven_by(planning, fit, subject)):

@@ -64,6 +64,11 @@ def opens_rows(freedoms: Iterable[Freedom]) -> bool:
     return any(freedom.cause is not Cause.ASSERTED for freedom in freedoms)
 
 
+def picks_rows(freedoms: Iterable[Freedom]) -> bool:
+    """Whether nothing says which rows a step has. Any other weak derivation, such as a split, says more."""
+    return any(freedom.cause is Cause.ROWS for freedom in freedoms)
+
+
 def order_read_by(step: Statement, records: Records) -> Collection[str]:
     """The inputs on whose row order the rows or values of a step depend."""
     if step.kind == "plan":

@@ -12,7 +12,7 @@ from typing import Final, Literal
 
 from zkp_nb.ledger.receipt import ReceiptFile
 from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
-from zkp_nb.statements.exactness import Chain, opens_rows, weakness_of
+from zkp_nb.statements.exactness import Chain, opens_rows, picks_rows, weakness_of
 from zkp_nb.statements.expressions.range_analysis import TableBounds, follow, typed
 from zkp_nb.statements.freedom import Freedom
 from zkp_nb.statements.overflow import doubt
@@ -233,7 +233,8 @@ class _Ordering:
                 others.append(examined)
         if len(left) + len(others) == len(waiting):
             if others:
-                others.sort(key=lambda each: (not each.proven, each.grows))  # what says most goes first
+                # What says most goes first.
+                others.sort(key=lambda each: (not each.proven, each.grows, picks_rows(each.freedoms)))
                 self._follow(others.pop(0))
             elif self._whole:  # they form a cycle; start it at the first one
                 self._begin(left[0].inputs)

@@ -108,7 +108,7 @@ def test_what_the_plan_alone_tells(query, is_open):
         ("SELECT arg_max(v, k) AS v FROM t WHERE g = 0", None),
         ("SELECT k, any_value(g) AS g FROM t GROUP BY k", None),
         ("SELECT id FROM t ORDER BY ln(x) LIMIT 3", None),
-        ("SELECT k FROM t ORDER BY ln(x), id LIMIT 2", Cause.MARGIN),
+        ("SELECT id FROM (SELECT DISTINCT id, x FROM t) ORDER BY ln(x), x, id LIMIT 2", Cause.MARGIN),
         ("SELECT arg_max(id, ln(x)) AS id FROM t", None),
         ("SELECT id, rank() OVER (ORDER BY ln(x)) AS n FROM t WHERE id != 2", None),
         ("SELECT id, rank() OVER (ORDER BY ln(x)) AS n FROM t", Cause.MARGIN),

@@ -15,7 +15,7 @@ from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
-from zkp_nb.statements.exactness import Chain, opens_rows, weakness_of
+from zkp_nb.statements.exactness import Chain, opens_rows, picks_rows, weakness_of
 from zkp_nb.statements.lineage import Step, broken
 from zkp_nb.statements.naming import printable
 from zkp_nb.statements.statement import Statement, parse
@@ -219,12 +219,14 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     steps: dict[str, tuple[int | None, State, str, tuple[str, ...], str]] = {}
     facts: dict[str, list[str]] = {}
     links_to: dict[str, list[Step]] = {}
+    ranks: dict[str, tuple[int, bool]] = {}
     proven = {number: parse(entry.statement) for number, entry, _ in entries if isinstance(entry, ProofEntry)}
     chain = Chain((part for each in proven.values() for part in each.parts), records, names)
     for number, entry, said in entries:
         named = entry.named()
         state: State = "asserted"
         weak: list[str] = []
+        is_picked = False
         made, kind = made_by(entry), ""
         links = [Step(None, made)]
         if isinstance(entry, ProofEntry):
@@ -233,6 +235,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
                 freedoms = chain.add(part, entry.unordered)
                 links += [Step(None if opens_rows(freedoms) else part, part.made)] if part.made else []
                 weak += [weakness_of(freedoms)] if freedoms else []
+                is_picked |= picks_rows(freedoms)
             state, kind = "weak" if weak else "proven", operations_of([statement])
         sentence = " ".join([said, *weak])
         parents = tuple(each for each in named["inputs"] if each not in made)
@@ -240,8 +243,9 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
             for each in named["inputs"]:
                 facts.setdefault(each, []).append(sentence)
         for each in made:
-            before = steps.get(each)
-            if before is None or _BEST_FIRST.index(state) < _BEST_FIRST.index(before[1]):
+            rank = (_BEST_FIRST.index(state), is_picked)
+            if each not in ranks or rank < ranks[each]:
+                ranks[each] = rank
                 steps[each] = (number, state, sentence, parents, kind)
                 links_to[each] = links
             else:

@@ -67,7 +67,7 @@ class Within(Statement):
             f"{self.low} and {self.high}."
         )
 
-    def bounds(self, source: Source) -> tuple[SourceColumn, int, int]:
+    def limits(self, source: Source) -> tuple[SourceColumn, int, int]:
         """The column, and the least and greatest sum of its cells.
 
         Raises:
@@ -83,12 +83,12 @@ class Within(Statement):
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table = tables[self.inputs[0]]
-        _, low, high = self.bounds(table.source)
+        _, low, high = self.limits(table.source)
         return {self.column: table.total(self.column, result=str(max(abs(low), abs(high))))}
 
     def compile(self, builder: Builder) -> None:
         source, hidden = builder.table(self.inputs[0]), builder.table(self.witnesses[0])
-        column, low, high = self.bounds(source)
+        column, low, high = self.limits(source)
         if hidden.extent.rows != 1 or len(hidden.columns) != 1 or hidden.columns[0].nullable:
             raise StatementError("The witness table must hold exactly one value.")
         (total,) = hidden.columns
