@@ -8,7 +8,7 @@ from typing import Final, NamedTuple, TypeAlias
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Column, Expr, columns_of
 from zkp_nb.plan.operators import Measure, Plan, Schemas, inputs_of, operators_of
-from zkp_nb.plan.positions import has_total_order, ties_are_equal, top_sort
+from zkp_nb.plan.positions import ties_are_equal, top_sort
 
 Sites: TypeAlias = frozenset[Plan]
 

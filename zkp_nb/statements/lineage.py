@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple, TypeAlias
 
-from zkp_nb.statements.exactness import ORDER_OF, Order
+from zkp_nb.statements.exactness import ORDER_OF, Order, order_read_by
 from zkp_nb.statements.statement import Records, Statement
 
 Cell: TypeAlias = tuple[str, str]
@@ -54,7 +54,7 @@ def _dependencies(statement: Statement, records: Records) -> dict[Cell, frozense
         return dict.fromkeys(outputs, inputs)
     named, kept = {*strings_in(statement.document()["parameters"])}, {name for _, name in outputs}
     known = {name for _, name in inputs}
-    named |= {_ORDER} if statement.kind in ("sample", "slice") else set()
+    named |= {_ORDER} if order_read_by(statement, records) else set()
 
     def read(name: str) -> frozenset[Cell]:
         if name == _ORDER and not is_row_wise:
