@@ -187,6 +187,28 @@ def test_interrupted_work_resumes_in_a_new_process(tmp_path, folder):
     assert (attempt(provers[3]).index, provers[3].done) == (receipt.index, [])
 
 
+def test_an_output_in_memory_is_logged_only_with_its_proof(tmp_path, folder):
+    def attempt(prover, total):
+        result = pa.table({"total": [total]})
+        claim = zkp.query("SELECT sum(units) AS total FROM sales")
+        project = Project(tmp_path / "project", prover)
+        try:
+            project.prove(result, [claim], name="result", parents=in_partitions(folder))
+        except (KeyboardInterrupt, StatementError) as error:
+            assert project.dataset(result) is None
+            return type(error)
+        else:
+            assert project.dataset(result).name == "result"
+            return project.receipt(project.ledger.size - 1)
+        finally:
+            project.close()
+
+    assert attempt(Counting(), UNITS + 1) is zkp.errors.StatementFalse
+    assert attempt(Counting("rows-checksum"), UNITS) is KeyboardInterrupt
+    assert attempt(resumed := Counting(), UNITS).verify().exact
+    assert resumed.done.count("rows-checksum") == 1  # of three partitions
+
+
 @pytest.mark.parametrize(
     "query", [lambda it: pl.scan_parquet(it / "*.parquet"), lambda it: duckdb.read_parquet(f"{it}/*")]
 )

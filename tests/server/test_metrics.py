@@ -21,7 +21,7 @@ from tests.server.work import commit_request, loans
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.logs import JsonLines
 from zkp_nb.server.metrics_port import serve_metrics
-from zkp_nb.server.resources import container_memory
+from zkp_nb.util.memory import container_memory
 
 
 def sample(app: FastAPI, name: str, **labels: str) -> float | None:

@@ -9,7 +9,7 @@ import time
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import chain, count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -306,6 +306,15 @@ class CommittedTables:
                 self._variables.pop(dataset_id, None)
                 if all(held.record.name != record.name for held in self._held.values()):
                     self._named.pop(record.name, None)
+
+    def resumed(self, content: Content, record: DatasetRecord) -> Content:
+        """The content with the record that it had in a step that was not logged, if that fits. Requires `step`."""
+        seed, names = self._vault.opening(record.id), tuple(column.name for column in record.columns)
+        fits = (record.srs_id, names) == (self._srs_id(), content.table.names)
+        if seed is None or not fits or not self._hold(content, known := Known(record, seed)):
+            return content
+        self._unlogged[record.id] = record
+        return replace(content, known=[known])
 
     def unlogged(self, dataset_ids: Collection[str] | None = None) -> list[DatasetEntry]:
         """The records that wait for their step: those of some datasets, or all."""

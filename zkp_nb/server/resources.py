@@ -5,25 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
 
 import psutil
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
-CGROUP: Final = Path("/sys/fs/cgroup")
-"""Where a container sees its own control group."""
-
-_CGROUP_FILES: Final = (
-    ("memory.max", "memory.current", "memory.stat", "inactive_file"),
-    (
-        "memory/memory.limit_in_bytes",
-        "memory/memory.usage_in_bytes",
-        "memory/memory.stat",
-        "total_inactive_file",
-    ),
-)
-"""Limit, usage, statistics and the statistic of reclaimable cache, in cgroup v2 and v1."""
+from zkp_nb.util.memory import container_memory
 
 
 class Resources(Collector):
@@ -87,13 +74,3 @@ class Resources(Collector):
         traffic.add_metric(["received"], sum(each.bytes_recv for each in interfaces))
         traffic.add_metric(["sent"], sum(each.bytes_sent for each in interfaces))
         yield traffic
-
-
-def container_memory(root: Path = CGROUP) -> tuple[int, int] | None:
-    """The container's working set, as Kubernetes counts it, and its limit in bytes; None without a limit."""
-    for limit, usage, statistics, cache in _CGROUP_FILES:
-        with suppress(OSError, ValueError):  # the other version, or the limit is "max"
-            most, used = (int((root / name).read_text()) for name in (limit, usage))
-            counted = dict(line.split() for line in (root / statistics).read_text().splitlines())
-            return max(0, used - int(counted.get(cache, 0))), most
-    return None

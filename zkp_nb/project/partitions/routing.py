@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.errors import ParentMissing, StatementError, VaultError
-from zkp_nb.ledger.records import DatasetEntry, DatasetRecord
+from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, sha256_hex
 from zkp_nb.progress import Progress
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.statements import Claim
@@ -231,7 +231,13 @@ class Streams:
         aligned = content.table.aligned(like)
         name = name or (None if content.known else file_name(frame))
         content = workspace.screened(replace(content, table=aligned), (), workspace.written(variable))
-        return workspace.tables.commit(content, name, variable, progress)[0]
+        # The parts of an interrupted proof are about the record that it had, which the log lacks.
+        key = sha256_hex(repr(("output", content.digest, name, variable and variable.name)).encode())
+        if not content.known and (note := self._vault.note(key)):
+            content = workspace.tables.resumed(content, DatasetRecord.model_validate_json(note))
+        record = workspace.commit_with_step(content, name, variable, progress)
+        self._vault.put_note(key, record.id, record.model_dump_json())
+        return record
 
 
 def file_name(frame: object) -> str | None:
