@@ -1,0 +1,1 @@
+"""A prover that tries other results of a plan, for test_exactness.py."""
