@@ -37,7 +37,12 @@ def ties_are_equal(rows: Plan, keys: Sequence[Expr], shown: Sequence[Expr] | Non
     if shown is None:
         shown = [Column(name=name) for name in names_of(rows, schemas)]
     are_equal = all(expr in keys or columns_of(expr) <= known for expr in shown)
-    return are_equal or _is_key(rows, known, schemas, iter(range(_MAX_STEPS)))
+    return are_equal or are_distinct(rows, keys, schemas)
+
+
+def are_distinct(rows: Plan, keys: Sequence[Expr], schemas: Schemas) -> bool:
+    """Whether no two rows agree in the keys."""
+    return _is_key(rows, _determined(keys), schemas, iter(range(_MAX_STEPS)))
 
 
 def _determined(exprs: Iterable[Expr]) -> set[str]:
@@ -47,11 +52,10 @@ def _determined(exprs: Iterable[Expr]) -> set[str]:
         match expr:
             case Column(name=name):
                 found.add(name)
-            case (
-                Call(function="neg", args=(arg,))
-                | Call(function="+" | "-", args=(Column() as arg, Literal(type="number")))
-            ):
+            case Call(function="neg", args=(arg,)):
                 found |= _determined([arg])
+            case Call(function="+" | "-", args=(Column(name=name), Literal(type="number", value=value))):
+                found |= set() if value.endswith("inf") else {name}
     return found
 
 

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple, TypeAlias
 from zkp_nb.plan import operators as op
 from zkp_nb.plan.expressions import Column, Expr, columns_of
 from zkp_nb.plan.operators import Measure, Plan, Schemas, inputs_of, operators_of
-from zkp_nb.plan.positions import ties_are_equal, top_sort
+from zkp_nb.plan.positions import are_distinct, ties_are_equal, top_sort
 
 Sites: TypeAlias = frozenset[Plan]
 
@@ -50,6 +50,12 @@ def open_ties(plan: Plan, schemas: Schemas) -> Sites:
         keys, shown = [key.expr for key in sort.keys], [column.expr for column in plan.columns]
         return found - {sort} if ties_are_equal(sort.input, keys, shown, schemas) else found
     return found
+
+
+def ties_in_order(plan: Plan, schemas: Schemas) -> Sites:
+    """The same for the keys by which the output is sorted."""
+    sort = top_sort(plan)
+    return _reach(sort.input, schemas).of(*(key.expr for key in sort.keys)) if sort else frozenset()
 
 
 def _reach(plan: Plan, schemas: Schemas) -> _Reach:
@@ -99,8 +105,11 @@ def _of_measure(
     keys = [*partition, *(key.expr for key in measure.order)]
     # One value for a whole group depends only on the argument; any other measure says which row gets which value.
     is_pick = measure.function in ("first", "last") and measure.frame == (None, None)
-    shown = measure.exprs if is_pick else None
-    return found if ties_are_equal(plan.input, keys, shown, schemas) else found | {plan}
+    if is_pick or all(other.order == measure.order for other in plan.measures if reads_ties(other)):
+        is_harmless = ties_are_equal(plan.input, keys, measure.exprs if is_pick else None, schemas)
+    else:  # Two numberings can pair the results of equal rows in several ways.
+        is_harmless = are_distinct(plan.input, keys, schemas)
+    return found if is_harmless else found | {plan}
 
 
 def _read_with_peers(window: op.Window, measure: Measure) -> list[Expr] | None:

@@ -10,10 +10,13 @@ import pandas as pd
 import pytest
 
 from tests.statements.frames import committed
+from tests.statements.plans.building import J, K, M, P, Y, by, measure, number, ordered, select, window
 from tests.statements.plans.checking import holds, run
 from tests.statements.plans.test_float_forgeries import Liar
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.sql import plan_of
+from zkp_nb.plan import operators as op
+from zkp_nb.plan.expressions import call
 from zkp_nb.plan.ties import open_ties
 from zkp_nb.statements.bound_table import records_of, uncommitted
 from zkp_nb.statements.freedom import Cause
@@ -169,3 +172,37 @@ def test_first_values_of_one_order_come_from_one_row():
     evaluated(planned(query), {"t": committed(T, "t")}, mixed, 1)
     with pytest.raises(StatementError):
         evaluated(planned(query), {"t": committed(T, "t")}, mixed)
+
+
+def test_two_numberings_can_tell_equal_rows_apart():
+    query = "SELECT v, row_number() OVER (ORDER BY v) AS n, row_number() OVER (ORDER BY v DESC) AS m FROM t"
+    assert open_ties(plan_of(query, {"t": ["v"]}, {"t": {"v": "int"}}), {"t": ["v"]})
+
+
+def test_only_one_numbering_may_have_equal_rows_tied():
+    counts = (
+        measure("count", name="m", order=by(K), frame=(1, 0)),
+        measure("count", name="y", order=by(J), frame=(0, 1)),
+    )
+    plan, rows = select(window(op.Scan(table="t"), (), *counts), M, Y), {"k": [0, 0, 1], "j": [0, 1, 1]}
+    result = committed(pd.DataFrame({"m": [1, 2, 2], "y": [2, 2, 1]}), "result")
+    assert evaluated(plan, {"t": committed(pd.DataFrame(rows), "t")}, result)[0].settled_ties == ()
+
+
+@pytest.mark.parametrize(("key", "is_total"), [("k", False), ("id", True)])
+def test_an_order_by_open_ties_is_open(key, is_total):
+    statement, records = stated(
+        f"SELECT v FROM (SELECT v, row_number() OVER (ORDER BY {key}) AS n FROM t) ORDER BY n"
+    )
+    assert (statement.positions(records)[1] is not None) == is_total
+
+
+@pytest.mark.parametrize(("added", "is_open"), [(1, False), ("inf", True), ("-inf", True)])
+def test_adding_an_infinity_makes_all_keys_equal(added, is_open):
+    plan = select(ordered(op.Scan(table="t", position="p"), call("+", P, number(added)), limit=1), K)
+    assert bool(open_ties(plan, SCHEMAS)) == is_open
+
+
+def test_the_guide_among_ties_adds_nothing_to_the_circuit():
+    query = "SELECT arg_max(v, k) AS v, arg_max(sqrt(x), k) AS r, sum(x) AS s FROM t"
+    assert causes(query) == {Cause.TIES}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from functools import cache, partial
@@ -131,26 +131,23 @@ def _picked(
     alike = [it for it in picking.measures if reads_ties(it) and it.order == measure.order]
     if ties is Ties.OPEN and len(alike) > 1:
         # Otherwise each could pick another row, and their values together would be those of no order.
-        numbering = Numbering.of(
-            relation.rows,
-            groups.key,
-            order,
-            partial(_tie_break, relation, groups, order, alike, picking.guide),
-        )
+        values = {it: relation.value(it.arg) for it in alike if it.arg}
+        tie_break = partial(_tie_break, relation.rows, groups, order, alike, values, picking.guide)
+        numbering = Numbering.of(relation.rows, groups.key, order, tie_break)
         order = Order((Value("number", numbering.place),), 1)
     return _least(groups, rows, directed(order), value, null, preferred, ties)
 
 
 def _tie_break(
-    relation: Relation, groups: Groups, order: Order, measures: Sequence[Measure], guide: Guide
-) -> list[Integers]:
+    rows: Rows, groups: Groups, order: Order, measures: Sequence[Measure], values: Mapping[Measure, Value],
+    guide: Guide,
+) -> list[Integers]:  # fmt: skip
     """Sort keys that put a row with all the first values of the output first, and one with the last ones last."""
     found: list[Integers] = []
     for function, direction in (("first", order), ("last", order.reversed())):
         picks = [it for it in measures if it.function == function and it.frame == (None, None)]
-        values = {it.name: relation.value(it.arg) for it in picks if it.arg and guide.shows(it.name)}
-        if values:
-            is_shown = guide.including(values, _leading(groups, relation.rows, direction)).is_shown()
+        if shown := {it.name: values[it] for it in picks if guide.shows(it.name)}:
+            is_shown = guide.including(shown, _leading(groups, rows, direction)).is_shown()
             found.append(is_shown if function == "last" else ~is_shown)
     numbers = [it.name for it in measures if it.function == "row_number"]
     return [*guide.tie_break(numbers), *found] if numbers else found

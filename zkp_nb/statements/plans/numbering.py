@@ -63,28 +63,30 @@ class Numbering:
         name = "numbering", rows.count, rows.live, key, order
         return rows.circuit.once(name, lambda: cls(rows, key, order, tie_break))
 
-    def settle(self, order: Order, site: Site, values: Sequence[Value]) -> None:
+    def settle(self, order: Order, site: Site, values: Sequence[Value] | None) -> None:
         """Proves, if the prover can, that tied rows are none, or equal in these values.
 
         Args:
             order: its own, with the caller's blurs.
+            values: None if there must be no ties.
         """
         rows = self.rows
 
         def found() -> Ties:
             ours, theirs = self.sorted[1:], self.sorted[:-1]
             tied = (self.along(self.continues)[1:] != 0) & order.tied(rows, ours, theirs)
-            return ties_between(rows, ours[tied], theirs[tied], values)
+            return ties_between(rows, ours[tied], theirs[tied], values or ())
 
-        ties = (
-            None if self._is_public else order.settle(rows, site, found, self.key.order if self.key else ())
-        )
+        if self._is_public:
+            return
+        partition = self.key.order if self.key else ()
+        ties = order.settle(rows, site, found, partition, allows_equal=values is not None)
         if ties is Ties.NONE and order.blurs:
             rows.where(self.continues).ordered(order.apart(self._steps), strict=True)
         elif ties is Ties.NONE:
             rows.zero(self.is_peer)
         elif ties is Ties.EQUAL:
-            for term in varying(values):
+            for term in varying(values or ()):
                 rows.zero(self.is_peer.flat() * (term - self.previous(term)))
 
     # -- for the prover

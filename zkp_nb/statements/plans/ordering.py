@@ -65,6 +65,8 @@ class Order:
                 if each.number.constant is None or each.divisor.constant is None:
                     blurs |= {len(found): blur} if blur and each is not null else {}
                     found.append(each)
+                elif blur and each is not null:
+                    blur.leave_open("order")
             if rows.is_key([each.number for each in found if each.divisor == ONE]):
                 break
         return cls(tuple(found), len(keys), blurs)
@@ -97,17 +99,18 @@ class Order:
 
     def settle(
         self, rows: Rows, site: Site, found: Callable[[], Ties], partition: Sequence[Term] = (),
-        decision: Decision = "order",
+        decision: Decision = "order", *, allows_equal: bool = True,
     ) -> Ties | None:  # fmt: skip
         """What the caller must prove of tied rows; None if there is nothing to prove.
 
         Args:
             found: what the prover can prove.
             decision: what a blur leaves open.
+            allows_equal: equal approximations are no tie, so a blur overrides it.
         """
         if rows.circuit.version == 1 or (not self.blurs and self.is_key(rows, partition)):
             return None
-        ties = site.choose(found, is_blurred=bool(self.blurs))
+        ties = site.choose(found, allows_equal=allows_equal and not self.blurs)
         for blur in self.blurs.values() if ties is Ties.OPEN else ():
             blur.leave_open(decision)
         return ties

@@ -15,6 +15,7 @@ from zkp_nb.plan.expressions import Opaque
 from zkp_nb.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.plan.positions import has_total_order, position_dependence, top_sort
 from zkp_nb.plan.text import describe
+from zkp_nb.plan.ties import numbered, ties_in_order
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.decimals import decimal_text
 from zkp_nb.statements.freedom import Bound, Freedom
@@ -116,6 +117,8 @@ class PlanStatement(Statement):
         content, order = ([ids[name] for name in it] for it in position_dependence(self.plan, schemas))
         is_sharp = not self.floats or {"order", "output order"}.isdisjoint(dict(self.floats.margins))
         is_total = self.total_order or (is_sharp and has_total_order(self.plan, schemas, self.ordered_by))
+        sites = ties_in_order(self.plan, schemas) if is_total else ()
+        is_total &= not sites or {numbered(self.plan)[site] for site in sites} <= {*self.ties}
         return content, order if is_total else None
 
     def _schemas(self, records: Records) -> Schemas:

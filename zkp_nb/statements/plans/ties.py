@@ -46,13 +46,9 @@ class Site:
     values: Sequence[Value] = ()
     is_open: bool = field(default=False, init=False)
 
-    def choose(self, found: Callable[[], Ties], *, is_blurred: bool) -> Ties:
-        """The prover's choice. The caller adds the constraints.
-
-        Args:
-            is_blurred: the keys are approximate, so that equal approximations are no tie.
-        """
-        options = Ties.EQUAL if is_blurred else len(Ties)
+    def choose(self, found: Callable[[], Ties], *, allows_equal: bool) -> Ties:
+        """The prover's choice. The caller adds the constraints."""
+        options = len(Ties) if allows_equal else Ties.EQUAL
         chosen = self.circuit.choose(
             options,
             lambda: ties if (ties := found()) < options else Ties.OPEN,

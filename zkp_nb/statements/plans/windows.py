@@ -9,7 +9,7 @@ from functools import partial
 import numpy as np
 
 from zkp_nb.plan.expressions import Column
-from zkp_nb.plan.operators import Measure
+from zkp_nb.plan.operators import Measure, SortKey
 from zkp_nb.plan.ties import reads_ties
 from zkp_nb.statements.plans.aggregates import (
     PICKS,
@@ -37,7 +37,7 @@ def windowed(
 ) -> Relation:
     """The relation with a column for each measure."""
     rows, found = relation.rows, dict[str, Value]()
-    numbered: dict[Numbering, tuple[Order, list[Measure]]] = {}
+    numbered: dict[tuple[SortKey, ...], tuple[Numbering, Order, list[Measure]]] = {}
     for measure in measures:
         if measure.frame == (None, None) and measure.function not in (*RANKS, "lag"):
             groups = grouped(rows, keys)
@@ -47,16 +47,18 @@ def windowed(
         numbers = [it.name for it in measures if it.function == "row_number" and it.order == measure.order]
         key, order = key_of(keys, nulls=True) if keys else None, Order.total(relation, measure.order)
         numbering = Numbering.of(rows, key, order, partial(guide.tie_break, numbers))
-        numbered.setdefault(numbering, (order, []))[1].append(measure)
+        numbered.setdefault(measure.order, (numbering, order, []))[2].append(measure)
         found[measure.name] = _in_order(relation, numbering, measure)
-    for numbering, (order, own) in numbered.items() if rows.circuit.version > 1 else ():
+    allows_equal = True
+    for numbering, order, own in numbered.values() if rows.circuit.version > 1 else ():
         if any(map(reads_ties, own)):
-            # Equal rows may swap their results of one numbering, but not if another one tells them apart.
+            # Equal rows may swap their results of one numbering, as long as no other one depends on their order.
             others = [found[measure.name] for measure in measures if measure not in own]
             args = [relation.value(measure.arg) for measure in own if measure.arg]
-            numbering.settle(order, site, [*site.values, *args, *others])
+            numbering.settle(order, site, [*site.values, *args, *others] if allows_equal else None)
+            allows_equal = False
         elif order.blurs:
-            numbering.settle(order, replace(site), [])
+            numbering.settle(order, replace(site), None)
     return Relation(rows, relation.columns | found)
 
 
