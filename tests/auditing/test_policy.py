@@ -86,4 +86,4 @@ def test_the_example_in_the_manual_has_only_placeholders_to_fill_in(tmp_path, re
     (tmp_path / "tsa-root.pem").write_bytes(authority.root.read_bytes())
     example = re.sub(r"<id of \w+>", "0" * 64, example)
     policy = read(tmp_path, re.sub(r'"ada@[^"]*"', f'"{release.signer}"', example))
-    assert [each.kind for each in policy.claims] == ["disjoint-keys", "confusion"]
+    assert [each.kind for each in policy.claims] == ["disjoint-keys", "not-null", "confusion"]

@@ -302,24 +302,51 @@ def test_a_long_step_is_shortened_but_whole_in_json(sender):
     assert any("age * 1020" in step for finding in audit.to_json()["findings"] for step in finding["steps"])
 
 
-def test_the_example_policy_passes_its_model_and_no_other(project):
+def example_policy(sender, train):
+    """Commits the tables of the manual's policy and proves them disjoint. Returns the policy and its query."""
     manual = (Path(__file__).parents[2] / "docs" / "audit.md").read_text("utf-8")
     example = tomllib.loads(re.findall(r"^```toml\n(.*?)^```", manual, re.M | re.S)[0])
-    sender = Sender(project)
     sender.commit("test", PATIENTS.drop(columns="guess"))
-    sender.commit("train", PATIENTS.assign(patient=range(10, 18)))
+    sender.commit("train", train)
     sender.commit("weights", pd.DataFrame({"slope": [2], "cutoff": [80]}))
     tables = example["tables"] | {
         name: {"id": sender.datasets[name].id} for name in ("test", "train", "weights")
     }
     tables["patients"] = tables["test"]
     sender.fact("test", zkp.disjoint_keys(sender.datasets["train"], "patient"))
-    query = tables["scored"]["query"]
+    return {"tables": tables, "claims": example["claims"]}, tables["scored"]["query"]
+
+
+def test_the_example_policy_passes_its_model_and_no_other(sender):
+    policy, query = example_policy(sender, PATIENTS.assign(patient=range(10, 18)))
+    sender.fact("train", zkp.not_null("patient"))
     for text, rules in ((query, []), (query.replace("age * slope", "age * slope + 1"), ["query"])):
-        del sender.receipts[1:]
+        del sender.receipts[2:]
         sender.sql("scored", text)
         sender.fact("scored", zkp.confusion("ill", "guess"))
-        assert failed(sender.audit(tables=tables, claims=example["claims"])) == rules
+        assert failed(sender.audit(**policy)) == rules
+
+
+def test_the_example_policy_refuses_an_overlap_hidden_by_null_keys(sender):
+    policy, query = example_policy(sender, PATIENTS.assign(patient=pd.array([None] * 7 + [99], "Int64")))
+    sender.sql("scored", query)
+    sender.fact("scored", zkp.confusion("ill", "guess"))
+    (failure,) = sender.audit(**policy).failures
+    assert "not-null" in failure.detail
+
+
+def test_only_a_query_stops_predictions_that_are_read_from_a_chosen_split(sender):
+    policy, _ = example_policy(sender, PATIENTS.assign(patient=range(10, 18)))
+    sender.fact("train", zkp.not_null("patient"))
+    test = sender.frames["test"]
+    sender.step("sick", test[test.ill == 1], zkp.split(sender.commit("well", test[test.ill == 0])), "test")
+    sender.sql(
+        "scored",
+        "SELECT patient, ill, CASE WHEN p IS NULL THEN 0 ELSE slope - 1 END AS guess FROM test "
+        "LEFT JOIN (SELECT DISTINCT patient AS p FROM sick) ON p = patient CROSS JOIN weights",
+    )
+    sender.fact("scored", zkp.confusion("ill", "guess"))
+    assert failed(sender.audit(["chosen_splits"], **policy)) == ["query"]
 
 
 def test_bounds_are_stated_limited_and_kept_clear_of_thresholds(sender):
