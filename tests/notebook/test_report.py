@@ -97,3 +97,18 @@ def test_bad_input_is_named(tmp_path: Path) -> None:
         zkp.report(RELEASED / "mean.zkp", tmp_path / "r.pdf")
     (tmp_path / "other.html").write_text("<p>Hello</p>")
     assert "There are no receipts in" in zkp.verify(tmp_path / "other.html").failure
+
+
+def test_the_checks_quote_their_steps_as_text(project, tmp_path: Path) -> None:
+    patients = pd.DataFrame({"ill": [0, 1], "<b>age": [30, 40]})
+    scored = patients.assign(guess=patients.ill)
+    claim = zkp.query("SELECT *, ill AS guess FROM patients", patients=project.commit(patients, "patients"))
+    receipts = [project.prove(scored, [it], name="scored") for it in (claim, zkp.confusion("ill", "guess"))]
+    html = zkp.report(receipts, tmp_path / "r.html").path.read_text("utf-8")
+    rows = html.partition('<section id="checks">')[2].partition("</section>")[0].split("<tr")
+    for rule, is_folded in (("leakage", False), ("lineage", True)):
+        (row,) = (row for row in rows if f">{rule}<" in row)
+        assert "ill AS guess" in row
+        assert "&lt;b&gt;age" in row
+        assert ("<details" in row) == is_folded
+    assert "<b>age" not in html

@@ -11,7 +11,7 @@ from os import PathLike
 from pathlib import Path, PurePath
 from typing import Final
 
-from zkp_nb.auditing import Audit, Endorsement
+from zkp_nb.auditing import Audit, Endorsement, Finding
 from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.ledger.receipt import SUFFIX
 from zkp_nb.ledger.records import AssertedEntry
@@ -19,7 +19,7 @@ from zkp_nb.notebook.views.cards import Bundle, card, disclosed_rows, head, quie
 from zkp_nb.notebook.views.folding import opening_graph
 from zkp_nb.notebook.views.governance import check_notes, governance
 from zkp_nb.notebook.views.graph import unlinked_words
-from zkp_nb.notebook.views.markup import Content, Element, element, minified, prose, table, to_html
+from zkp_nb.notebook.views.markup import Content, Element, element, folded, minified, prose, table, to_html
 from zkp_nb.notebook.views.picture import legend, page_svg
 from zkp_nb.notebook.views.summary import summarize
 from zkp_nb.notebook.views.traceview import trace_graph, weakest_origin
@@ -141,12 +141,20 @@ def _checks(audit: Audit) -> Element:
             if each.waived
             else element("span", "✓ passed" if each.ok else "✗ failed", class_=f"zkp-mark-{each.ok}".lower()),
             each.rule,
-            prose(each.detail),
+            [prose(each.detail), _steps(each)],
         )
         for each in sorted(audit.findings, key=lambda each: (each.ok, not each.waived))
     ]
     caption = f"Policy: {audit.policy_name}" if audit.policy_name else "All checks"
     return table(caption, ("Result", "Rule", "Finding"), rows, "zkp-ruled zkp-findings")
+
+
+def _steps(finding: Finding) -> Element | None:
+    """The steps of a finding. Those of a failure are not folded, so that they are printed too."""
+    if not finding.steps:
+        return None
+    steps = _list(finding.steps)
+    return folded(count_of(len(finding.steps), "step"), steps) if finding.ok else steps
 
 
 def _lineage(trace: Trace) -> str:
