@@ -349,6 +349,20 @@ def test_only_a_query_stops_predictions_that_are_read_from_a_chosen_split(sender
     assert failed(sender.audit(["chosen_splits"], **policy)) == ["query"]
 
 
+@pytest.mark.parametrize("overlap", [False, True])
+def test_the_parent_in_a_required_split_is_not_one_of_its_parts(sender, overlap):
+    sender.sql("test", "SELECT * FROM patients WHERE patient >= 4")
+    sender.sql("train", f"SELECT * FROM patients WHERE patient < {6 if overlap else 4}")
+    parent, parts = "patients", ["train", "test"]
+    if overlap:
+        parent, parts = "everything", [*parts, "patients"]
+        sender.sql(parent, " UNION ALL ".join(f"SELECT * FROM {part}" for part in parts))
+    sender.fact(parent, zkp.split(*(sender.datasets[part] for part in parts)))
+    claim = {"kind": "split", "tables": ["test", "train", "patients"]}
+    audit = sender.audit(["chosen_splits"], tables={"test": {"from": "patients"}}, claims=[claim])
+    assert failed(audit) == (["claim"] if overlap else [])
+
+
 def test_bounds_are_stated_limited_and_kept_clear_of_thresholds(sender):
     part = PATIENTS.iloc[:5]
     sender.step("part", part, zkp.split(sender.commit("rest", PATIENTS.iloc[5:])))

@@ -11,7 +11,7 @@ from math import inf
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from zkp_nb.auditing.findings import Finding
-from zkp_nb.auditing.policy import Allowed, ClaimRule, Threshold
+from zkp_nb.auditing.policy import AuditPolicy, ClaimRule, Threshold
 from zkp_nb.auditing.precision import error_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.provenance import Table, Trace
@@ -55,7 +55,11 @@ class _Match(NamedTuple):
 
 
 def check_claim(
-    rule: ClaimRule, trace: Trace, table_called: Callable[[str], Table], bounds_of: _BoundsOf, allow: Allowed
+    rule: ClaimRule,
+    trace: Trace,
+    table_called: Callable[[str], Table],
+    bounds_of: _BoundsOf,
+    policy: AuditPolicy,
 ) -> tuple[list[Finding], list[ProvenanceEdge]]:
     """A finding on a required claim, or one for each of its thresholds; and the statements that they rest on."""
     title = f"{rule.name.rstrip('.')}: " if rule.name else ""
@@ -63,7 +67,14 @@ def check_claim(
         tables = [table_called(each).id for each in rule.tables]
     except ZkpError as error:
         return [Finding("claim", False, f"{title}{error}")], []
-    edges = [*trace.order.facts, *trace.order.changes]
+    # Else a sender could "split" a union of any tables into them and their supposed parent.
+    subject = policy.tables.get(rule.tables[0])
+    parents = {
+        table
+        for name, table in zip(rule.tables[1:], tables[1:], strict=True)
+        if subject and name in subject.sources
+    }
+    edges = [*trace.order.facts, *(step for step in trace.order.changes if parents.isdisjoint(step.outputs))]
     fitting = [found for each in edges if each.proven and (found := _match(rule, tables, each, trace))]
     # The prover picks how coarse a copy is, so the policy has to say what it accepts.
     coarse = list[Decimal]()
@@ -76,7 +87,7 @@ def check_claim(
             fitting += facts
         elif facts:
             coarse.append(unit)
-    matches = [match for match in fitting if allow.accepts(match.edge.freedoms)]
+    matches = [match for match in fitting if policy.allow.accepts(match.edge.freedoms)]
     if fitting and not matches:
         return [Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")], []
     if missing := _missing(rule, matches):

@@ -97,7 +97,7 @@ class _Auditor:
         on_claims: list[Finding] = []
         required: list[ProvenanceEdge] = []
         for claim in self._policy.claims:
-            found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy.allow)
+            found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy)
             on_claims += found
             required += matched
         findings += [*self._independence(required), *self._precision(required), *on_claims]
