@@ -15,6 +15,7 @@ import zkp_nb as zkp
 from tests.conftest import DEEP
 from tests.soundness.dishonest.draws import QUERIES
 from tests.soundness.dishonest.exploring import Effort, Exploration
+from zkp_nb.plan import positions, ties
 from zkp_nb.statements.freedom import Bound, Cause
 from zkp_nb.statements.partitions.statement import Outline
 from zkp_nb.statements.plans import aggregates, output, statement
@@ -29,7 +30,7 @@ SEEDS = 28 if DEEP else 7
 
 WEAKNESS = {
     "limit": Cause.TIES, "window": Cause.TIES, "pick": Cause.TIES, "decision": Cause.MARGIN,
-    "value": Cause.TOLERANCE, "order": Cause.ORDER, "totals": Cause.TIES,
+    "value": Cause.TOLERANCE, "order": Cause.ORDER, "nested": Cause.TIES, "totals": Cause.TIES,
 }  # fmt: skip
 """What each family of queries is meant to provoke."""
 
@@ -90,6 +91,16 @@ def _call_every_sort_total(patch):
     patch.setattr(statement, "has_total_order", lambda *_: True)
 
 
+def _ignore_ties_in_sort_keys(patch):
+    patch.setattr(statement, "ties_in_order", lambda *_: ())
+
+
+def _pair_two_orders_of_equal_rows(patch):
+    patch.setattr(
+        ties, "are_distinct", lambda rows, keys, schemas: positions.ties_are_equal(rows, keys, None, schemas)
+    )
+
+
 def _believe_claims_about_partitions(patch):
     patch.setattr(Outline, "_check_plan", lambda outline, claim, proof, parts: next(parts))
 
@@ -114,6 +125,8 @@ TWO, BEYOND = "two exact results", "a result beyond its stated bound"
         (_believe_choices_about_ties, "order", "two exact first rows"),
         (_pick_each_first_value_alone, "pick", BEYOND),
         (_call_every_sort_total, "order", "two exact first rows"),
+        (_ignore_ties_in_sort_keys, "order", "two exact first rows"),
+        (_pair_two_orders_of_equal_rows, "nested", TWO),
         (_believe_claims_about_partitions, "totals", TWO),
     ],
     ids=lambda value: getattr(value, "__name__", value).strip("_"),

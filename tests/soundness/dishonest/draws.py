@@ -55,7 +55,20 @@ QUERIES = {
         "SELECT id, {real} AS r FROM t {where}",
         "SELECT g, {mean} AS r FROM t GROUP BY g",
     ],
-    "order": ["SELECT {shown} FROM t {where} ORDER BY {order}"],
+    "order": [
+        "SELECT {shown} FROM t {where} ORDER BY {order}",
+        "SELECT {shown} FROM (SELECT *, row_number() OVER (ORDER BY {order}) AS n FROM t) ORDER BY n",
+        "SELECT id FROM t {where} ORDER BY g",
+    ],
+    "nested": [
+        "SELECT v, row_number() OVER (ORDER BY v) AS n, row_number() OVER (ORDER BY -v) AS m FROM (SELECT v FROM t)",
+        "SELECT {shown} FROM (SELECT * FROM t ORDER BY {order} LIMIT 3) ORDER BY {key} LIMIT 2",
+        "SELECT k, row_number() OVER (ORDER BY k) AS n FROM t ORDER BY k LIMIT {count}",
+        "SELECT k, first_value(v) OVER ({over}) AS a, last_value(v) OVER ({over}) AS b FROM t",
+        "SELECT k, {total}(k) OVER (ORDER BY k ROWS {frame}) AS n FROM (SELECT k FROM t)",
+        "SELECT v, n, lag(n) OVER (ORDER BY n) AS m FROM (SELECT v, row_number() OVER (ORDER BY v) AS n FROM t)",
+        "SELECT {real} AS r FROM t ORDER BY {order} LIMIT {count}",
+    ],
     "totals": [
         "SELECT k, sum(v) AS s FROM t GROUP BY k ORDER BY count(*) LIMIT 1",
         "SELECT k FROM t {where} GROUP BY k ORDER BY {merged} LIMIT 2",
@@ -66,7 +79,7 @@ QUERIES = {
         "SELECT k FROM t GROUP BY k HAVING sqrt(count(*)) * sqrt(count(*)) >= 2",
     ],
 }
-"""By family. The result of a query with an order and no limit goes into a second step, which reads its first row."""
+"""By family. The result of a query with an order goes into a second step, which reads its first row."""
 
 _PARTS = {
     "shown": ["id", "v", "k", "k, v"],
