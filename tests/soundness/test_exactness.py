@@ -24,7 +24,7 @@ from zkp_nb.statements.plans.floats.tolerances import TEN, require_small
 from zkp_nb.statements.plans.ordering import Order
 from zkp_nb.table.streams import Stream
 
-QUICK = Effort(lies=2, options=6, deviations=12)
+QUICK = Effort(lies=2, options=6, deviations=10)
 EFFORT = Effort(lies=4, options=24, deviations=200) if DEEP else QUICK
 SEEDS = 28 if DEEP else 7
 

@@ -225,7 +225,7 @@ def candidates(drawn, orders, count):
     if truths[0]:
         others += [truths[0][1:], truths[0][::-1]]
     nudged = {result: nudge for nudge in _NUDGES[::-1] if (result := evaluated(nudge=nudge)) not in truths}
-    rounded = [ColumnType.rounded_to(scale) for scale in rng.sample([0, 2, 6, 9], 2)]
+    rounded = [ColumnType.rounded_to(scale) for scale in rng.sample([0, 2, 6, 9], count // 2)]
     for type_ in [ColumnType("float64"), *rounded] if CALCULATED in names else [None]:
         types = {name: type_ if name == CALCULATED else ColumnType.integer() for name in names}
         moves = [moved(types) for _ in range(count if truths[0] else 0)]
