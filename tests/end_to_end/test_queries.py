@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import base64
+import json
 
 import pandas as pd
 import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import ProofRejected
+from zkp_nb.notebook.views.cards import receipt_facts
 from zkp_nb.verification.verdict import verify_entry
 
 
@@ -32,3 +34,16 @@ def test_a_plan_may_not_assume_types(tmp_path):
     key = base64.b64decode(file.verification_key)
     with pytest.raises(ProofRejected, match="lacks a type proof"):
         verify_entry(stripped, file.records(), key, people.receipt.ledger_id)
+
+
+def test_witness_tables_are_compact_and_not_shown(project):
+    people = project.commit(pd.DataFrame({"age": [17, 40, 66]}), "people")
+    claim = zkp.query("SELECT COUNT(*) AS n FROM people WHERE age > 18")
+    receipt = project.prove(pd.DataFrame({"n": [2]}), [claim], name="adults", parents=people)
+    witnesses = json.loads(receipt.to_bytes())["datasets"][2:]
+    assert {(type(it["record"]["columns"]), it["inclusion"]) for it in witnesses} == {(str, None)}
+    verdict = zkp.verify(receipt.to_bytes(), verifier="both")
+    assert verdict.ok
+    assert [line.status for line in project.log(3)] == ["proven", "committed", "committed"]
+    shown = [verdict, receipt.disclosed, project.log(), receipt_facts(receipt)]
+    assert "witness" not in str(shown)

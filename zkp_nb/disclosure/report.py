@@ -10,7 +10,7 @@ from typing import Any, Final, Literal
 from zkp_nb.disclosure.arguments import NOUNS
 from zkp_nb.disclosure.constants import constants_of
 from zkp_nb.disclosure.properties import Properties
-from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
+from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry, without_witness_tables
 from zkp_nb.statements.naming import fenced, spelled
 from zkp_nb.statements.statement import Statement, parse
 from zkp_nb.statements.wording import count_of, listed, names_of, quoted
@@ -67,8 +67,6 @@ class DisclosedTable:
 
     def __str__(self) -> str:
         columns = ", ".join(f"{quoted(name)} ({type_})" for name, type_ in self.columns)
-        if self.intermediate and all(name == f"w{at}" for at, (name, _) in enumerate(self.columns)):
-            columns = count_of(len(self.columns), "witness column")  # Their types follow from the statement.
         sizes = [f"{len([*same]):,} of {rows:,}" for rows, same in groupby(self.partitions)]
         cut = f" in partitions ({', '.join(sizes)})" if sizes else ""
         return f"{fenced(self.name)}, {count_of(self.rows, 'row')}{cut}: {columns}"
@@ -103,7 +101,7 @@ class Disclosure:
     """Everything that a receipt makes public, apart from times, commitments, proofs and its place in the log.
 
     Attributes:
-        tables: names, row counts and schemas.
+        tables: names, row counts and schemas. Those of the witness tables of plans follow from the rest.
         steps: the kind of each statement.
         constants: the constants in the statements.
         results: the results of claims such as means and histograms.
@@ -146,7 +144,10 @@ class Disclosure:
             for key in [constant_key(part.kind, use.columns, use.value)]
         }
         return cls(
-            tables=tuple(_table(names[each], record) for each, record in records.items()),
+            tables=tuple(
+                _table(names[each], record)
+                for each, record in without_witness_tables(entries, records).items()
+            ),
             steps=(*(part.kind for part in parts), *("asserted" for _ in asserted)),
             constants=tuple(constants.values()),
             results=(

@@ -37,6 +37,7 @@ from zkp_nb.ledger.records import (
     dataset_leaf,
     first_complaint,
     sha256_hex,
+    without_witness_tables,
 )
 
 SUFFIX: Final = ".zkp"
@@ -318,7 +319,11 @@ class ReceiptFile(Document):
 
     def records(self) -> dict[str, DatasetRecord]:
         """Dataset id, computed from the record, to the record."""
-        return self._records(self.written())
+        return {record.id: record for record in self._own_records()}
+
+    def shown_records(self) -> list[DatasetRecord]:
+        """The records to show to people; see `without_witness_tables`."""
+        return [*without_witness_tables(self.entries, self.records()).values()]
 
     def _records(self, written: Written) -> dict[str, DatasetRecord]:
         own = self._own_records()

@@ -7,7 +7,7 @@ statement names; what it claims is left to the verifier.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cached_property, lru_cache
 from typing import Annotated, Any, Final, Literal, Self, TypeAlias
@@ -27,6 +27,9 @@ from zkp_nb.ledger.canonical import SAFE_INTEGER as SAFE_INTEGER
 from zkp_nb.ledger.canonical import canonical_json as canonical_json
 from zkp_nb.ledger.canonical import canonical_object as canonical_object
 from zkp_nb.ledger.canonical import is_canonical_json_of as is_canonical_json_of
+from zkp_nb.ledger.columns import COMMITMENT_PARTS as COMMITMENT_PARTS
+from zkp_nb.ledger.columns import ColumnRecord as ColumnRecord
+from zkp_nb.ledger.columns import Columns, CompactColumns, compact_text
 from zkp_nb.ledger.documents import Document as Document
 from zkp_nb.ledger.documents import Frozen as Frozen
 from zkp_nb.ledger.documents import check_hex32 as check_hex32
@@ -39,9 +42,6 @@ from zkp_nb.ledger.note import NoteError, decode_base64
 
 MAX_LEAF_BYTES: Final = 65_535
 """Longest leaf: the length prefix of a leaf in c2sp.org/tlog-tiles has 16 bits."""
-
-COMMITMENT_PARTS: Final = ("value", "head", "tail", *(f"word{at}" for at in range(8)), "null")
-"""Labels of a column's commitments, in canonical order."""
 
 ROLES: Final = ("inputs", "outputs", "witnesses")
 """Lists of a statement that name datasets."""
@@ -61,35 +61,11 @@ MADE_FOR_A_PROOF: Final = {"made for": "a proof"}
 """Labels of a dataset that only a proof has a use for: a table between two steps, or one that a statement hides."""
 
 
-class ColumnRecord(Document):
-    """One committed column.
-
-    Attributes:
-        name: the column's name in the frame.
-        type: its logical type, as the table layer writes it; opaque here.
-        nullable: whether a null companion is committed with it.
-        commitments: part label to the commitment, 32 bytes in hexadecimal; empty in a partitioned dataset.
-    """
-
-    name: str
-    type: dict[str, JsonValue]
-    nullable: bool
-    commitments: dict[str, str]
-
-    @field_validator("commitments")
-    @classmethod
-    def _canonical_parts(cls, value: dict[str, str]) -> dict[str, str]:
-        if not set(value) <= set(COMMITMENT_PARTS):
-            allowed = ", ".join(COMMITMENT_PARTS)
-            raise LedgerError(f"The labels of a column's commitments must be among {allowed}.")
-        return {part: check_hex32(value[part], "A commitment") for part in COMMITMENT_PARTS if part in value}
-
-
 class DatasetRecord(Document):
     """A committed table, as everybody may see it.
 
     Attributes:
-        version: 4 if it is partitioned, otherwise 1.
+        version: 4 if it is partitioned, 5 if its columns are in the compact form of a witness table, otherwise 1.
         name: what the owner calls it, 1 to 200 characters.
         n_rows: number of rows.
         depth: depth A of its grid, a power of two from 4.
@@ -100,12 +76,12 @@ class DatasetRecord(Document):
         partitions: the tables that hold its rows, in order; empty if it is one table.
     """
 
-    version: Literal[1, 4] = 1
+    version: Literal[1, 4, 5] = 1
     name: str
     n_rows: Annotated[int, Field(ge=0, le=2**53 - 1)]
     depth: Annotated[int, Field(ge=4, le=2**32)]
     srs_id: str
-    columns: tuple[ColumnRecord, ...]
+    columns: Columns
     created: str
     labels: dict[str, str] = Field(default_factory=dict)
     partitions: tuple[DatasetRecord, ...] = Field(default=(), exclude_if=lambda partitions: not partitions)
@@ -130,16 +106,18 @@ class DatasetRecord(Document):
 
     @model_validator(mode="after")
     def _committed(self) -> Self:
+        if (self.version == 5) != isinstance(self.columns, CompactColumns):
+            raise LedgerError("A dataset record has version 5 if and only if its columns are one string.")
         if not self.partitions:
-            if self.version != 1 or not all(each.commitments for each in self.columns):
+            if self.version == 4 or not all(each.commitments for each in self.columns):
                 raise LedgerError(
-                    "A dataset without partitions has version 1, and commitments for each column."
+                    "A dataset without partitions has version 1 or 5, and commitments for each column."
                 )
         elif (
             (self.version, self.labels, self.depth) != (4, {}, self.partitions[0].depth)
             or self.n_rows != sum(each.n_rows for each in self.partitions)
             or any(
-                each.partitions
+                each.version != 1
                 or not each.n_rows
                 or (each.srs_id, each._schema) != (self.srs_id, self.columns)
                 for each in self.partitions
@@ -181,7 +159,18 @@ class DatasetRecord(Document):
         return self.labels == MADE_FOR_A_PROOF
 
     @property
-    def receipt_version(self) -> Literal[1, 4]:
+    def is_witness_table(self) -> bool:
+        """Whether it holds the witness columns of a plan, whose number and types follow from the statement."""
+        return self.version == 5 or (self.made_for_a_proof and compact_text(self.columns) is not None)
+
+    def compacted(self) -> DatasetRecord:
+        """The record of version 5, with another id, if its columns have a compact form; otherwise itself."""
+        if compact_text(self.columns) is None:
+            return self
+        return self.model_copy(update={"version": 5, "columns": CompactColumns(self.columns)})
+
+    @property
+    def receipt_version(self) -> Literal[1, 4, 5]:
         """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
         return 4 if any("word0" in each.commitments for each in self.columns) else self.version
 
@@ -363,6 +352,11 @@ class PartProof(Proven):
     records: tuple[DatasetRecord, ...]
 
 
+def has_compact_records(parts: Iterable[PartProof]) -> bool:
+    """Whether some parts need format version 5 for their records."""
+    return any(record.version == 5 for part in parts for record in part.records)
+
+
 class ProofEntry(_Claim, Proven):
     """A statement with its proofs, as the log holds it.
 
@@ -384,6 +378,8 @@ class ProofEntry(_Claim, Proven):
     def _versioned(self) -> Self:
         if self.parts and self.version < 4:
             raise LedgerError("A proof entry with parts has version 4 or later.")
+        if self.version < 5 and has_compact_records(self.parts):
+            raise LedgerError("A proof entry whose parts carry records of version 5 has that version.")
         if self.unordered and (self.version < 5 or not {*self.unordered} <= {*self.named()["inputs"]}):
             raise LedgerError("A proof entry calls only its inputs unordered, and only from version 5 on.")
         # Later versions depend on the statement, so the verifier checks them.
@@ -447,6 +443,19 @@ class AssertedEntry(_Claim):
 
 Entry = Annotated[DatasetEntry | ProofEntry | AssertedEntry, Field(discriminator="kind")]
 """Any entry of a log."""
+
+
+def without_witness_tables(
+    entries: Iterable[object], records: Mapping[str, DatasetRecord]
+) -> dict[str, DatasetRecord]:
+    """The records to show to people: all but the witness tables of plans, which follow from the statements."""
+    roles = [entry.named() for entry in entries if isinstance(entry, _Claim)]
+    witnesses = {dataset for named in roles for dataset in named["witnesses"]}
+    witnesses -= {dataset for named in roles for dataset in (*named["inputs"], *named["outputs"])}
+    return {
+        key: record for key, record in records.items() if not (key in witnesses and record.is_witness_table)
+    }
+
 
 _Leaf: TypeAlias = DatasetEntry | ProofEntry | AssertedEntry | HashedDatasetLeaf | HashedProofLeaf
 _LEAVES: TypeAdapter[_Leaf] = TypeAdapter(

@@ -18,8 +18,10 @@ def committed(
     prover: Prover,
     progress: Progress | None = None,
     labels: Mapping[str, str] | None = None,
+    *,
+    is_witness: bool = False,
 ) -> CommittedTable:
-    """Commits a table with a fresh seed."""
+    """Commits a table with a fresh seed. A witness table, or one made for a proof, may get a compact record."""
     seed, depth = secrets.token_bytes(32), table_depth(table.n_rows)
     columns = tuple(
         ColumnRecord(**column.schema_json(), commitments={part: it.hex() for part, it in points.items()})
@@ -34,4 +36,6 @@ def committed(
         created=utc_now(),
         labels=dict(labels or {}),
     )
-    return CommittedTable(record, table, seed)
+    return CommittedTable(
+        record.compacted() if is_witness or record.made_for_a_proof else record, table, seed
+    )

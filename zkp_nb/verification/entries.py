@@ -3,12 +3,20 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping, Sized
+from collections.abc import Iterable, Mapping, Sized
 from typing import Final, Literal
 
 from zkp_nb.errors import ProofRejected, SetupError, StatementError
 from zkp_nb.ledger.receipt import ReceiptFile, Written
-from zkp_nb.ledger.records import DatasetRecord, PartProof, ProofEntry, Proven, TypeProof, canonical_json
+from zkp_nb.ledger.records import (
+    DatasetRecord,
+    PartProof,
+    ProofEntry,
+    Proven,
+    TypeProof,
+    canonical_json,
+    has_compact_records,
+)
 from zkp_nb.srs import srs_id_of
 from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.overflow import check_no_overflow
@@ -57,9 +65,11 @@ def verify_entry(
     return _verify_entry(entry, records, verification_key, context, verifier, _logged_type_proofs)[0]
 
 
-def entry_version(statement: Statement, type_proofs: Sized, unordered: Sized) -> Literal[1, 2, 4, 5]:
+def entry_version(
+    statement: Statement, type_proofs: Sized, unordered: Sized, parts: Iterable[PartProof] = ()
+) -> Literal[1, 2, 4, 5]:
     """The lowest format version of an entry that can hold these."""
-    if unordered:
+    if unordered or has_compact_records(parts):
         return 5
     return 2 if type_proofs and statement.format_version == 1 else statement.format_version
 
@@ -90,7 +100,7 @@ def _verify_entry(
         The sentence, and the column types that the entry assumes.
     """
     statement = parse(entry.statement, written)
-    if entry.version != entry_version(statement, entry.type_proofs, entry.unordered):
+    if entry.version != entry_version(statement, entry.type_proofs, entry.unordered, entry.parts):
         raise ProofRejected("The entry's format version is not that of its statement.")
     srs_id = srs_id_of(verification_key)
     if any(record.srs_id != srs_id for record in records.values()):

@@ -90,7 +90,7 @@ def receipt_bundle(receipt: Receipt) -> Bundle:
 
 def receipt_facts(receipt: Receipt) -> list[tuple[str, str]]:
     """What a card says about a receipt: a label and a value in each row."""
-    rows = [(record.name, shape_of(record)) for record in receipt.datasets]
+    rows = [(record.name, shape_of(record)) for record in receipt.file.shown_records()]
     if receipt.proofs:
         number = len(receipt.proofs)
         rows.append(

@@ -92,7 +92,7 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         view["trust"].append("The key of the log is not known to you: ask its owner whether it is theirs.")
     view["facts"] = _rows(receipt_facts(receipt))
     view["results"] = _results(verdict.results)
-    view["datasets"] = [_dataset(record) for record in receipt.datasets]
+    view["datasets"] = [_dataset(record) for record in file.shown_records()]
     return view
 
 

@@ -42,6 +42,7 @@ from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.type_safety import type_statement
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.cells import FIELD_MODULUS
+from zkp_nb.verification.entries import entry_version
 
 if TYPE_CHECKING:
     from zkp_nb.project.workspace import Workspace
@@ -172,7 +173,7 @@ class PartitionedProof:
         held, witnesses = self._workspace.tables, list[CommittedTable]()
 
         def commit(table: Table, name: str) -> BoundTable:
-            witnesses.append(committed(table, "witness", self._prover))
+            witnesses.append(committed(table, "witness", self._prover, is_witness=True))
             return BoundTable(witnesses[-1].record.id, witnesses[-1].record, table)
 
         subject = replace(held.bound(output.id), commit=commit)
@@ -344,7 +345,7 @@ class PartitionedProof:
         own = Proving(self._prover, workspace.ledger.id, None).prove(statement, held, ())
         proven = time.perf_counter()
         entry = ProofEntry(
-            version=statement.format_version,
+            version=entry_version(statement, (), (), parts),
             statement=document,
             proofs=own.proofs,
             layouts=own.layouts,

@@ -298,7 +298,8 @@ def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: 
     circuit = _lowered(least, held, large, part.lower)[0]
     chosen = {"width": circuit.width, "narrow": least.narrow, "choices": tuple(circuit.choices)}
     witnesses = [
-        committed(each, "witness", proving.prover, proving.progress) for each in circuit.witness_tables()
+        committed(each, "witness", proving.prover, proving.progress, is_witness=True)
+        for each in circuit.witness_tables()
     ]
     del circuit
     # Their own times would show how long each partition took, and so how many of its rows are live.
