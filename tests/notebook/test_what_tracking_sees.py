@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
 from zkp_nb.project import Project
@@ -96,3 +97,20 @@ def test_a_bug_in_the_prover_thread_is_called_one(tracked, monkeypatch):
     assert tracked("raw = pd.read_csv('a.csv')")["raw"].trouble.startswith(
         "A bug in zkp-nb stopped this proof"
     )
+
+
+def test_variables_are_proven_before_displayed_results(notebook, tracked):
+    tracked("raw = pd.read_csv('a.csv')")
+    with session.lock:  # the first job waits here, and the others in the queue
+        for cell in ("first = raw.head(9)", "raw.head(3)", "twice = raw.n * 2", "last = raw.head(5)"):
+            notebook.run(cell)
+    versions = sorted(tracked().values(), key=lambda version: version.receipt.index)
+    assert [version.name.split()[0] for version in versions] == ["raw", "first", "last", "twice", "output"]
+
+
+def test_displayed_results_can_be_skipped(notebook, tracked):
+    cells = "%zkp_track on --skip-displayed", "raw = pd.read_csv('a.csv')", "raw.head(3)", "twice = raw.n * 2"
+    assert [*tracked(*cells)] == ["raw", "twice"]
+    assert len(tracked("%zkp_track on", "raw.head(3)")) == 3
+    with pytest.raises(ZkpError, match="option of `on`"):
+        notebook.run("%zkp_track wait --skip-displayed")

@@ -41,6 +41,7 @@ class Job:
     Attributes:
         files: what the cell read from files: the code of each call, and its frame's layout and version.
         table: the frame's cells. While they live, reading the frame again only compares it with them.
+        is_displayed: no variable holds it.
     """
 
     version: Version
@@ -51,6 +52,7 @@ class Job:
     code: FromCode | None = None
     files: Sequence[tuple[str, Layout, Version]] = ()
     table: Table | None = None
+    is_displayed: bool = False
 
 
 class Worker:
@@ -68,8 +70,8 @@ class Worker:
 
     def __init__(self, versions: dict[bytes, Version], tell: Callable[[], None]) -> None:
         self._versions, self._tell = versions, tell
-        # Nothing depends on an optional job, so it waits for the others.
-        self._jobs: queue.PriorityQueue[tuple[bool, int, Job]] = queue.PriorityQueue()
+        # Nothing depends on an optional job, so it waits for the others. Displayed results come last.
+        self._jobs: queue.PriorityQueue[tuple[bool, bool, int, Job]] = queue.PriorityQueue()
         self._numbers = count()
         self._stop = threading.Event()
         self._thread: threading.Thread | None = None
@@ -80,7 +82,7 @@ class Worker:
     def put(self, job: Job) -> None:
         """Adds a job."""
         self.isolation.prepare()
-        self._jobs.put((job.version.optional, next(self._numbers), job))
+        self._jobs.put((job.version.optional, job.is_displayed, next(self._numbers), job))
         if self._thread is None or not self._thread.is_alive():
             self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
             self._thread.start()
@@ -160,10 +162,11 @@ class Worker:
         if known is not None:
             told = (each for each in project.history(known) if _tells(each, known.id, version.code))
             receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
-        if receipt is None and version.optional and (why := self._inexact(job, project)):
-            self._fail(job, why)
-            return
-        if receipt is None and committed(version.parents):
+        if receipt is None and version.optional:
+            receipt = self._derive_exactly(job, project, name)
+            if receipt is None:
+                return
+        elif receipt is None and committed(version.parents):
             receipt = self._derive(job, project, name, parts)
         elif receipt is None:
             receipt = project.commit(job.frame, name, written=job.written, progress=self._progress).receipt
@@ -172,15 +175,20 @@ class Worker:
         for part in parts:
             _tell_of_split(part, receipt)
 
-    def _inexact(self, job: Job, project: Project) -> str:
-        """Why a job would not be proven exactly; "" if it would."""
+    def _derive_exactly(self, job: Job, project: Project, name: str) -> Receipt | None:
+        """Proves an optional job if that can be done exactly, and otherwise fails it."""
         files = [each.receipt.file for each in [*self._versions.values()] if each.receipt]
         records = {name: record for each in files for name, record in each.records().items()}
         open_ = unordered((entry for each in files for entry in each.entries), records)
-        step = Step(
-            project.workspace, job.frame, None, committed(job.version.parents), (), (), job.written, None
-        )
-        return step.why_inexact(_derivation(job), open_)
+        workspace, derivation, parents = project.workspace, _derivation(job), committed(job.version.parents)
+        workspace.tables.make_room()
+        with workspace.tables.step():
+            # One step for both, so that the plan is read and evaluated once.
+            step = Step(workspace, job.frame, name, parents, (), (), job.written, self._progress)
+            if why := step.why_inexact(derivation, open_):
+                self._fail(job, why)
+                return None
+            return step.derived(derivation, project.parentage.chosen(job.variable), job.version.code)
 
     def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:
         return project.prove(

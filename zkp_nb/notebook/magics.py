@@ -246,6 +246,9 @@ class ZkpMagics(Magics):
     @no_var_expand
     @magic_arguments()
     @argument("switch", nargs="?", choices=("on", "off", "status", "wait"), default="status")
+    @argument(
+        "--skip-displayed", action="store_true", help="with on: do not prove results that cells only display"
+    )
     @line_magic
     def zkp_track(self, line: str) -> TrackingStatus:
         """Controls tracking, which proves each cell's changes in the background, and returns its status.
@@ -260,9 +263,19 @@ class ZkpMagics(Magics):
             >>> %zkp_track off
             Tracking is off: 1 committed.
         """
-        switch = _read(self.zkp_track, line).switch
+        given = _read(self.zkp_track, line)
+        if given.skip_displayed and given.switch != "on":
+            raise ZkpError(
+                "--skip-displayed is an option of `on`.", todo="Write %zkp_track on --skip-displayed."
+            )
         tracking = tracker(self._shell)
-        {"on": tracking.start, "off": tracking.stop, "wait": tracking.wait}.get(switch, lambda: None)()
+        match given.switch:
+            case "on":
+                tracking.start(displayed=not given.skip_displayed)
+            case "off":
+                tracking.stop()
+            case "wait":
+                tracking.wait()
         return self._shown(tracking.status())
 
     @no_var_expand

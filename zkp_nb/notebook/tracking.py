@@ -111,13 +111,19 @@ class Tracker:
         self._silent = False
         self._unread = ""
         self._undrawn = ""
+        self._displayed = True
         self.on = False
         self.listeners: list[Callable[[], None]] = []
 
     # -- switching ----------------------------------------------------------------------------
 
-    def start(self) -> None:
-        """Commits the frames that are there, and follows them from here on."""
+    def start(self, *, displayed: bool = True) -> None:
+        """Commits the frames that are there, and follows them from here on.
+
+        Args:
+            displayed: results that cells only display are proven too. It applies even if tracking is on already.
+        """
+        self._displayed = displayed
         if self.on:
             return
         self.on = True
@@ -242,7 +248,7 @@ class Tracker:
                     name: replace(each, code=made[name].code if name in made else code)
                     for name, each in read(without_sql).items()
                 }
-            if failed_at is None and (last := last_expression(cell)):
+            if self._displayed and failed_at is None and (last := last_expression(cell)):
                 found = read(last.assigned).get(SHOWN)
                 shown = None if found is None else (last, found)
         except Exception as error:  # noqa: BLE001 - the user's cell must not suffer
@@ -406,6 +412,7 @@ class Tracker:
             session.written_for(None if last else name, held),
             held,
             table=self._tables.get(version.digest),
+            is_displayed=last is not None,
         )
         if not sources:
             return job

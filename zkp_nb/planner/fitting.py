@@ -43,14 +43,14 @@ class Planned:
         schemas = {name: each.table.names for name, each in self.tables.items()}
         return {self.tables[name].dataset_id for name in position_dependence(self.plan, schemas).content}
 
-    def fitted(self, table: Table) -> Table:
-        """The table, if it is the plan's result.
+    def fitted(self, table: Table) -> Planned:
+        """Itself, if the table is its result.
 
         Raises:
             StatementError: it is not the result, or the plan cannot be proven.
         """
         evaluation_of(self.plan, self.tables, uncommitted(table, "result", next(iter(self.tables.values()))))
-        return table
+        return self
 
     def statement(self, result: BoundTable) -> PlanStatement:
         """States that a table is the plan's result, and commits the witness tables. Raises as `fitted`."""

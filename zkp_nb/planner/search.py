@@ -22,12 +22,10 @@ class Fit:
     """A plan whose result a table is.
 
     Attributes:
-        table: in the types in which that holds.
         unproven: why, for each column that the plan leaves open.
     """
 
     planned: Planned
-    table: Table
     unproven: Mapping[str, str] = field(default_factory=dict)
 
 
@@ -42,7 +40,8 @@ class Search:
 
     Args:
         partial: columns may be left unproven.
-        check: raises a `StatementError` for a plan that may not be used.
+        fitted: evaluates a candidate, and returns the plan to prove in its place. Raises as `Planned.fitted`.
+            It may be asked for a candidate twice.
     """
 
     def __init__(
@@ -52,10 +51,10 @@ class Search:
         table: Table,
         *,
         partial: bool,
-        check: Callable[[Planned], None] = lambda _: None,
+        fitted: Callable[[Planned, Table], Planned] = Planned.fitted,
     ) -> None:
         self._result, self._tables, self._table, self._partial = result, tables, table, partial
-        self._check = check
+        self._fitted = fitted
         self._schemas = {name: each.table.names for name, each in tables.items()}
 
     def run(self) -> Fit:
@@ -73,14 +72,21 @@ class Search:
         order = order[
             : next((at for at, key in enumerate(order) if opaque_among(lineage.of(key.expr))), len(order))
         ]
-        with suppress(StatementError):
+        try:
             return self._fit(columns, order)
+        except StatementFalse as error:
+            # Most often only the last key fails: the row position, which an unstable sort does not keep.
+            if error.column is None and len(order) > 1:
+                with suppress(StatementError):
+                    return self._fit(columns, order[:-1])
+        except StatementError:
+            pass
         try:
             fit = self._fit(columns, ())
-        except StatementError:
+        except StatementError as error:
             if not self._partial:
                 raise
-            columns = self._without_misfits(columns)
+            columns = self._without_misfits(columns, error)
             fit = self._fit(columns, ())
         for length in range(len(order), 0, -1):
             with suppress(StatementError):
@@ -97,8 +103,20 @@ class Search:
             for name in names
         }
 
-    def _without_misfits(self, columns: Mapping[str, Expr]) -> dict[str, Expr]:
-        """The columns, with `Opaque` for those that do not fit. They are found by halving."""
+    def _without_misfits(self, columns: Mapping[str, Expr], error: StatementError) -> dict[str, Expr]:
+        """The columns, with `Opaque` for those that do not fit. Most errors name the column."""
+        name = error.column
+        if name is None or isinstance(columns.get(name, Opaque()), Opaque):
+            return self._bisected(columns)
+        rest = {**columns, name: Opaque(reason=_reason(error))}
+        try:
+            self._evaluated(rest, ())
+        except StatementError as next_error:
+            return self._without_misfits(rest, next_error)
+        return rest
+
+    def _bisected(self, columns: Mapping[str, Expr]) -> dict[str, Expr]:
+        """As `_without_misfits`, by bisection."""
         kept: dict[str, Expr] = dict.fromkeys(columns, Opaque())
         known = [name for name, expr in columns.items() if not isinstance(expr, Opaque)]
         # Copied columns come first: they fit unless the rows are wrong, and then nothing does.
@@ -122,9 +140,9 @@ class Search:
         unproven = {name: expr.reason for name, expr in columns.items() if isinstance(expr, Opaque)}
         if unproven and (not self._partial or len(unproven) == len(columns)):
             raise Unsupported(next(iter(unproven.values())))
-        return Fit(*self._evaluated(columns, order), unproven)
+        return Fit(self._evaluated(columns, order), unproven)
 
-    def _evaluated(self, columns: Mapping[str, Expr], order: Sequence[SortKey]) -> tuple[Planned, Table]:
+    def _evaluated(self, columns: Mapping[str, Expr], order: Sequence[SortKey]) -> Planned:
         plan = self._result.plan
         plan = Sort(input=plan, keys=tuple(order)) if order else plan
         named = (
@@ -137,9 +155,9 @@ class Search:
                 plan = Project(input=inner, columns=plan.columns)
         if plan.columns == result_of(plan.input, self._schemas).columns:
             plan = plan.input
-        planned = Planned(plan, {name: self._tables[name] for name in tables_of(plan)})
-        self._check(planned)
-        return planned, planned.fitted(self._table)
+        return self._fitted(
+            Planned(plan, {name: self._tables[name] for name in tables_of(plan)}), self._table
+        )
 
 
 def _reason(error: StatementError) -> str:

@@ -8,8 +8,19 @@ from functools import reduce
 from typing import Any, Final
 
 from zkp_nb.errors import StatementError
-from zkp_nb.plan.expressions import Call, Column, Expr, Literal, Opaque, Unsupported
-from zkp_nb.plan.operators import Filter, Named, Plan, Project, Scan
+from zkp_nb.plan.expressions import Call, Column, Expr, Literal, Opaque, Unsupported, walk
+from zkp_nb.plan.operators import (
+    Aggregate,
+    Filter,
+    Join,
+    Named,
+    Plan,
+    Project,
+    Scan,
+    Sort,
+    operators_of,
+    tables_of,
+)
 from zkp_nb.statements import Claim, claims
 from zkp_nb.statements.expressions.formula import Col, Predicate, col
 
@@ -40,6 +51,29 @@ def selected(plan: Plan, columns: tuple[Named, ...] = ()) -> list[Claim]:
             case _:
                 break
     return []
+
+
+def is_composite(plan: Plan) -> bool:
+    """Whether it aggregates a join or a filter, or joins a filter to another table. The catalogue needs several
+    statements for that, and the data alone do not show them.
+    """
+    while isinstance(plan, (Project, Filter, Sort)):
+        plan = plan.input
+    below = [*operators_of(plan)]
+    is_join = len(tables_of(plan)) > 1 and any(isinstance(operator_, Join) for operator_ in below)
+    is_filtered = any(map(_selects_by_constant, below))
+    return (is_join or is_filtered) if isinstance(plan, Aggregate) else (is_join and is_filtered)
+
+
+def _selects_by_constant(plan: Plan) -> bool:
+    """Whether it filters a table as the user asked. Front ends add filters too, of null keys and of row numbers."""
+    return (
+        isinstance(plan, Filter)
+        and all(isinstance(below, (Scan, Project, Filter)) for below in operators_of(plan))
+        and any(
+            isinstance(part, Literal) and part.type not in ("bool", "null") for part in walk(plan.predicate)
+        )
+    )
 
 
 def _predicate(expr: Expr) -> Predicate:

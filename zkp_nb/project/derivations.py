@@ -14,12 +14,12 @@ from zkp_nb.disclosure.gate import Gate
 from zkp_nb.disclosure.written import Written
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.frontends.symbolic import Result
-from zkp_nb.plan.expressions import Expr, Literal, Unsupported, columns_of
+from zkp_nb.plan.expressions import Expr, Literal, columns_of
 from zkp_nb.plan.operators import Aggregate, Plan, Scan, names_of, operators_of, tables_of
 from zkp_nb.planner.fitting import Planned
 from zkp_nb.planner.rewriting import with_constants_from, with_sorted_lists
 from zkp_nb.planner.search import Fit, Search
-from zkp_nb.planner.selection import selected
+from zkp_nb.planner.selection import is_composite, selected
 from zkp_nb.statements import Claim
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.statement import Statement
@@ -52,14 +52,18 @@ class Reading:
     places: frozenset[Expr] = frozenset()
 
 
+class _Private(Exception):
+    """A plan would publish a private value. It ends a search, which would go on to a weaker plan after other errors."""
+
+
 class Inputs:
     """The tables that readings scan, by their names in the plan."""
 
     def __init__(self, bound: Callable[[str], BoundTable], like: BoundTable) -> None:
         self._bound, self._like = bound, like
         self.tables: dict[str, BoundTable] = {}
-        self.new: dict[str, object] = {}
-        """The frames that are committed only if the plan that scans them is proven."""
+        self.new: dict[Table, object] = {}
+        """The frames that are committed only if the plan that scans them is proven, by their tables."""
 
     def committed(self, dataset_id: str, name: str = "") -> tuple[str, BoundTable]:
         """A committed table and its name, which is by default that of its dataset."""
@@ -71,9 +75,15 @@ class Inputs:
 
     def added(self, frame: object, name: str) -> tuple[str, BoundTable]:
         """A frame that is not committed yet, and its name."""
-        name = self._free(name)
-        self.tables[name], self.new[name] = uncommitted(from_frame(frame), name, self._like), frame
-        return name, self.tables[name]
+        table = self.uncommitted(frame, name)
+        self.tables[table.name] = table
+        return table.name, table
+
+    def uncommitted(self, frame: object, name: str) -> BoundTable:
+        """As `added`, for one candidate plan: its name stays free."""
+        table = from_frame(frame)
+        self.new[table] = frame
+        return uncommitted(table, self._free(name), self._like)
 
     def _free(self, name: str) -> str:
         return name if name not in self.tables else f"{name} {len(self.tables) + 1}"
@@ -95,11 +105,13 @@ class Planning:
 
     Attributes:
         why: the reason why none was found, or "".
+        needs_constants: a plan was refused because its private constants were not allowed a table.
     """
 
     def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
         self._derivation, self._inputs, self._gate, self._written = derivation, inputs, gate, written
-        self.why = ""
+        self.why, self.needs_constants = "", False
+        self._outcomes: dict[tuple[int, Table, Plan], Planned | StatementError] = {}
 
     @cached_property
     def readings(self) -> Sequence[Reading]:
@@ -122,10 +134,17 @@ class Planning:
         return found
 
     @property
+    def is_composite(self) -> bool:
+        """Whether each reading has more operations than the search of the catalogue can find."""
+        results = (reading.result for reading in self.readings)
+        return all(is_composite(it.plan if isinstance(it, Result) else it) for it in results)
+
+    @property
     def is_large(self) -> bool:
         """Whether a statement of the catalogue is worth a search: it is faster, but does not prove the row order."""
         unsorted = (isinstance(it.result, Result) and not self._sorts(it.result) for it in self.readings)
-        return all(unsorted) and any(each.table.n_rows >= LARGE for each in self._inputs.tables.values())
+        is_large = any(each.table.n_rows >= LARGE for each in self._inputs.tables.values())
+        return is_large and all(unsorted) and not self.is_composite
 
     def _sorts(self, result: Result) -> bool:
         """Whether the code orders the rows by values, other than by the keys of groups."""
@@ -134,16 +153,18 @@ class Planning:
         natural |= {key.name for each in operators if isinstance(each, Aggregate) for key in each.keys}
         return any(key.descending or not columns_of(key.expr) <= natural for key in result.order)
 
-    def fit(self, table: Table, name: str, *, partial: bool) -> Fit | None:
+    def fit(self, table: Table, name: str = "", *, partial: bool = False) -> Fit | None:
         """A plan whose result the table is.
 
         Args:
-            name: of the table.
-            partial: columns may be left unproven, and private constants may become a table of their own.
+            name: of the table. If it is given, private constants may become a table that is named after it.
+            partial: columns may be left unproven.
         """
         for reading in self.readings:
             try:
-                return self._public(self._search(reading, table, partial), reading, name, partial)
+                return self._search(reading, table, name, partial)
+            except _Private as error:
+                self.why = str(error)
             except StatementFalse:
                 self.why = "Its rows are not those that the code gives from the committed tables."
             except (StatementError, TableError) as error:
@@ -160,10 +181,16 @@ class Planning:
         Args:
             commit: commits a frame under a name.
         """
-        new = self._inputs.new
-        tables = {
-            name: commit(new[name], name) if name in new else it for name, it in fit.planned.tables.items()
-        }
+
+        def committed(name: str, tried: BoundTable) -> BoundTable:
+            if tried.table not in self._inputs.new:
+                return tried
+            bound = commit(self._inputs.new[tried.table], name)
+            # The evaluation is cached by table object.
+            is_same = bound.table.schema_json() == tried.table.schema_json()
+            return replace(bound, table=tried.table) if is_same else bound
+
+        tables = {name: committed(name, tried) for name, tried in fit.planned.tables.items()}
         notes = [f"Column {quoted(name)} is not proven. {why}" for name, why in fit.unproven.items()]
         notes += [
             f"Constants that you did not write as literals were kept private, in the table {quoted(name)}."
@@ -176,49 +203,59 @@ class Planning:
             self.why = error.what
             return None
 
-    def _search(self, reading: Reading, table: Table, partial: bool) -> Fit:
-        def check(planned: Planned) -> None:
-            if self._is_computed(reading):
-                self._gate.check_arguments(planned, self._written)
+    def _search(self, reading: Reading, table: Table, name: str, partial: bool) -> Fit:
+        def fitted(planned: Planned, table: Table) -> Planned:
+            """Evaluates only the public form of a candidate, and only once for a step."""
+            key = id(reading), table, planned.plan
+            if key not in self._outcomes:
+                try:
+                    self._outcomes[key] = self._public(planned, reading, name).fitted(table)
+                except StatementError as error:
+                    self._outcomes[key] = _detached(error)
+            if isinstance(outcome := self._outcomes[key], StatementError):
+                raise outcome
+            return outcome
 
         result, tables = reading.result, self._inputs.tables
         if isinstance(result, Result):
-            return Search(result, tables, table, partial=partial, check=check).run()
-        planned = Planned(result, {name: tables[name] for name in tables_of(result)})
-        check(planned)
-        return Fit(planned, planned.fitted(table))
+            return Search(result, tables, table, partial=partial, fitted=fitted).run()
+        return Fit(fitted(Planned(result, {it: tables[it] for it in tables_of(result)}), table))
 
-    def _is_computed(self, reading: Reading) -> bool:
-        return reading.computed or self._written.outside or not self._written.known
+    def _public(self, planned: Planned, reading: Reading, name: str) -> Planned:
+        """The plan, with its private constants in a table of their own.
 
-    def _public(self, fit: Fit, reading: Reading, name: str, partial: bool) -> Fit:
-        """The fit, with its private constants in a table of their own."""
-        if self._gate.names_private_values(fit.planned, self._written):
-            raise Unsupported("Some columns are named after private cell values, which a plan would publish.")
-        computed = self._is_computed(reading)
+        Raises:
+            StatementError: as `Gate.check_arguments`.
+        """
+        computed = reading.computed or self._written.outside or not self._written.known
+        if computed:
+            self._gate.check_arguments(planned, self._written)
+        if self._gate.names_private_values(planned, self._written):
+            raise _Private("Some columns are named after private cell values, which a plan would publish.")
         private = self._gate.private_literals(
-            fit.planned, self._written, computed=computed, codes=reading.codes, places=reading.places
+            planned, self._written, computed=computed, codes=reading.codes, places=reading.places
         )
         if computed:
-            fit = replace(
-                fit,
-                planned=replace(
-                    fit.planned, plan=with_sorted_lists(fit.planned.plan, self._written.__contains__)
-                ),
-            )
+            planned = replace(planned, plan=with_sorted_lists(planned.plan, self._written.__contains__))
         if not private:
-            return fit
-        if not partial or len(private) > MAX_CONSTANTS:
-            raise Unsupported("The statement that proves this step would publish a private cell value.")
+            return planned
+        if not name or len(private) > MAX_CONSTANTS:
+            self.needs_constants = True
+            raise _Private("The statement that proves this step would publish a private cell value.")
         columns = {each: f"constant {number}" for number, each in enumerate(private, 1)}
         frame = pa.table({column: [_value(each)] for each, column in columns.items()})
-        table, constants = self._inputs.added(frame, name[:150] + _CONSTANTS)
-        tables = {**fit.planned.tables, table: constants}
+        constants = self._inputs.uncommitted(frame, name[:150] + _CONSTANTS)
+        tables = {**planned.tables, constants.name: constants}
         schemas = {it: each.table.names for it, each in tables.items()}
-        plan = with_constants_from(fit.planned.plan, table, columns, schemas)
+        plan = with_constants_from(planned.plan, constants.name, columns, schemas)
         names_of(plan, schemas)
-        planned = Planned(plan, tables)
-        return Fit(planned, planned.fitted(fit.table), fit.unproven)
+        return Planned(plan, tables)
+
+
+def _detached(error: StatementError) -> StatementError:
+    """The error without its frames, which hold the cells of a whole evaluation."""
+    error.__context__ = error.__cause__ = None
+    return error.with_traceback(None)
 
 
 def _value(literal: Literal) -> object:

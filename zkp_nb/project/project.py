@@ -612,7 +612,8 @@ class Project:
     def log(self, limit: int = 50) -> list[LogLine]:
         """Returns the latest entries of the ledger, newest first.
 
-        An entry that this version cannot read has the status "unreadable". The witness tables of plans are left out.
+        An entry that this version cannot read has the status "unreadable". The witness tables of plans
+        count towards `limit`, and are left out.
 
         Examples:
             >>> project = zkp.Project("audit")
@@ -620,17 +621,14 @@ class Project:
             >>> [(line.index, line.status) for line in project.log()]
             [(0, 'committed')]
         """
-        lines, end = list[LogLine](), self._ledger.size
-        while (count := min(end, limit - len(lines))) > 0:
-            end -= count
-            lines += (
-                LogLine(line.index, line.logged_at, "unreadable", line.reason)
-                if isinstance(line, Unreadable)
-                else line
-                for line in reversed(listing(self._ledger, end, count, self._log_line))
-                if line is not None
-            )
-        return lines
+        lines = listing(self._ledger, max(0, self._ledger.size - limit), limit, self._log_line)
+        return [
+            LogLine(each.index, each.logged_at, "unreadable", each.reason)
+            if isinstance(each, Unreadable)
+            else each
+            for each in reversed(lines)
+            if each is not None
+        ]
 
     def _log_line(self, logged: LoggedEntry) -> LogLine | None:
         entry, named = logged.entry, logged.entry.named()

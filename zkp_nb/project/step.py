@@ -1,7 +1,8 @@
 """One call of `Project.prove`: chooses the statements for a frame, commits it, and proves them.
 
 Without claims the order is: one statement of the catalogue where it is much cheaper; a plan that proves all columns;
-what the data alone show; a plan that leaves columns unproven or has hidden constants; an assertion.
+what the data alone show; a plan that leaves columns unproven or has hidden constants; an assertion. A composite plan
+with hidden constants comes before the data.
 """
 
 from __future__ import annotations
@@ -80,6 +81,7 @@ class Step:
                 Written.of_claims(each.text for each in hints) if hints else workspace.written(self._variable)
             )
         self._written = written
+        self._planned: tuple[Derivation, Planning] | None = None
 
     def claimed(self) -> Receipt:
         """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
@@ -108,8 +110,8 @@ class Step:
         if planning and planning.readings:
             self._hints += planning.hints
             if not ((self._hints or planning.is_large) and self._is_one_exact_step(table)):
-                fit = planning.fit(self._content.table, self._name or "", partial=False)
-        subject, sources = self._committed(fit.table if fit else table)
+                fit = planning.fit(self._content.table)
+        subject, sources = self._committed(self._content.table if fit else table)
         origins = [each for each in sources if each != subject.dataset_id]
         unchanged = subject.dataset_id in sources
         if unchanged and (known := self._logged(subject, ProofEntry)):
@@ -141,12 +143,16 @@ class Step:
             return self._recorder.dataset(subject.record).receipt
         if not subject.parents and not origins:
             return self._recorder.prove(conforms().state(subject), self._progress)
+        if planning and planning.needs_constants and planning.is_composite:
+            fit = planning.fit(subject.table, subject.name)
+            if fit and (receipt := self._proven_by(planning, fit, subject)):
+                return receipt
         found = self._searched(subject, chosen, made_from=bool(origins))
         if planning and planning.why and {*origins} - {it for step in found.steps for it in step.inputs}:
             found.steps = []  # unknown code read a table that the search left out, so its match may be chance
         if planning and (not found.steps or found.withheld):
-            fit = planning.fit(subject.table, subject.name, partial=not found.steps)
-            if fit and fit.table is subject.table and (receipt := self._proven_by(planning, fit, subject)):
+            fit = planning.fit(subject.table, "" if found.steps else subject.name, partial=not found.steps)
+            if fit and (receipt := self._proven_by(planning, fit, subject)):
                 return receipt
         why = planning.why if planning else ""
         if found.steps:
@@ -171,7 +177,7 @@ class Step:
             unordered: ids of tables whose row order is not proven.
         """
         planning = self._planning(derivation)
-        fit = planning and planning.fit(self._content.table, "", partial=False)
+        fit = planning and planning.fit(self._content.table)
         if not fit:
             return (planning and planning.why) or "Its code could not be followed."
         depends = not fit.planned.reads_order_of().isdisjoint(unordered)
@@ -224,8 +230,10 @@ class Step:
         # Imported on first use: building the classes of plans takes time.
         from zkp_nb.project.derivations import Inputs, Planning
 
-        bound = self._tables.bound
-        return Planning(derivation, Inputs(bound, bound(like)), self._gate, self._written)
+        if self._planned is None or self._planned[0] is not derivation:
+            inputs = Inputs(self._tables.bound, self._tables.bound(like))
+            self._planned = derivation, Planning(derivation, inputs, self._gate, self._written)
+        return self._planned[1]
 
     def _searched(self, subject: BoundTable, chosen: Collection[str] | None, *, made_from: bool) -> Found:
         workspace = self._workspace

@@ -57,6 +57,6 @@ def holds(circuit, constraint) -> bool:
 def check(plan, frames: dict[str, pd.DataFrame], result: pd.DataFrame):
     """The circuit of a true claim; raises a `StatementError` for a false one."""
     planned = Planned(plan, {name: committed(frames[name], name) for name in tables_of(plan)})
-    circuit, _ = evaluated(plan, planned.tables, committed(planned.fitted(from_frame(result)), "result"))
+    circuit, _ = evaluated(plan, planned.tables, committed(from_frame(result), "result"))
     assert [each for each in circuit.constraints if not holds(circuit, each)] == []
     return circuit
