@@ -62,7 +62,7 @@ def doublings(count: int) -> Change:
 REFUSED: dict[str, Change] = {
     "an unknown field": lambda d: d.update(more=1),
     "no sums": lambda d: d.pop("sums"),
-    "an unknown version": lambda d: d.update(version=2),
+    "an unknown version": lambda d: d.update(version=3),
     "a version that is true": lambda d: d.update(version=True),
     "a version that is 1.0": lambda d: d.update(version=1.0),
     "a depth that is not a power of two": lambda d: d.update(depth=7),

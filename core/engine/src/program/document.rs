@@ -2,7 +2,7 @@
 
 use super::fractions::Fractions;
 use super::{Extent, Node, Program, Sum};
-use super::{MAX_COLUMNS, MAX_CONSTRAINT_DEGREE, MAX_PROOF, MAX_SUM_DEGREE};
+use super::{MAX_CONSTRAINT_DEGREE, MAX_PROOF, MAX_SUM_DEGREE, SHARED_ELEMENTS};
 use crate::domain::{BLINDING, LANES, MAX_DEPTH, MIN_DEPTH};
 use crate::error::{argument, Error, Result};
 use crate::public::{Kind, Public};
@@ -112,12 +112,17 @@ fn check_index(index: usize, length: usize, what: &str) -> Result<usize> {
 
 impl Document {
     pub(super) fn check(self) -> Result<Program> {
-        if self.version != 1 {
-            return argument(format!(
-                "the program has version {}, known is 1",
-                self.version
-            ));
-        }
+        let max_proof = match self.version {
+            1 => MAX_PROOF[0],
+            2 => MAX_PROOF[1],
+            other => {
+                return argument(format!(
+                    "the program has version {other}, known are 1 and 2"
+                ))
+            }
+        };
+        // Each column takes at least one element of the proof.
+        let max_columns = max_proof / 32 - SHARED_ELEMENTS;
         check_depth(self.depth, MAX_DEPTH, "the program")?;
         let lists = [
             self.commitments.len(),
@@ -135,9 +140,9 @@ impl Document {
             ));
         }
         let columns = self.operands.len() + self.aux.len() + self.helpers.len();
-        if !(1..=MAX_COLUMNS).contains(&columns) {
+        if !(1..=max_columns).contains(&columns) {
             return argument(format!(
-                "the program has {columns} columns, allowed are 1 to {MAX_COLUMNS}"
+                "the program has {columns} columns, allowed are 1 to {max_columns}"
             ));
         }
         if let Some(label) = self.challenges.iter().find(|l| !l.is_ascii()) {
@@ -179,9 +184,9 @@ impl Document {
         }
         self.check_uses(&mut program)?;
         program.linear = program.linear_columns();
-        if program.proof_bytes() > MAX_PROOF {
+        if program.proof_bytes() > max_proof {
             return argument(format!(
-                "a proof of the program would have {} bytes, allowed are {MAX_PROOF}",
+                "a proof of the program would have {} bytes, allowed are {max_proof}",
                 program.proof_bytes()
             ));
         }

@@ -15,12 +15,10 @@ use zkp_kernels::Fr;
 pub const MAX_CONSTRAINT_DEGREE: u32 = 15;
 /// Largest total degree of a sum, its mask included.
 pub const MAX_SUM_DEGREE: u32 = 16;
-/// Maximum size of a proof in bytes.
-pub const MAX_PROOF: usize = 1024;
 /// Elements of a proof besides those of columns.
 const SHARED_ELEMENTS: usize = 12;
-/// Maximum number of columns (operands, aux and helpers). Each takes at least one element of the proof.
-const MAX_COLUMNS: usize = MAX_PROOF / 32 - SHARED_ELEMENTS;
+/// Maximum size of a proof in bytes, for programs of version 1 and of version 2.
+const MAX_PROOF: [usize; 2] = [1024, 16_384];
 /// Maximum size of a program's JSON in bytes.
 const MAX_JSON: usize = 1 << 24;
 
@@ -82,6 +80,35 @@ pub struct Sum {
     pub value: usize,
 }
 
+/// A set of the columns of one program, a bit for each.
+#[derive(Clone, Copy, Default)]
+struct ColumnSet([u64; MAX_PROOF[1] / 32 / 64]);
+
+impl ColumnSet {
+    fn of(column: usize) -> Self {
+        let mut set = Self::default();
+        set.0[column / 64] = 1 << (column % 64);
+        set
+    }
+
+    fn union(self, other: Self) -> Self {
+        Self(std::array::from_fn(|i| self.0[i] | other.0[i]))
+    }
+
+    fn is_disjoint(self, other: Self) -> bool {
+        self.0.iter().zip(other.0).all(|(a, b)| a & b == 0)
+    }
+
+    fn members(self) -> impl Iterator<Item = usize> {
+        let words = self.0.into_iter().enumerate().filter(|word| word.1 != 0);
+        words.flat_map(|(i, word)| {
+            (0..64)
+                .filter(move |k| word >> k & 1 == 1)
+                .map(move |k| 64 * i + k)
+        })
+    }
+}
+
 /// A checked program.
 #[derive(Clone, Debug)]
 pub struct Program {
@@ -139,28 +166,31 @@ impl Program {
     /// sides, or opposite another linear column.
     fn linear_columns(&self) -> Vec<bool> {
         let columns = self.columns();
-        // Sets of columns, a bit for each.
-        let mut below: Vec<u32> = Vec::with_capacity(self.nodes.len());
-        let mut multiplied = vec![0u32; columns];
+        let mut below: Vec<ColumnSet> = Vec::with_capacity(self.nodes.len());
+        let mut multiplied = vec![ColumnSet::default(); columns];
         for node in &self.nodes {
             below.push(match *node {
-                Node::Column(k) => 1 << k,
-                Node::Add(a, b) | Node::Sub(a, b) => below[a] | below[b],
+                Node::Column(k) => ColumnSet::of(k),
+                Node::Add(a, b) | Node::Sub(a, b) => below[a].union(below[b]),
                 Node::Mul(a, b) => {
                     for (one, other) in [(below[a], below[b]), (below[b], below[a])] {
-                        let factors = (0..columns).filter(|k| one >> k & 1 == 1);
-                        factors.for_each(|k| multiplied[k] |= other);
+                        for k in one.members() {
+                            multiplied[k] = multiplied[k].union(other);
+                        }
                     }
-                    below[a] | below[b]
+                    below[a].union(below[b])
                 }
-                _ => 0,
+                _ => ColumnSet::default(),
             });
         }
         let mut linear = vec![false; columns];
-        let mut known = 0;
+        let mut known = ColumnSet::default();
         for k in (0..columns).rev() {
-            linear[k] = multiplied[k] & (known | 1 << k) == 0;
-            known |= u32::from(linear[k]) << k;
+            let with_it = known.union(ColumnSet::of(k));
+            linear[k] = multiplied[k].is_disjoint(with_it);
+            if linear[k] {
+                known = with_it;
+            }
         }
         linear
     }
@@ -373,7 +403,7 @@ mod tests {
     #[test]
     fn broken_programs_are_refused() {
         let breaks: [(&str, Value); 24] = [
-            ("/version", json!(2)),
+            ("/version", json!(3)),
             ("/depth", json!(12)),
             ("/depth", json!(4)),
             ("/depth", json!(32768)),
