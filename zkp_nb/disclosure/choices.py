@@ -109,16 +109,16 @@ def _column(
     leak: Leak, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
 ) -> tuple[str, Fraction] | None:
     """The committed column that a leak is about, and the unit of its cells."""
-    if leak.term is None or leak.term.products or leak.term.linear[1] or len(leak.term.linear[0]) != 1:
+    wire = leak.term.wire if leak.term else None
+    is_committed = wire and wire.dataset and wire.part in ("value", "head")
+    dataset, number = leak.column or ((wire.dataset, wire.column) if wire and is_committed else ("", 0))
+    if not dataset:
         return None
-    ((wire, factor),) = leak.term.linear[0]
-    if factor != 1 or not wire.dataset or wire.part not in ("value", "head"):
-        return None
-    column = records[wire.dataset].columns[wire.column]
+    column = records[dataset].columns[number]
     type_ = ColumnType.from_json(column.type)
-    if type_.kind not in ("int", "decimal", "float64", "text"):
+    if not leak.column and type_.kind not in ("int", "decimal", "float64", "text"):
         return None
-    return f"{quoted(column.name)} in {fenced(names[wire.dataset])}", Fraction(1, 10 ** (type_.scale or 0))
+    return f"{quoted(column.name)} in {fenced(names[dataset])}", Fraction(1, 10 ** (type_.scale or 0))
 
 
 def _merged(ranges: Sequence[_Range]) -> str:

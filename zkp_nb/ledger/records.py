@@ -300,11 +300,25 @@ class Layout(Frozen):
         tasks: the numbers of the statement's tasks that it proves, in order.
         limb_bits: the limb width of range checks.
         helpers: how many fractions each helper sums.
+        span: in place of `tasks`, the first of consecutive tasks and the one after the last; from version 5 on.
     """
 
     tasks: tuple[int, ...]
     limb_bits: int
     helpers: tuple[int, ...]
+    span: tuple[int, int] | None = Field(default=None, exclude_if=lambda span: span is None)
+
+    @classmethod
+    def of(cls, tasks: Sequence[int], limb_bits: int, helpers: Sequence[int]) -> Layout:
+        """The shortest form of a layout."""
+        if [*tasks] == [*range(tasks[0], tasks[-1] + 1)]:
+            return cls(tasks=(), limb_bits=limb_bits, helpers=(*helpers,), span=(tasks[0], tasks[-1] + 1))
+        return cls(tasks=(*tasks,), limb_bits=limb_bits, helpers=(*helpers,))
+
+    @property
+    def numbers(self) -> Sequence[int]:
+        """Its tasks in either form."""
+        return range(*self.span) if self.span else self.tasks
 
 
 class Proven(Frozen):

@@ -10,8 +10,9 @@ from zkp_nb.errors import StatementError
 from zkp_nb.ledger.records import Layout, canonical_json
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task, joined, packed
-from zkp_nb.statements.programs.program import Program
+from zkp_nb.statements.programs.program import Program, elements_of
 from zkp_nb.statements.programs.ranges import limb_widths
+from zkp_nb.statements.programs.size_classes import by_size_class
 from zkp_nb.statements.programs.usage import TypeUsage
 
 if TYPE_CHECKING:
@@ -90,26 +91,37 @@ class LayoutCacheKey:
 @lru_cache(maxsize=64)
 def fastest(alike: LayoutCacheKey) -> tuple[Layout, ...]:
     """The layouts that a prover uses; for large tables they are refined with the detailed cost model."""
-    empty = Builder(alike.source.records)
-    tasks = alike.source.statement.tasks(empty)
-    packs = packed(empty, tasks, alike.source.limb_widths, alike.source.statement.kind == "plan")
+    statement = alike.source.statement
+    empty = Builder(alike.source.records, elements=elements_of(statement.proof_limit))
+    tasks = statement.tasks(empty)
+    if statement.has_size_classes:
+        return by_size_class(empty, tasks)
+    packs = packed(empty, tasks, alike.source.limb_widths)
     return tuple(pack.layout() for pack in joined(packs, tasks))
 
 
 @lru_cache(maxsize=16)
 def compiled(source: Source, layouts: tuple[Layout, ...]) -> Compiled:
     """Cached, because a statement is compiled to check that it fits, to prove it, and to verify it."""
-    empty = Builder(source.records)
-    tasks = source.statement.tasks(empty)
-    said = sorted(number for layout in layouts for number in layout.tasks)
-    if said != list(range(len(tasks))) or not all(layout.tasks for layout in layouts):
+    statement = source.statement
+    empty = Builder(source.records, elements=elements_of(statement.proof_limit))
+    tasks = statement.tasks(empty)
+    for layout in layouts:
+        if layout.span and (
+            layout.tasks
+            or not statement.has_size_classes
+            or not 0 <= layout.span[0] < layout.span[1] <= len(tasks)
+        ):
+            raise StatementError("A layout has a span of tasks that does not fit its statement.")
+    listed = sorted(number for layout in layouts for number in layout.numbers)
+    if listed != list(range(len(tasks))) or not all(layout.numbers for layout in layouts):
         raise StatementError("The programs do not say what the statement says, each part of it once.")
     if not {layout.limb_bits for layout in layouts}.issubset(source.limb_widths):
         raise StatementError("The limb width of the range checks is not available for these tables.")
     programs = []
     for layout in layouts:
         builder = empty.other(layout.limb_bits)
-        told = ProgramTasks([tasks[number] for number in layout.tasks], layout.limb_bits)
+        told = ProgramTasks([tasks[number] for number in layout.numbers], layout.limb_bits)
         for task in told.tasks:
             task(builder)
         programs.append((builder.build(layout.helpers), told))

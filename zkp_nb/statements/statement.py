@@ -35,7 +35,7 @@ from zkp_nb.statements.freedom import Bound, Freedom
 from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
-from zkp_nb.statements.programs.program import Program
+from zkp_nb.statements.programs.program import MAX_PROOF, Program, elements_of
 from zkp_nb.statements.programs.usage import TypeUsage
 from zkp_nb.statements.wording import count_of as count_of
 from zkp_nb.statements.wording import listed as listed
@@ -178,6 +178,17 @@ class Statement(DocumentModel):
     def format_version(self) -> FormatVersion:
         """The first format version whose verifiers can read it and its parts; 1 stands for 1 to 3."""
         return max((part.format_version for part in self.parts if part is not self), default=1)
+
+    @property
+    def has_size_classes(self) -> bool:
+        """Whether it has one proof for each size class of tables, rather than proofs of at most 1,024 bytes."""
+        return any(part is not self and part.has_size_classes for part in self.parts)
+
+    @property
+    def proof_limit(self) -> int:
+        """The most bytes of each of its proofs."""
+        parts = (part for part in self.parts if part is not self and part.has_size_classes)
+        return min((part.proof_limit for part in parts), default=MAX_PROOF)
 
     @property
     def unproven(self) -> tuple[str, ...]:
@@ -324,7 +335,7 @@ class Statement(DocumentModel):
         Args:
             layouts: as for `programs`.
         """
-        empty = Builder(records, tables)
+        empty = Builder(records, tables, elements_of(self.proof_limit))
         for _, told in self._compiled(records, layouts).programs:
             builder = empty.other(told.limb_bits)
             for task in told.tasks:

@@ -150,7 +150,7 @@ def witness_of_rows(
         return None
     empty = Builder({name: with_rows(each, tables[name].n_rows) for name, each in records.items()}, tables)
     tasks, builder = statement.tasks(empty), empty.other(layout.limb_bits)
-    for number in layout.tasks:
+    for number in layout.numbers:
         tasks[number](builder)
     return builder.witness()
 

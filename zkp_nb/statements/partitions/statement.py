@@ -21,6 +21,7 @@ from zkp_nb.statements.plans.circuit import WIDTHS
 from zkp_nb.statements.plans.statement import PlanStatement, stated_of_tables
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.program import MAX_PROOF
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.statement import (
     DatasetId,
@@ -246,6 +247,14 @@ class Partitioned(Statement):
     @property
     def format_version(self) -> FormatVersion:
         return 5 if any(claim.format_version == 5 for claim in self.parts) else 4
+
+    @property
+    def has_size_classes(self) -> bool:
+        return False
+
+    @property
+    def proof_limit(self) -> int:
+        return MAX_PROOF
 
     def sentence(self, names: Mapping[str, str]) -> str:
         return " ".join(each.sentence(names) for each in self.parts)

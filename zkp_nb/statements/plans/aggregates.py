@@ -180,7 +180,8 @@ def summed(scope: Groups | Frame, rows: Rows, function: str, value: Value) -> Va
     if function == "count":
         return Value("number", scope.size if value.null == ZERO else scope.total(value.present))
     value, heads = summable(rows, value, function), scope.heads
-    (count, null), number = counted(scope, value), value.cleaned().number.flat()
+    (count, null), number = counted(scope, value), value.cleaned().number
+    number = number.flat() if rows.circuit.version == 1 or function not in ("sum", "avg") else number
     total, nonzero = scope.total(number), (count + null).within(1, max(count.high, 1))
     if function in ("sum", "avg"):
         divisor = nonzero if function == "avg" else ONE

@@ -85,6 +85,14 @@ class Circuit:
         self.witness_types: dict[int, list[ColumnType]] = {}
         self.proven_types: dict[tuple[str, int], Property] = {}
         """What its constraints prove of the types of committed columns, by dataset id and column number."""
+        self.untyped: set[tuple[str, int]] = set()
+        """Committed columns whose cells it only moves or fixes, so that it does not rely on their types."""
+        self.grounded: dict[Wire, tuple[int, int]] = {}
+        """Intervals that hold on all rows, and that rest on the window of no large table."""
+        self.bounded: dict[Wire, tuple[int, int]] = {}
+        """The intervals that comparisons on all rows prove of committed columns."""
+        self.hides_magnitudes = False
+        """The prover takes no windows, and the full width of every range check."""
         self.settled_ties: tuple[int, ...] = ()
         """The numbers of the operators whose ties it proves not to matter."""
         self.has_total_order = False
@@ -113,10 +121,14 @@ class Circuit:
         if is_closed or self._is_finished:
             raise StatementError("A gadget of the plan was extended after its constraint was made.")
 
-    def finish(self, committed: Collection[int]) -> None:
-        """Adds the deferred constraints. `committed` has the row counts of the inputs and the output."""
+    def add_deferred(self) -> None:
+        """Runs the deferred actions."""
         while self._deferred:
             self._deferred.pop(0)()
+
+    def finish(self, committed: Collection[int]) -> None:
+        """Adds the deferred constraints. `committed` has the row counts of the inputs and the output."""
+        self.add_deferred()
         self._is_finished = True
         # A constraint is stated on the rows of some table, and a statement needs a constraint that reads one.
         parts = [
@@ -134,7 +146,7 @@ class Circuit:
         """The row counts of the spaces whose range checks can be cut to `NARROW` bits; for a verifier, that might."""
         wide = [
             it
-            for it in self.constraints
+            for it in (self.constraints if self.version == 1 else ())
             if isinstance(it, Nonnegative) and it.width > NARROW and it.rows > SMALL
         ]
         found = {each.rows for each in wide}
@@ -175,10 +187,11 @@ class Circuit:
             raise Unsupported("The plan is too large for one receipt.", todo="Prove it in several steps.")
 
     def balance(self, left: Sequence[Side], right: Sequence[Side], copies: tuple[Copy, ...] = ()) -> None:
-        """Adds a `Balance`, after making the terms of its sides linear."""
+        """Adds a `Balance`, after making the keys of its sides linear."""
 
         def flat(side: Side) -> Side:
-            key, amounts = (tuple(each.flat() for each in terms) for terms in (side.key, side.amounts))
+            key = tuple(term.flat() for term in side.key)
+            amounts = tuple(term.flat() if self.version == 1 else term for term in side.amounts)
             return Side(side.rows, side.weight.flat(), key, amounts)
 
         self.add(Balance(tuple(map(flat, left)), tuple(map(flat, right)), copies))

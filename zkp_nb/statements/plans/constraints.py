@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
 
+from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words
@@ -64,7 +65,7 @@ class IsZero:
 
 
 class Side(NamedTuple):
-    """Each row adds `weight` times its amounts to the totals of its key. Keys and amounts are linear."""
+    """Each row adds `weight` times its amounts to the totals of its key, which is linear."""
 
     rows: int
     weight: Term
@@ -116,12 +117,62 @@ class Balance:
         is_lookup = all(each.constant is not None for each in large.amounts)
         return 2 * count if is_lookup and 0 < _FEW * count <= large.rows else None
 
+    @property
+    def has_few_keys(self) -> bool:
+        """Whether it adds up amounts of a large table into a few totals."""
+        *small, large = sorted(self.tallied, key=lambda side: side.rows)
+        is_few = len(small) == 1 and _FEW * small[0].rows <= large.rows > MAX_SMALL_ROWS
+        return is_few and large in self.left and any(term.constant is None for term in large.amounts)
+
 
 Constraint: TypeAlias = Zero | Nonnegative | IsZero | Balance
 
 
+def terms_in(constraint: Constraint) -> Iterator[Sequence[Term]]:
+    """The terms of a constraint. Those of one sequence are folded with a challenge."""
+    match constraint:
+        case Balance():
+            yield from (
+                terms for side in constraint.tallied for terms in ([side.weight], side.key, side.amounts)
+            )
+        case Zero():
+            yield from ([constraint.weight], constraint.terms)
+        case Nonnegative():
+            yield from ([constraint.weight], [constraint.term])
+        case IsZero():
+            yield from ([constraint.weight], [constraint.term], [constraint.result])
+
+
+def wires_of(constraint: Constraint) -> Iterator[Wire]:
+    """The columns that a constraint reads."""
+    return (wire for terms in terms_in(constraint) for term in terms for wire in term.wires())
+
+
+def rows_of(constraint: Constraint) -> int:
+    """The rows of its largest space."""
+    return (
+        max(side.rows for side in constraint.tallied) if isinstance(constraint, Balance) else constraint.rows
+    )
+
+
+def plain_wires(constraints: Iterable[Constraint]) -> frozenset[Wire]:
+    """The columns that are operands of their own, from version 2 on. A sum of these needs no further operand."""
+    combinations: dict[frozenset[Wire], None] = {}
+    for terms in (it for constraint in constraints for it in terms_in(constraint)):
+        forms = [[term.linear for term in terms]]
+        forms += [[form] for term in terms for _, factors in term.products for form in factors]
+        for folded in forms:
+            wires = (wire for form in folded for wire, _ in form[0] if wire.part not in ("index", "first"))
+            combinations[frozenset(wires)] = None
+    plain = set[Wire]()
+    for combination in sorted(combinations, key=len):
+        if len(others := combination - plain) == 1:
+            plain |= others
+    return frozenset(plain)
+
+
 def packing_order(constraint: Constraint) -> tuple[int, int]:
-    """A sort key for tasks. Packing is greedy, so the large ones come first and the small ones fill the gaps."""
+    """A sort key for the tasks of version 1, which were packed greedily."""
     if isinstance(constraint, Balance):
         return -max(each.rows for each in constraint.tallied), 0
     if isinstance(constraint, Zero):
@@ -137,7 +188,8 @@ def cells_of(
         index = np.arange(wire.rows)
         return index if wire.part == "index" else (index < wire.column).astype(np.int64)
     assert table is not None
-    return read(next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part))
+    cells = next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part)
+    return read(cells if wire.step == 1 else cells // wire.step)
 
 
 class Compiler:
@@ -146,10 +198,14 @@ class Compiler:
     Args:
         witnesses: the witness table of each row count.
         tables: some table of each row count.
+        plain: see `plain_wires`; None for version 1.
     """
 
-    def __init__(self, builder: Builder, witnesses: Mapping[int, str], tables: Mapping[int, str]) -> None:
-        self._builder, self._witnesses, self._tables = builder, witnesses, tables
+    def __init__(
+        self, builder: Builder, witnesses: Mapping[int, str], tables: Mapping[int, str],
+        plain: Collection[Wire] | None = None,
+    ) -> None:  # fmt: skip
+        self._builder, self._witnesses, self._tables, self._plain = builder, witnesses, tables, plain
 
     def add(self, constraint: Constraint) -> None:
         """Adds one."""
@@ -191,6 +247,8 @@ class Compiler:
                 builder.require(source, weight * (expr * inverse + bit - 1))
 
     def _balance(self, balance: Balance) -> None:
+        if self._plain is not None and not balance.split[1] and self._balance_without_family(balance):
+            return
         family, (tallied, entries) = self._builder.family(), balance.split
         family.distinct = balance.distinct
         for side, left in tallied:
@@ -198,6 +256,27 @@ class Compiler:
             amount = self._folded(side.amounts, self._builder.challenge("plan/delta"))
             family.tally(self._source(side.rows), key, self._term(side.weight) * amount, left=left)
         family.listed(entries, self._builder.challenge("plan/delta"))
+
+    def _balance_without_family(self, balance: Balance) -> bool:
+        """Adds a balance that has one key, or few keys and many rows, in a cheaper form. Returns whether it is one."""
+        builder, (sides, _) = self._builder, balance.split
+        has_one_key = len({side.key for side, _ in sides}) == 1 and all(
+            term.constant is not None for term in sides[0][0].key
+        )
+        if not (has_one_key or balance.has_few_keys):
+            return False
+        amounts = [self._folded(side.amounts, builder.challenge("plan/delta")) for side, _ in sides]
+        rows = [
+            (self._source(side.rows), self._term(side.weight), amount if left else 0 - amount)
+            for (side, left), amount in zip(sides, amounts, strict=True)
+        ]
+        if has_one_key:
+            terms = (builder.masked(source, weight * amount) for source, weight, amount in rows)
+            builder.cancel(sum(terms, builder.constant(0)))
+        else:
+            keys = (self._folded(side.key, builder.challenge("plan/alpha")) for side, _ in sides)
+            builder.weighted_totals([(it[0], it[1], key, it[2]) for it, key in zip(rows, keys, strict=True)])
+        return True
 
     def _source(self, rows: int) -> Source:
         return self._builder.table(self._tables[rows])
@@ -216,7 +295,9 @@ class Compiler:
         return None if wire.part in ("index", "first") else self._cell(wire).source.table
 
     def _term(self, term: Term) -> Expr:
-        total = self._form(term.linear)
+        return self._with_products(self._form(term.linear), term)
+
+    def _with_products(self, total: Expr, term: Term) -> Expr:
         for factor, forms in term.products:
             product = self._builder.constant(factor)
             for form in forms:
@@ -231,9 +312,11 @@ class Compiler:
         return self._combined([(self._builder.constant(1), form)])
 
     def _folded(self, terms: Sequence[Term], challenge: Expr) -> Expr:
-        assert not any(term.products for term in terms)
         powers = self._builder.powers(challenge, len(terms))
-        return self._combined([(power, term.linear) for power, term in zip(powers, terms, strict=True)])
+        total = self._combined([(power, term.linear) for power, term in zip(powers, terms, strict=True)])
+        for power, term in zip(powers, terms, strict=True):
+            total = total + power * self._with_products(self._builder.constant(0), term)
+        return total
 
     def _combined(self, forms: Sequence[tuple[Expr, Form]]) -> Expr:
         """A sum of linear forms with scalar coefficients. All committed columns in it make one operand."""
@@ -248,5 +331,17 @@ class Compiler:
                     total = total + scalar * factor * builder.first(self._source(wire.rows), wire.column)
                 else:
                     committed[wire] = scalar * factor + committed.get(wire, 0)
-        terms = [(scalar, self._cell(wire)) for wire, scalar in committed.items()]
-        return total + builder.operand("plan", terms) if terms else total
+        if self._plain is not None and all(wire in self._plain for wire in committed):
+            return sum((scalar * self._operand({wire: 1}) for wire, scalar in committed.items()), total)
+        return total + self._operand(committed) if committed else total
+
+    def _operand(self, scalars: Mapping[Wire, Expr | int]) -> Expr:
+        builder = self._builder
+        terms = [
+            (
+                scalar if wire.step == 1 else builder.inverse(builder.constant(wire.step)) * scalar,
+                self._cell(wire),
+            )
+            for wire, scalar in scalars.items()
+        ]
+        return builder.operand("plan", terms)

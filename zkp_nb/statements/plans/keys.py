@@ -104,7 +104,10 @@ def look_up(
     places: Callable[[], Places],
 ) -> list[Term]:  # fmt: skip
     """The terms of some live row of the source with the same key, for every live row."""
-    found = copied(terms, source.space, rows.space, places)
+    found, grounded = copied(terms, source.space, rows.space, places), rows.circuit.grounded
+    for term, copy in zip(terms, found, strict=True) if rows.live == ONE else ():
+        if (wire := term.wire) and wire in grounded and copy.wire:
+            grounded[copy.wire] = grounded[wire]
     rows.circuit.balance(
         [rows.side([*key, *found])], [source.side([*source_key, *terms], [uses(places, source.space)])]
     )
@@ -318,7 +321,7 @@ class Groups:
 
     def total(self, term: Term) -> Term:
         """The sum of a term over each group."""
-        term, count = term.flat(), self.rows.count
+        term, count = term.flat() if self.rows.circuit.version == 1 else term, self.rows.count
         if term not in self._totals:
             self.rows.circuit.defer(self.close)
             self._totals[term] = self.heads.space.wire(

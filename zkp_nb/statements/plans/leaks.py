@@ -20,6 +20,7 @@ class Leak(NamedTuple):
         low, high: the ends of the range; None for an open end.
         term: the subject. Unless it is a committed column, the subject is an intermediate value.
         unit: of the range, for an intermediate value. For a committed column it is the unit of its type.
+        column: in place of `term`, the dataset id and the number of a committed column.
     """
 
     text: str
@@ -27,6 +28,7 @@ class Leak(NamedTuple):
     high: Fraction | int | None = None
     term: Term | None = None
     unit: Fraction = Fraction(1)
+    column: tuple[str, int] | None = None
 
 
 Reveals: TypeAlias = Callable[[int], Leak | None]

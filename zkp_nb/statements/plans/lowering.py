@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from functools import reduce
+from functools import partial, reduce
 from itertools import chain, repeat
 from typing import Final
 
@@ -17,6 +17,7 @@ from zkp_nb.plan.positions import top_sort
 from zkp_nb.plan.ties import numbered
 from zkp_nb.statements.plans.aggregates import Picking, aggregate, check_measure, grouped
 from zkp_nb.statements.plans.circuit import SMALL, Circuit
+from zkp_nb.statements.plans.column_types import ColumnTypes
 from zkp_nb.statements.plans.floats.decisions import as_key
 from zkp_nb.statements.plans.floats.measures import Measures
 from zkp_nb.statements.plans.guide import Guide
@@ -56,6 +57,7 @@ class Lowering:
         self._lowered: dict[Plan, Relation] = {}
         self._scanned: list[tuple[Value, SourceColumn]] = []
         self._sites: dict[Plan, Site] = {}
+        self._types: ColumnTypes | None = None
 
     def run(self) -> int:
         """Adds all constraints, and returns by how many of the top sort's keys the output is proven to be ordered."""
@@ -64,6 +66,8 @@ class Lowering:
         if isinstance(plan, op.Project):
             exprs, plan = [each.expr for each in plan.columns], plan.input
         keys = sort.keys if sort else ()
+        if self._circuit.version > 1:
+            self._types = ColumnTypes(self._circuit, self._plan, self._sources, self._output)
         outputs = zip(exprs, self._output.columns, strict=False)
         shown = {expr.name: column for expr, column in outputs if isinstance(expr, Column)}
         self._require(plan, columns_of(*exprs, *(each.expr for each in keys)), shown)
@@ -79,7 +83,10 @@ class Lowering:
         computed = [None if at in copies else value for at, value in enumerate(values)]
         placement = Placement(relation.rows, order, [*copies.values()])
         require_output(placement, computed, self._output)
-        if self._circuit.version > 1:
+        if self._types:
+            self._circuit.untyped |= {(self._output.dataset, at) for at in copies}
+            self._circuit.add_deferred()
+            self._types.close()
             self._circuit.has_total_order = bool(order.values) and not placement.site.is_open
             settled = (plan for plan, site in self._sites.items() if not site.is_open)
             numbers = numbered(self._plan)
@@ -178,7 +185,8 @@ class Lowering:
     def _scan(self, plan: op.Scan, needed: Collection[str]) -> Relation:
         source = self._sources[plan.table]
         space = self._circuit.space(max(source.extent.rows, 1))
-        columns = {each.name: of_column(each, space) for each in source.columns if each.name in needed}
+        read = self._types.value if self._types and source.extent.rows else partial(of_column, space=space)
+        columns = {each.name: read(each) for each in source.columns if each.name in needed}
         if plan.position is not None:
             columns[plan.position] = Value("number", space.index)
         if source.extent.rows:

@@ -12,12 +12,14 @@ import numpy as np
 
 from zkp_nb.errors import StatementFalse
 from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.circuit import Space, TooNarrow
+from zkp_nb.statements.plans.circuit import SMALL, Space, TooNarrow
 from zkp_nb.statements.plans.constraints import IsZero, Nonnegative, Side, Zero
 from zkp_nb.statements.plans.integers import Integers
+from zkp_nb.statements.plans.leaks import Leak, binary_range
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, lift, too_large
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
+from zkp_nb.statements.programs.size_classes import limb_bits
 
 _ROOM: Final = 2**200
 """Factors of a larger product are range-checked first, which leaves room for sums and changes of unit."""
@@ -88,12 +90,9 @@ class Rows:
         """Requires the term not to be negative, and returns a bound that it is then proven to be below."""
         _check_size(term)
         width = min(max(term.high, 1).bit_length(), self.circuit.width)
-        if self.circuit.proving:
-            values = self.values(term)
-            if values.min() < 0:
-                raise _false()
-            if int(values.max()) >> width:
-                raise TooNarrow("The numbers of a comparison are too far apart for a proof.")
+        if self.circuit.version > 1:
+            return 1 << self.within_limbs(term, width)
+        self._check_range(term, width)
         rest = term
         for start in range(MAX_WIDTH, width, MAX_WIDTH):
             chunk = self.space.wire(0, 2**MAX_WIDTH - 1, partial(self._chunk, term, start))
@@ -103,8 +102,51 @@ class Rows:
             self.circuit.add(Nonnegative(self.count, self.live, rest, min(width, MAX_WIDTH)))
         return 1 << width + _SLACK
 
-    def _chunk(self, term: Term, start: int) -> Integers:
-        return np.asarray((self.values(term).astype(object) >> start) % 2**MAX_WIDTH)
+    def within_limbs(self, term: Term, width: int) -> int:
+        """Requires the term to lie in [0, 2^w) for whole limbs, and returns w. That covers `width` bits, or fewer if
+        the prover of a large table chooses so.
+        """
+        bits = limb_bits(self.count)
+        count = -(-width // bits)
+        if max(term.size, 1 << count * bits) >= LIMIT:
+            raise too_large()
+        values = self._check_range(term, count * bits)
+        if term.constant is not None:
+            self.zero(lift(int(term.constant >> count * bits != 0)))
+            return count * bits
+        if self.count > SMALL and count > 1:
+            most = count - 1
+
+            def needed() -> int:
+                assert values is not None
+                return (
+                    most
+                    if self.circuit.hides_magnitudes
+                    else max(int(values.max()).bit_length() - 1, 0) // bits
+                )
+
+            count = 1 + self.circuit.choose(count, needed, partial(_width_leak, self.count, bits, most))
+        width, part, rest = count * bits, MAX_WIDTH // bits * bits, term
+        for start in range(part, width, part):
+            chunk = self.space.wire(0, 2**part - 1, partial(self._chunk, term, start, part))
+            self.circuit.add(Nonnegative(self.count, self.live, chunk, min(width - start, part), exact=True))
+            rest = rest - chunk * (1 << start)
+        self.circuit.add(Nonnegative(self.count, self.live, rest, min(width, part), exact=True))
+        return width
+
+    def _check_range(self, term: Term, width: int) -> Integers | None:
+        """The values of the term if they have that many bits, for the prover."""
+        if not self.circuit.proving:
+            return None
+        values = self.values(term)
+        if values.min() < 0:
+            raise _false()
+        if int(values.max()) >> width:
+            raise TooNarrow("The numbers of a comparison are too far apart for a proof.")
+        return values
+
+    def _chunk(self, term: Term, start: int, bits: int = MAX_WIDTH) -> Integers:
+        return np.asarray((self.values(term).astype(object) >> start) % 2**bits)
 
     def is_zero(self, term: Term) -> Term:
         """The bit `term == 0`."""
@@ -125,9 +167,26 @@ class Rows:
         if ("sign", term) not in self._known:
             bit = self.space.bit(lambda: self.mask & (self.values(term) >= 0))
             size = max(term.high, -term.low - 1)
-            self.nonnegative(((2 * bit - 1) * term.flat() + bit - 1).within(-size - 1, size))
+            bound = self.nonnegative(((2 * bit - 1) * term.flat() + bit - 1).within(-size - 1, size))
+            self._note_bound(term, bound)
             self._known["sign", term] = bit
         return cast("Term", self._known["sign", term])
+
+    def _note_bound(self, term: Term, bound: int) -> None:
+        """Records what a term in [-bound, bound) on all rows shows of its one column without a known interval."""
+        circuit, (wires, low) = self.circuit, term.linear
+        unknown = [(wire, factor) for wire, factor in wires if wire not in circuit.grounded]
+        if circuit.version == 1 or self.live != ONE or term.products or len(unknown) != 1:
+            return
+        ((column, sign),), high = unknown, low
+        for wire, factor in wires:
+            if wire != column:
+                ends = [factor * end for end in circuit.grounded[wire]]
+                low, high = low + min(ends), high + max(ends)
+        if abs(sign) == 1:
+            least, most = sorted((sign * (-bound - high), sign * (bound - low)))
+            known = circuit.bounded.get(column, (least, most))
+            circuit.bounded[column] = max(least, known[0]), min(most, known[1])
 
     def times(self, a: Term, b: Term) -> Term:
         """The product. Factors whose intervals would make it too large are proven to be smaller."""
@@ -225,6 +284,13 @@ class Rows:
         bit = self.space.bit(cells, proven=False)
         self.circuit.add(Zero(self.count, ONE, (bit * (bit - self.live),)))
         return Rows(self.space, bit, self)
+
+
+def _width_leak(rows: int, bits: int, most: int, chosen: int) -> Leak | None:
+    text = f"in tables of {rows:,} rows, the largest number of some range check is {{range}}"
+    return (
+        binary_range(text, chosen * bits if chosen else None, (chosen + 1) * bits) if chosen < most else None
+    )
 
 
 def _fits(term: Term) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import groupby
 from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
 from weakref import WeakKeyDictionary, ref
 
@@ -19,15 +20,27 @@ from zkp_nb.plan.ties import numbered, ties_in_order
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.decimals import decimal_text
 from zkp_nb.statements.freedom import Bound, Freedom
+from zkp_nb.statements.plans import settings
 from zkp_nb.statements.plans.circuit import LATEST, NARROW, WIDTHS, Circuit, TooNarrow, Version
-from zkp_nb.statements.plans.constraints import Compiler, Constraint, Nonnegative, packing_order
+from zkp_nb.statements.plans.constraints import (
+    Compiler,
+    Constraint,
+    Nonnegative,
+    packing_order,
+    plain_wires,
+    rows_of,
+    wires_of,
+)
 from zkp_nb.statements.plans.floats import compact
 from zkp_nb.statements.plans.floats.leeway import Arithmetic, FloatTerms, cast_notes, leeway_of
 from zkp_nb.statements.plans.floats.relative import ROUNDING_REACH
 from zkp_nb.statements.plans.freedoms import margin_freedoms, tie_freedoms
 from zkp_nb.statements.plans.lowering import Lowering
+from zkp_nb.statements.plans.terms import Wire
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.program import MAX_LARGE_PROOF, MAX_PROOF
+from zkp_nb.statements.programs.size_classes import SizedTask, size_class
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.statement import FormatVersion, Records, Statement, register
 from zkp_nb.statements.witness_tables import WitnessTables
@@ -52,6 +65,7 @@ class PlanStatement(Statement):
         floats: the tolerances of calculated floats; None if the result is exact.
         ties: the operators whose ties are proven not to matter, by their numbers in `plan.ties.numbered`.
         total_order: no two rows of the output are tied in the keys that it is ordered by.
+        max_proof: the most bytes of each proof, from version 2 on.
     """
 
     kind: ClassVar[str] = "plan"
@@ -70,6 +84,12 @@ class PlanStatement(Statement):
     version: Version = Field(default=1, exclude_if=lambda version: version == 1)
     ties: tuple[int, ...] = Field(default=(), exclude_if=lambda ties: not ties)
     total_order: bool = Field(default=False, exclude_if=lambda total: not total)
+    max_proof: int = Field(
+        default=MAX_LARGE_PROOF,
+        ge=MAX_PROOF,
+        le=MAX_LARGE_PROOF,
+        exclude_if=lambda most: most == MAX_LARGE_PROOF,
+    )
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -77,6 +97,7 @@ class PlanStatement(Statement):
             len(self.inputs) != len(tables_of(self.plan))
             or len(self.outputs) != 1
             or self.width not in WIDTHS
+            or (self.version == 1 and self.max_proof != MAX_LARGE_PROOF)
         ):
             raise StatementError(
                 "A statement of kind 'plan' names the wrong number of datasets, or a wrong width."
@@ -86,6 +107,14 @@ class PlanStatement(Statement):
     @property
     def format_version(self) -> FormatVersion:
         return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
+
+    @property
+    def has_size_classes(self) -> bool:
+        return self.version > 1
+
+    @property
+    def proof_limit(self) -> int:
+        return self.max_proof if self.version > 1 else MAX_PROOF
 
     @property
     def rounds(self) -> frozenset[str]:
@@ -164,6 +193,9 @@ class PlanStatement(Statement):
         named = (builder.table(each, may_be_empty=True) for each in (*self.inputs, *self.outputs))
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
+        if self.version > 1:
+            return _sized_tasks(circuit, witnesses, tables)
+
         def task(constraint: Constraint, builder: Builder) -> None:
             if isinstance(constraint, Nonnegative) and constraint.rows in self.narrow:
                 constraint = replace(constraint, width=min(constraint.width, NARROW))
@@ -196,6 +228,23 @@ class PlanStatement(Statement):
         ):
             raise StatementError("The parameters of the statement do not fit its plan.")
         return circuit
+
+
+def _sized_tasks(circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping[int, str]) -> list[Task]:
+    """The constraints of version 2, the largest size class first."""
+
+    def task(constraint: Constraint, plain: frozenset[Wire], builder: Builder) -> None:
+        keys = {(wire.dataset, wire.column) for wire in wires_of(constraint)} & circuit.untyped
+        with builder.copying([builder.table(dataset).columns[number] for dataset, number in keys]):
+            Compiler(builder, witnesses, tables, plain).add(constraint)
+
+    found: list[Task] = []
+    ordered = sorted(circuit.constraints, key=lambda constraint: -size_class(rows_of(constraint)))
+    for _, group in groupby(ordered, lambda constraint: size_class(rows_of(constraint))):
+        constraints = [*group]
+        plain = plain_wires(constraints)
+        found += [SizedTask(rows_of(it), partial(task, it, plain)) for it in constraints]
+    return found
 
 
 def stated_of_tables(plan: Plan, sources: Mapping[str, Source], output: Source) -> dict[str, Any]:
@@ -239,6 +288,7 @@ def evaluated(
     def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
         nonlocal circuit
         circuit = Circuit(width, tables=data, version=version)
+        circuit.hides_magnitudes = settings.hides_magnitudes()
         leeway = leeway_of(circuit)
         leeway.follow(arithmetic)
         leeway.allows_compact = allows_compact
@@ -294,6 +344,7 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
     if known is None or known[0] != asked:
         circuit, ordered_by = evaluated(plan, tables, output)
         fields = {
+            "max_proof": settings.max_proof() if circuit.version > 1 else MAX_LARGE_PROOF,
             "version": circuit.version, "width": circuit.width, "narrow": circuit.narrowable(),
             "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
             "ties": circuit.settled_ties, "total_order": circuit.has_total_order,

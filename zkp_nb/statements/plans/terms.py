@@ -24,12 +24,14 @@ class Wire(NamedTuple):
         dataset: its table; "" for the witness table with that many rows, and for public columns.
         column: its number; for the part `first`, the number of leading rows that are 1.
         part: as in the record, or `index` or `first` for a public column.
+        step: its cells are divided by this in the field. A window proves that they are multiples of it.
     """
 
     dataset: str
     rows: int
     column: int
     part: str = "value"
+    step: int = 1
 
 
 Form: TypeAlias = tuple[tuple[tuple[Wire, int], ...], int]
@@ -57,6 +59,14 @@ class Term:
     def constant(self) -> int | None:
         """Its value, if it reads no column."""
         return None if self.products or self.linear[0] else self.linear[1]
+
+    @property
+    def wire(self) -> Wire | None:
+        """The column that it is, if it is just one."""
+        wires, constant = self.linear
+        return (
+            wires[0][0] if len(wires) == 1 and wires[0][1] == 1 and not (constant or self.products) else None
+        )
 
     @property
     def size(self) -> int:

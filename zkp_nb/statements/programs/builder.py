@@ -35,8 +35,8 @@ from zkp_nb.table.cells import Cells
 LARGEST: Final = MAX_DEPTH
 """No program is deeper than a table of this depth."""
 
-_HOPELESS: Final = 4 * ELEMENTS
-"""Columns that no other width of limbs brings down to what a proof has room for."""
+_HOPELESS: Final = 4
+"""No other width of limbs brings down so many times the columns that a proof has room for."""
 
 _FOREIGN = "A constraint may only speak of tables with the same rows in the same places."
 
@@ -55,14 +55,15 @@ class Builder(Draft):
     shared = Draft.shared | {"_records", "_tables", "_known", "usage", "_copied"}
 
     def __init__(
-        self, records: Mapping[str, DatasetRecord], tables: Mapping[str, Table] | None = None
-    ) -> None:
+        self, records: Mapping[str, DatasetRecord], tables: Mapping[str, Table] | None = None,
+        elements: int = ELEMENTS,
+    ) -> None:  # fmt: skip
         self._records = records
         self._tables = tables
         self._known: dict[str, Source] = {}
         self.usage = TypeUsage()
         self._copied: frozenset[SourceColumn] = frozenset()
-        super().__init__()
+        super().__init__(elements)
 
     def _empty(self, limb_bits: int = LIMB_BITS) -> None:
         super()._empty(limb_bits)
@@ -385,6 +386,22 @@ class Builder(Draft):
         self._families.append(family)
         return family
 
+    def weighted_totals(self, sides: Sequence[tuple[Source, Expr, Expr, Expr]]) -> None:
+        """Constrains the amounts of each key to add up to 0, like `Family.tally`, for few distinct keys.
+
+        Each side commits only `weight / (gamma + key)`, which then has few values and needs no full MSM.
+
+        Args:
+            sides: a table, and the weight, the key and the amount of its rows.
+        """
+        gamma = self.challenge(f"weighted/{len(self._weighted)}/gamma")
+        for source, _, key, amount in sides:
+            self.check_home(source, key)
+            self.check_home(source, amount)
+        self._weighted.append(
+            [((self.masked(source, weight), gamma + key), amount) for source, weight, key, amount in sides]
+        )
+
     def range(
         self,
         source: Source,
@@ -536,8 +553,8 @@ class Builder(Draft):
     def _check_room(self) -> None:
         """Rejects early what fits no proof with any limb width: the later work grows much faster than the columns."""
         columns = len(self._operands) + len(self._aux)
-        if columns > _HOPELESS:
-            check_columns(columns)
+        if columns > _HOPELESS * max(self.elements, ELEMENTS):
+            check_columns(columns, elements=self.elements)
 
     def _check_summable(self, operand: Expr) -> None:
         commitments = list(self._commitments)

@@ -22,6 +22,7 @@ from zkp_nb.statements.programs.helpers import (
 )
 from zkp_nb.statements.programs.positional import InPlace
 from zkp_nb.statements.programs.program import (
+    ELEMENTS,
     MAX_DEGREE,
     Aux,
     Commitment,
@@ -39,13 +40,18 @@ from zkp_nb.statements.programs.witness import LIMB_BITS
 
 
 class Draft:
-    """A program under construction."""
+    """A program under construction.
 
-    shared: ClassVar[frozenset[str]] = frozenset({"_graph"})
+    Attributes:
+        elements: the most that its columns may take of a proof.
+    """
+
+    shared: ClassVar[frozenset[str]] = frozenset({"_graph", "elements"})
     """What drafts of several programs about the same tables have in common."""
 
-    def __init__(self) -> None:
+    def __init__(self, elements: int = ELEMENTS) -> None:
         self._graph = Graph()
+        self.elements = elements
         self._empty()
 
     def _empty(self, limb_bits: int = LIMB_BITS) -> None:
@@ -59,6 +65,7 @@ class Draft:
         self._constraints: dict[Expr, None] = {}
         self._sums: dict[tuple[Expr | None, Expr, Expr], None] = {}
         self._families: list[Family] = []
+        self._weighted: list[Sequence[tuple[Fraction, Expr]]] = []
         self._ranges = Ranges(limb_bits)
         self._in_place = InPlace()
         self._homes: dict[Expr, Extent] = {}
@@ -116,7 +123,8 @@ class Draft:
         draft, fractions = self._closed()
         if helpers is None:
             return draft._program(draft._arranged(fractions).groups)
-        check_columns(len(draft._operands) + len(draft._aux) + len(self._in_place.weights) + len(helpers))
+        columns = len(draft._operands) + len(draft._aux) + len(self._in_place.weights) + len(helpers)
+        check_columns(columns, elements=self.elements)
         return draft._program(fractions.in_groups(helpers))
 
     def arrangement(self) -> Arrangement:
@@ -192,6 +200,18 @@ class Draft:
         """The total number of terms in all operands."""
         return sum(len(operand.terms) for operand in self._operand_list)
 
+    @property
+    def largest_table(self) -> int:
+        """The most rows of anything that it lists."""
+        return max((extent.rows for extent in self._extents()), default=1)
+
+    @property
+    def most_elements(self) -> int:
+        """An upper bound on the proof elements that its columns take with four fractions in each helper."""
+        fractions = len(self._ranges.lookups) + sum(len(family.fractions) for family in self._families)
+        helpers = -(-(fractions + self.has_ranges) // 4) + sum(map(len, self._weighted))
+        return 2 * (len(self._operands) + len(self._aux)) + self.has_ranges + helpers
+
     def least_elements_with(self, other: Draft) -> int:
         """A lower bound on the proof elements that its columns take once another draft's tasks are added to it."""
         fractions = [*self._ranges.lookups, *(each for family in self._families for each in family.fractions)]
@@ -228,12 +248,18 @@ class Draft:
 
     def _arranged(self, fractions: Fractions) -> Arrangement:
         weights = self._in_place.weights
-        made = len(self._aux) + len(weights)
+        made = len(self._aux) + len(weights) + sum(map(len, self._weighted))
         sums = [mask * expr if mask else expr for mask, expr, _ in self._sums]
         columns = len(self._operands) + made
         cells = self.cells_in_use
         apart = sum(lookup_cost(1, weight.numbers, cells) for weight in weights)
-        return best(arrangements(cells, self.lanes, columns, made, fractions, self._constraints, sums, apart))
+        for number, (fraction, amount) in enumerate(side for sides in self._weighted for side in sides):
+            sums.append(self._graph.leaf("h", number) * (fraction[1] + amount))  # It opens these columns.
+        return best(
+            arrangements(
+                cells, self.lanes, columns, made, fractions, self._constraints, sums, apart, self.elements
+            )
+        )
 
     @property
     def cells_in_use(self) -> int:
@@ -257,13 +283,23 @@ class Draft:
             numerator, denominator = together(group)
             constraints.append(helper * denominator - numerator)
             helpers.append(Helper(f"helper/{at}", tuple(group)))
+        grouped, totals = len(helpers), []
+        for sides in self._weighted:
+            total = self.constant(0)
+            for (numerator, denominator), amount in sides:
+                helper = self._graph.leaf("h", len(helpers))
+                constraints.append(helper * denominator - numerator)
+                helpers.append(Helper(f"weight/{len(helpers)}", ((numerator, denominator),)))
+                total = total + helper * amount
+            totals.append(total)
         selected = None
         if helpers or any(mask is None for mask, _, _ in self._sums):
             selected = self.mask(Extent(self.depth, (self.depth - BLINDING) * self.lanes))
         sums = [(mask or selected, expr, value) for mask, expr, value in self._sums]
+        sums += [(selected, total, self.constant(0)) for total in totals]
         if groups:
             total = self.constant(0)
-            for at in range(alone, len(helpers)):
+            for at in range(alone, grouped):
                 total = total + self._graph.leaf("h", at)
             public = self.constant(0)
             for family in self._families:
@@ -280,6 +316,7 @@ class Draft:
             helpers=tuple(helpers),
             constraints=tuple(constraints),
             sums=tuple(Sum(mask.value, expr, value) for mask, expr, value in sums if mask),
+            elements=self.elements,
         )
 
     # -- inside ---------------------------------------------------------------------------------

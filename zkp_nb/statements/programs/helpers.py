@@ -95,7 +95,7 @@ class Arrangement(NamedTuple):
     proof_bytes: int
     cost: int
     fits: bool
-    """Whether a proof has at most 1,024 bytes, and the program no degree beyond what the argument allows."""
+    """Whether a proof is short enough, and the program no degree beyond what the argument allows."""
 
 
 def arrangements(
@@ -107,6 +107,7 @@ def arrangements(
     constraints: Collection[Expr],
     sums: Collection[Expr],
     others: int = 0,
+    elements: int = ELEMENTS,
 ) -> list[Arrangement]:
     """The arrangements of fractions, those with the fewest helpers last.
 
@@ -120,6 +121,7 @@ def arrangements(
         aux: how many of those are made for the proof.
         constraints, sums: all except those of these helpers, with their masks.
         others: the cost of committing to other helpers.
+        elements: the most that the columns may take of a proof.
     """
     reach: dict[Expr, int] = {}
     degree = sum_degree = 0
@@ -148,7 +150,7 @@ def arrangements(
         work += _COSET * sum(reached.values())
         work += _COLUMN * total
         work += _QUOTIENT if aux or groups else 0
-        fits = total + opened <= ELEMENTS and highest <= MAX_DEGREE and sum_degree <= MAX_SUM_DEGREE
+        fits = total + opened <= elements and highest <= MAX_DEGREE and sum_degree <= MAX_SUM_DEGREE
         along = lanes * (max(highest, sum_degree, 1) - 1)
         apart = _DEGREE * along + _SHARE * lanes * total + _OPENING * max(along, _LEAST) + _PROOF * _LEAST
         cost = cells * work + committed + apart
@@ -161,10 +163,12 @@ def arrangements(
 
     # A family with few values is cheap only in a helper of its own.
     borders = {each for places, _ in fractions.few for each in (places.start, places.stop)}
+    if elements > ELEMENTS and fractions.lookups:
+        borders.add(len(shapes) - 1 - fractions.lookups)
     ways = [
         it
         for cuts in ([(), borders] if borders else [()])
-        for it in _ways(shapes, ELEMENTS - columns - opened, cuts)
+        for it in _ways(shapes, elements - columns - opened, cuts)
     ]
     return [of(groups) for groups in reversed(ways)]
 

@@ -25,12 +25,6 @@ Task: TypeAlias = Callable[[Builder], None]
 MAX_TRIED: Final = 250_000
 """Terms of operands put together again to see whether tasks fit: that is done in about two seconds."""
 
-MAX_PLAN_BYTES: Final = 1 << 20
-"""Of the proofs of a plan in base64. They are kept beside the log, so the size of a leaf does not limit them."""
-
-_RECENT: Final = 8
-"""A task of a large plan is tried with only so many programs, which keeps the search linear."""
-
 _TOO_MANY: Final = "This takes more proofs than one receipt holds."
 
 
@@ -104,9 +98,7 @@ def _told(builders: list[Builder], task: Task) -> list[Builder]:
     return told
 
 
-def packed(
-    empty: Builder, tasks: Sequence[Task], limb_bits: Sequence[int] = (LIMB_BITS,), is_plan: bool = False
-) -> list[Pack]:
+def packed(empty: Builder, tasks: Sequence[Task], limb_bits: Sequence[int] = (LIMB_BITS,)) -> list[Pack]:
     """The cheapest packing found of these tasks into programs.
 
     Args:
@@ -116,18 +108,17 @@ def packed(
         StatementError: there are too many for one statement.
     """
     packs: list[Pack] = []
-    tried, room = 0, MAX_PLAN_BYTES if is_plan else MAX_LEAF_BYTES
+    tried = 0
     for number, task in enumerate(tasks):
         alone = Pack(_told([empty.other(bits) for bits in limb_bits], task), (number,))
-        first = len(packs) - _RECENT if is_plan and len(packs) > 4 * _RECENT else 0
-        tried += 0 if first else alone.builder.n_terms * len(packs)
+        tried += alone.builder.n_terms * len(packs)
         if tried > MAX_TRIED:
             raise StatementError(
                 "There are too many claims about wide tables to pack into one receipt.",
                 todo="Claim them in several steps.",
             )
         best: tuple[int, int, Pack] | None = None
-        for at, pack in enumerate(packs[first:] if alone.arrangement.fits else (), first):
+        for at, pack in enumerate(packs if alone.arrangement.fits else ()):
             joined = pack.with_task(task, alone)
             if joined is not None and (best is None or pack.saved(alone, joined) > best[0]):
                 best = pack.saved(alone, joined), at, joined
@@ -135,7 +126,7 @@ def packed(
             packs.append(alone)
         else:
             packs[best[1]] = best[2]
-        if sum(_encoded(pack.arrangement.proof_bytes) for pack in packs) > room:
+        if sum(_encoded(pack.arrangement.proof_bytes) for pack in packs) > MAX_LEAF_BYTES:
             raise StatementError(_TOO_MANY, todo="Claim it in several steps.")
     return packs
 
@@ -148,7 +139,7 @@ def joined(packs: Sequence[Pack], tasks: Sequence[Task]) -> list[Pack]:
     """
     found = list(packs)
     for later in range(len(found) - 1, 0, -1):
-        for earlier in range(later - _RECENT if later > 6 * _RECENT else 0, later):
+        for earlier in range(later):
             both = found[earlier].together(found[later], tasks)
             if both is not None:
                 found[earlier] = both

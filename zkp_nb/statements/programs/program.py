@@ -21,7 +21,10 @@ ELEMENTS: Final = 20
 """What the columns of a program may take of a proof: one for each, and one more for each that is opened."""
 
 MAX_PROOF: Final = 32 * (ELEMENTS + 12)
-"""Bytes of the largest proof there may be: 1,024."""
+"""Bytes of the largest proof of a program of version 1, which every statement of the catalogue keeps to: 1,024."""
+
+MAX_LARGE_PROOF: Final = 16_384
+"""The same for version 2, which differs in nothing else. It bounds a verifier's work."""
 
 MAX_COLUMNS: Final = ELEMENTS // 2
 """For how many columns there is room in any case."""
@@ -41,15 +44,21 @@ def proof_bytes(columns: int, opened: int) -> int:
     return 32 * (columns + opened + 12)
 
 
-def check_columns(columns: int, opened: int = 0) -> None:
+def elements_of(max_proof: int) -> int:
+    """What the columns may take of a proof of that many bytes."""
+    return max_proof // 32 - 12
+
+
+def check_columns(columns: int, opened: int = 0, elements: int = ELEMENTS) -> None:
     """Refuses more columns than a proof has room for.
 
     Raises:
         ProgramTooLarge: there are more.
     """
-    if columns + opened > ELEMENTS:
+    if columns + opened > elements:
         raise ProgramTooLarge(
-            f"This statement needs {columns} columns; a proof of {MAX_PROOF:,} bytes has no room for them.",
+            f"This statement needs {columns} columns; "
+            f"a proof of {proof_bytes(elements, 0):,} bytes has no room for them.",
             todo="Claim it in two steps, or about fewer columns.",
         )
 
@@ -169,7 +178,7 @@ class Program:
     """A program, see docs/specification/programs.md. Two programs are equal where their JSON is.
 
     Raises:
-        ProgramTooLarge: a proof would have more than 1,024 bytes, or a degree beyond what the argument allows.
+        ProgramTooLarge: a proof would be too long, or a degree beyond what the argument allows.
     """
 
     depth: int
@@ -183,9 +192,11 @@ class Program:
     helpers: tuple[Helper, ...]
     constraints: tuple[Expr, ...]
     sums: tuple[Sum, ...]
+    elements: int = ELEMENTS
+    """The most that its columns may take of a proof."""
 
     def __post_init__(self) -> None:
-        check_columns(self.columns, self.opened)
+        check_columns(self.columns, self.opened, self.elements)
         if self.degree > MAX_DEGREE or self.sum_degree > MAX_SUM_DEGREE:
             raise ProgramTooLarge(
                 "This statement multiplies more conditions than one proof can.", todo="Claim it in two steps."
@@ -253,7 +264,7 @@ class Program:
             for each in self.sums
         ]
         document = {
-            "version": 1,
+            "version": 1 if self.proof_bytes <= MAX_PROOF else 2,
             "depth": self.depth,
             "commitments": [
                 {"dataset": c.dataset, "column": c.column, "part": c.part, "depth": at.depth, "rows": at.rows}

@@ -11,8 +11,8 @@ from typing import Any, Final, NoReturn
 from zkp_nb.errors import ProofRejected
 from zkp_nb.verifiers.reference.field import ORDER, inverse, inverses
 
-MAX_PROOF: Final = 1024
-"""Bytes."""
+MAX_PROOF: Final = {1: 1024, 2: 16_384}
+"""Bytes, by the version of the program."""
 
 MAX_DEGREE: Final = 15
 MAX_SUM_DEGREE: Final = 16
@@ -265,8 +265,8 @@ class _Reader:
     def program(self, document: object) -> Program:
         names = "version depth commitments public challenges nodes operands aux helpers constraints sums"
         fields = self._fields(document, names, "the program")
-        if self._integer(fields["version"], "version", 2**32) != 1:
-            _refuse("Its version is unknown.")
+        version = self._integer(fields["version"], "version", 2**32)
+        max_proof = MAX_PROOF.get(version) or _refuse("Its version is unknown.")
         # The program's depth bounds every other depth in it.
         self._depth = self._power(fields["depth"], "depth")
         commitments = self._list(fields["commitments"], "commitments")
@@ -285,7 +285,7 @@ class _Reader:
         ]
         counts = {"op": len(operands), "aux": len(aux), "h": len(helpers), "pub": len(public)}
         counts["ch"] = len(challenges)
-        if not 1 <= counts["op"] + counts["aux"] + counts["h"] <= MAX_PROOF // 32 - 12:
+        if not 1 <= counts["op"] + counts["aux"] + counts["h"] <= max_proof // 32 - 12:
             _refuse("It has no columns, or more than a proof has room for.")
         nodes: list[Node] = []
         for item in self._list(fields["nodes"], "nodes"):
@@ -344,8 +344,8 @@ class _Reader:
         if any(column >= first_helper for number in fractions for column in below[number]):
             _refuse("A fraction refers to a helper.")
         program = replace(program, linear=_linear(program, below))
-        if program.proof_bytes > MAX_PROOF:
-            _refuse(f"A proof of it would have more than {MAX_PROOF} bytes.")
+        if program.proof_bytes > max_proof:
+            _refuse(f"A proof of it would have more than {max_proof} bytes.")
         return program
 
     def _node(self, item: object, before: Sequence[Node], counts: Mapping[str, int]) -> Node:

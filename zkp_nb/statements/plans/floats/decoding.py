@@ -160,7 +160,11 @@ def _decoded(rows: Rows, code: Term, given: Value) -> Decoded:
     if flushes:
         ranged(small, head - (TOP_EXPONENT + 1 - start), 12)
         ranged(small, TOP_EXPONENT + start - head, 12)
-    elif start and not has_infinities and leeway_of(rows.circuit).may_be_compact():
+    elif (
+        start
+        and not has_infinities
+        and (rows.circuit.version > 1 or leeway_of(rows.circuit).may_be_compact())
+    ):
         prove_type(rows, given)
 
     significand = fraction + positive * (3 * IMPLICIT - 1) - (2 * IMPLICIT - 1)

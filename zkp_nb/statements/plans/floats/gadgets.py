@@ -19,6 +19,7 @@ from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import LIMIT, ONE, Term, lift, too_large
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
+from zkp_nb.statements.programs.size_classes import limb_bits
 
 STEP: Final = 8
 """Public bit counts and exponents are multiples of this, so they tell a magnitude only to a factor of 256."""
@@ -56,20 +57,28 @@ def ranged(rows: Rows, term: Term, bits: int) -> Term:
         return term
 
     def cells(start: int) -> Integers:
-        return np.asarray((big(rows, term) >> start) & 2**MAX_WIDTH - 1)
+        return np.asarray((big(rows, term) >> start) & 2**part - 1)
 
-    rest = term
-    for start in range(MAX_WIDTH, bits, MAX_WIDTH):
+    limb = limb_bits(rows.count)
+    rest, part = (
+        term,
+        MAX_WIDTH if rows.circuit.version == 1 or bits <= MAX_WIDTH else MAX_WIDTH // limb * limb,
+    )
+    for start in range(part, bits, part):
         chunk = rows.space.wire(0, 0, partial(cells, start))
-        rows.circuit.add(Nonnegative(rows.count, rows.live, chunk, min(bits - start, MAX_WIDTH), exact=True))
+        rows.circuit.add(Nonnegative(rows.count, rows.live, chunk, min(bits - start, part), exact=True))
         rest = rest - chunk * (1 << start)
-    rows.circuit.add(Nonnegative(rows.count, rows.live, rest, min(bits, MAX_WIDTH), exact=True))
+    rows.circuit.add(Nonnegative(rows.count, rows.live, rest, min(bits, part), exact=True))
     return term.within(0, (1 << bits) - 1)
 
 
 def at_least_zero(rows: Rows, term: Term, most: int | None = None) -> None:
     """Requires the term not to be negative. An honest one is at most `most`, by default the end of its interval."""
-    ranged(rows, term, max(term.high if most is None else most, 1).bit_length())
+    bits = max(term.high if most is None else most, 1).bit_length()
+    if rows.circuit.version == 1:
+        ranged(rows, term, bits)
+    else:
+        rows.within_limbs(term, bits)
 
 
 def signed_range(rows: Rows, term: Term, bits: int) -> Term:
