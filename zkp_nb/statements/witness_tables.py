@@ -48,7 +48,8 @@ class WitnessTables:
         commit = self._subject.commit
         if commit is None and self._tried:
             raise StatementError("This claim needs a witness table, and there is no project to commit it in.")
-        statement.programs(records_of(self._subject, *others, *self._tried))
+        check_fits = statement.layouts if statement.has_size_classes else statement.programs
+        check_fits(records_of(self._subject, *others, *self._tried))
         if commit is None:
             return statement
         held = tuple(commit(each.table, each.name).dataset_id for each in self._tried)

@@ -256,6 +256,10 @@ class Space:
         """A term on every row, for the prover."""
         return evaluate(term, self.rows, self.circuit.cells)
 
+    def comparable(self, term: Term) -> Integers:
+        """The same only for comparing rows, so a committed column of uint64 stays as it is."""
+        return self.circuit.cells(term.wire) if term.wire else self.values(term)
+
     def words(self, term: Term) -> Integers:
         """The same modulo 2^64, as uint64."""
         return evaluate_words(term, self.rows, self.circuit.cells)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cache, cached_property, lru_cache
 from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
@@ -12,7 +12,7 @@ import numpy as np
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.integers import Integers
-from zkp_nb.statements.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words
+from zkp_nb.statements.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words, lift
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.expr import Entry, Expr
 from zkp_nb.statements.programs.sources import Cell, Source
@@ -78,6 +78,28 @@ class Side(NamedTuple):
         return all(each.constant is not None for each in (self.weight, *self.key, *self.amounts))
 
 
+class PublicRows(tuple[Side, ...]):
+    """The right sides of a public table, one for each row. There are thousands, so what follows from them is kept.
+
+    Attributes:
+        entries: their fractions.
+    """
+
+    entries: list[Entry]
+
+    @staticmethod
+    @lru_cache(maxsize=64)
+    def of(table: tuple[tuple[int, ...], ...]) -> PublicRows:
+        """Those of a table of integers."""
+        lifted = cache(lift)
+        rows = PublicRows(Side(1, ONE, (*map(lifted, row),)) for row in table)
+        rows.entries = [((1,), row) for row in table]
+        return rows
+
+    def __hash__(self) -> int:
+        return len(self)
+
+
 @dataclass(frozen=True)
 class Balance:
     """For every key, the left sides have the same totals as the right sides."""
@@ -89,8 +111,8 @@ class Balance:
     @cached_property
     def tallied(self) -> list[Side]:
         """The sides that a program sums. The verifier sums the others, which are public."""
-        sides = [*self.left, *self.right]
-        return [each for each in sides if not each.is_public] or sides
+        sides = self.left if isinstance(self.right, PublicRows) else (*self.left, *self.right)
+        return [each for each in sides if not each.is_public] or [*self.left, *self.right]
 
     @cached_property
     def split(self) -> tuple[list[tuple[Side, bool]], list[Entry]]:
@@ -98,6 +120,8 @@ class Balance:
 
         It is cached because a public table has thousands of sides, and packing compiles a balance many times.
         """
+        if isinstance(self.right, PublicRows) and self.tallied == [*self.left]:
+            return [(side, True) for side in self.left], self.right.entries
         own, tallied, entries = {*map(id, self.tallied)}, list[tuple[Side, bool]](), list[Entry]()
         for sides, left in ((self.left, True), (self.right, False)):
             for side in sides:

@@ -21,6 +21,7 @@ Product: TypeAlias = "tuple[int, Sequence[Integers]]"
 """A coefficient and its factors."""
 
 _LIMIT: Final = 2**63
+_MANY: Final = 4096
 _ESTIMATED: Final = 2**108
 """Up to here, the rounding errors of a sum of products in floating point are small beside `_LIMIT`."""
 
@@ -29,9 +30,13 @@ def of_cells(cells: Cells) -> Integers:
     """Committed cells as integers, for `sum_of_products`: they may be of the type uint64."""
     if cells.ndim == 2:
         narrow = words(cells).view(np.int64)
-        return (
-            narrow if np.array_equal(vectors.scaled(narrow, 1), cells) else np.array(to_ints(cells), object)
-        )
+        if np.array_equal(vectors.scaled(narrow, 1), cells):
+            return narrow
+        # Strings repeat, and each distinct cell is converted once.
+        first, of, _ = vectors.groups(vectors.hash_rows(0, len(cells), [(cells, 1)]))
+        if not np.array_equal(cells[first].view(np.uint64)[of], cells.view(np.uint64)):
+            first = of = np.arange(len(cells))
+        return np.asarray(np.array(to_ints(cells[first]), object)[of])
     return cells if cells.dtype == np.uint64 else cells.astype(np.int64, copy=False)
 
 
@@ -117,6 +122,12 @@ def take(numbers: Integers, places: Places, otherwise: int = 0) -> Integers:
     return np.concatenate([numbers, full(1, otherwise)])[np.where(places < 0, len(numbers), places)]
 
 
+def joined(parts: Sequence[Integers]) -> Integers:
+    """The vectors one after another. numpy would join int64 and uint64 as floats."""
+    are_alike = len({part.dtype for part in parts}) == 1
+    return np.concatenate(parts if are_alike else [part.astype(object) for part in parts])
+
+
 def totals(numbers: Integers, places: Places, rows: int) -> Integers:
     """For each of so many rows, the sum of the integers that are sent there. A negative place is none."""
     narrow = numbers.dtype != object and largest(numbers) * len(numbers) < _LIMIT
@@ -131,9 +142,19 @@ def ranks(parts: Sequence[Integers], rows: int) -> Places:
     for part in parts:
         if part.dtype == object and rows and part.min() >= 0 and part.max() < 2**64:
             part = part.astype(np.uint64)
-        own = np.unique(part, return_inverse=True)[1]
-        found = np.unique(found * rows + own, return_inverse=True)[1] if found.any() else own
+        own = _ranks(part)
+        found = _ranks(found * rows + own) if found.any() else own
     return found
+
+
+def _ranks(numbers: Integers) -> Places:
+    """Sorts only the distinct values."""
+    if numbers.dtype not in (np.int64, np.uint64) or len(numbers) < _MANY:
+        return np.unique(numbers, return_inverse=True)[1]
+    first, of, _ = vectors.groups(numbers.view(np.uint64))
+    found = np.empty(len(first), np.int64)
+    found[np.argsort(numbers[first])] = np.arange(len(first))
+    return found[of]
 
 
 def inverses(numbers: Integers) -> Cells:

@@ -12,7 +12,7 @@ import numpy as np
 from zkp_nb.errors import StatementFalse
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.circuit import Circuit, Space
-from zkp_nb.statements.plans.constraints import Balance, Side
+from zkp_nb.statements.plans.constraints import Balance, PublicRows
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
@@ -44,8 +44,11 @@ def key_ranks(*sides: tuple[Rows, Key]) -> list[Places]:
     """The rank of each row's key among those of all sides, and -1 for rows that are not live; for the prover."""
     masks = [rows.mask for rows, _ in sides]
     parts = [
-        np.concatenate(
-            [rows.space.values(key.order[at])[mask] for (rows, key), mask in zip(sides, masks, strict=True)]
+        integers.joined(
+            [
+                rows.space.comparable(key.order[at])[mask]
+                for (rows, key), mask in zip(sides, masks, strict=True)
+            ]
         )
         for at in range(len(sides[0][1].order))
     ]
@@ -87,8 +90,7 @@ def constants(circuit: Circuit, table: Sequence[Sequence[int]]) -> tuple[Rows, l
     def make() -> tuple[Rows, list[Term]]:
         rows = Rows(circuit.space(len(listed)))
         columns = [column(rows, cells) for cells in zip(*listed, strict=True)]
-        lifted = cache(lift)
-        circuit.add(Balance((rows.side(columns),), tuple(Side(1, ONE, (*map(lifted, it),)) for it in listed)))
+        circuit.add(Balance((rows.side(columns),), PublicRows.of(listed)))
         return rows, columns
 
     return circuit.once(("constants", listed), make)

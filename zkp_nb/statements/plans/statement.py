@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from itertools import groupby
 from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
 from weakref import WeakKeyDictionary, ref
@@ -18,6 +18,7 @@ from zkp_nb.plan.positions import has_total_order, position_dependence, top_sort
 from zkp_nb.plan.text import describe
 from zkp_nb.plan.ties import numbered, ties_in_order
 from zkp_nb.statements.bound_table import BoundTable, records_of
+from zkp_nb.statements.compilation import Source as StatementSource
 from zkp_nb.statements.decimals import decimal_text
 from zkp_nb.statements.freedom import Bound, Freedom
 from zkp_nb.statements.plans import settings
@@ -180,7 +181,10 @@ class PlanStatement(Statement):
         return f"{name_of(names, self.outputs[0])} is {exactly}the result{remark} of {query}."
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        circuit = self.circuit(builder)
+        named = [builder.table(each, may_be_empty=True) for each in (*self.inputs, *self.outputs)]
+        # Its layouts are found before the witness tables are committed, and the circuit does not name those.
+        bare = self.model_validate({**dict(self), "witnesses": ()})
+        circuit = _circuit_of(StatementSource(bare, {table.dataset: table.record for table in named}))
         sources = [builder.table(each) for each in self.witnesses]
         shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
         if shapes != [
@@ -190,7 +194,6 @@ class PlanStatement(Statement):
         for (dataset, number), proven in circuit.proven_types.items():
             builder.table(dataset).columns[number].proven(proven)
         witnesses = {each.extent.rows: each.dataset for each in sources}
-        named = (builder.table(each, may_be_empty=True) for each in (*self.inputs, *self.outputs))
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
         if self.version > 1:
@@ -228,6 +231,12 @@ class PlanStatement(Statement):
         ):
             raise StatementError("The parameters of the statement do not fit its plan.")
         return circuit
+
+
+@lru_cache(maxsize=1)
+def _circuit_of(source: StatementSource) -> Circuit:
+    assert isinstance(source.statement, PlanStatement)
+    return source.statement.circuit(Builder(source.records))
 
 
 def _sized_tasks(circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping[int, str]) -> list[Task]:

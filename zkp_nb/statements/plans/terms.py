@@ -195,7 +195,9 @@ def _evaluated(
 
     def summed(products: list[Product]) -> Integers:
         match products:
-            case [(1, [column])] if column.dtype == "int64":
+            case [(1, [column])] if column.dtype == "int64" or (
+                column.dtype == object and total is not integers.wrapped
+            ):
                 return column
         return total(products, rows)
 

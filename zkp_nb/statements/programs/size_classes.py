@@ -70,10 +70,15 @@ def by_size_class(empty: Builder, tasks: Sequence[Task]) -> tuple[Layout, ...]:
             if both.most_elements <= empty.elements:
                 programs[-1], own = ([*larger, *numbers], both), []
         programs += own
-    return tuple(
-        Layout.of(numbers, builder.limb_bits, [*map(len, builder.arrangement().groups)])
-        for numbers, builder in programs
-    )
+    return tuple(_layout(numbers, builder) for numbers, builder in programs)
+
+
+def _layout(numbers: Sequence[int], builder: Builder) -> Layout:
+    arrangement = builder.arrangement()
+    helpers = [*map(len, arrangement.groups)]
+    if not arrangement.fits:
+        builder.build(helpers)  # It raises the error that says why.
+    return Layout.of(numbers, builder.limb_bits, helpers)
 
 
 def _filled(
