@@ -41,6 +41,12 @@ def test_it_is_read_back_as_the_same_columns():
         assert read.model_copy().id == record.id != listed().id
 
 
+def test_its_shape_is_dumped_like_any_other():
+    """Cache keys of circuits leave the commitments out."""
+    shape = {"columns": {"__all__": {"name", "type"}}}
+    assert listed().compacted().model_dump(include=shape) == listed().model_dump(include=shape)
+
+
 @pytest.mark.parametrize(
     "changed",
     [{"name": "w2"}, {"nullable": True}, {"type": {"kind": "date"}}, {"commitments": {"head": "0" * 64}}],

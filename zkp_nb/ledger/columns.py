@@ -105,12 +105,19 @@ def _either_form(source: Any, handler: GetCoreSchemaHandler) -> core_schema.Core
     return core_schema.union_schema(
         [(listed, "list"), (compact, "string")],
         mode="left_to_right",
-        serialization=core_schema.wrap_serializer_function_ser_schema(_serialized, schema=listed),
+        serialization=core_schema.wrap_serializer_function_ser_schema(
+            _serialized, schema=listed, info_arg=True
+        ),
     )
 
 
-def _serialized(columns: tuple[ColumnRecord, ...], as_list: core_schema.SerializerFunctionWrapHandler) -> Any:
-    return compact_text(columns) if isinstance(columns, CompactColumns) else as_list(columns)
+def _serialized(
+    columns: tuple[ColumnRecord, ...],
+    as_list: core_schema.SerializerFunctionWrapHandler,
+    info: core_schema.SerializationInfo,
+) -> Any:
+    is_whole = info.include is None and info.exclude is None  # the string cannot leave fields out
+    return compact_text(columns) if is_whole and isinstance(columns, CompactColumns) else as_list(columns)
 
 
 Columns: TypeAlias = Annotated[tuple[ColumnRecord, ...], GetPydanticSchema(_either_form)]
