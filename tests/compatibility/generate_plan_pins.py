@@ -32,7 +32,7 @@ from zkp_nb.plan.operators import expressions_of, names_of, operators_of, tables
 from zkp_nb.srs import table_depth
 from zkp_nb.statements import BoundTable
 from zkp_nb.statements.plans import lowering
-from zkp_nb.statements.plans.circuit import WIDTHS, Circuit
+from zkp_nb.statements.plans.circuit import LATEST, WIDTHS, Circuit
 from zkp_nb.statements.plans.floats import reals
 from zkp_nb.statements.plans.floats.decoding import codes, floats_of
 from zkp_nb.statements.plans.floats.leeway import leeway_of
@@ -101,7 +101,7 @@ def cells(rows: Any, value: Any) -> pd.Series:
 
 def result_of(case: Case, inputs: dict[str, BoundTable], width: int) -> pd.DataFrame:
     """The result as the lowering computes it. A pin needs a true statement; other tests check the semantics."""
-    circuit = Circuit(width, tables={table.dataset_id: table.table for table in inputs.values()})
+    circuit = Circuit(width, tables={table.dataset_id: table.table for table in inputs.values()}, version=LATEST)
     leeway_of(circuit).follow("numpy" if case.floating else None)
     builder = Builder({table.dataset_id: table.record for table in inputs.values()})
     sources = {name: builder.table(table.dataset_id, may_be_empty=True) for name, table in inputs.items()}

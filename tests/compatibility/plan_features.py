@@ -30,8 +30,8 @@ def _options(model: type, field: str) -> tuple[str, ...]:
     return get_args(model.model_fields[field].annotation)
 
 
-def required() -> set[str]:
-    """The features of the installed code, read from its dispatch tables and types."""
+def required(version: int) -> set[str]:
+    """The features of a version of `plan`, read from the dispatch tables and types of the installed code."""
     measures = _options(op.Measure, "function")
     aggregates = [name for name in measures if name not in (*RANKS, "lag")]
     distinct = [f"{name} distinct" for name in aggregates if name not in ("first", "last")]
@@ -51,7 +51,10 @@ def required() -> set[str]:
         *(f"width {width}" for width in WIDTHS),
         *(f"open {decision}" for decision in get_args(Decision)),
         *("limit", "offset", "narrow", "rounded", "floating", "tolerances", "compact"),
-    } - {"function to_string with PackedMemory"}  # It reads no string.
+    } - {
+        "function to_string with PackedMemory",  # It reads no string.
+        "open output order" if version == 1 else "narrow",  # Only the other version has it.
+    }
 
 
 @contextmanager

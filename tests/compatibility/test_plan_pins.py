@@ -28,6 +28,6 @@ def test_a_released_plan_compiles_to_the_same_programs(version: str, name: str) 
 
 def test_every_feature_has_a_pin() -> None:
     pinned = {feature for pin in NEWEST.values() for feature in pin["features"]}
-    assert sorted(plan_features.required() - pinned) == [], (
+    assert sorted(plan_features.required(int(FOLDERS[-1].name[1:])) - pinned) == [], (
         "Add cases to plan_cases.py and pin them in the unreleased version: see docs/compatibility.md."
     )

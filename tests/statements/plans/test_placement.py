@@ -83,8 +83,8 @@ def test_a_filter_keeps_the_order(false, lies, kind):
 @pytest.mark.parametrize(
     ("plan", "result", "relied"),
     [
-        (IN_PLACE, in_place(), {"x", "y"}),
-        (select(ordered(T, P), X, y=call("neg", X)), table(x=[30, 20, 10], y=[-30, -20, -10]), {"x", "y"}),
+        (IN_PLACE, in_place(), {"x"}),
+        (select(ordered(T, P), X, y=call("neg", X)), table(x=[30, 20, 10], y=[-30, -20, -10]), {"x"}),
         (KEPT, table(x=[30, 20]), {"k"}),
         (select(ordered(T, X), X, K), table(x=[10, 20, 30], k=[2, 1, 1]), {"x"}),
     ],

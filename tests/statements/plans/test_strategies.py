@@ -117,7 +117,7 @@ def test_a_public_table_is_binding(monkeypatch):
 @pytest.mark.parametrize(("largest", "narrow"), [(2**32 - 1, (300,)), (2**32, ())])
 def test_range_checks_are_narrow_where_the_numbers_allow_it(largest, narrow):
     plan, rows = grouped(where(T, ">=", X, number(0)), [], measure("count")), table(x=[-1] * 299 + [largest])
-    circuit, _ = evaluated(plan, {"t": committed(rows)}, committed(table(m=[1]), "result"))
+    circuit, _ = evaluated(plan, {"t": committed(rows)}, committed(table(m=[1]), "result"), 1)
     assert circuit.narrowable() == narrow
 
 
