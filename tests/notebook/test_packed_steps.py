@@ -14,7 +14,7 @@ prizes = pd.DataFrame({"name": ["Noether", "Ada Lovelace"], "year": [1932, 1843]
 others = pd.DataFrame({"name": ["Noether", "Germain"], "born": [1882, 1776]})
 %zkp_commit people --width name=60
 %zkp_commit prizes --width name=20
-%zkp_commit others
+%zkp_commit others --width name=0
 """
 
 
@@ -45,7 +45,7 @@ def test_new_columns_take_the_encoding_that_needs_no_conversion(notebook):
     notebook.run(
         "import pandas as pd\n"
         "src = pd.DataFrame({'s': [f's{at}' for at in range(130)], 'h': [f'h{at}' for at in range(130)]})\n"
-        "%zkp_commit src --width s=8"
+        "%zkp_commit src --width s=8 --width h=0"
     )
     notebook.run("out = src.assign(copy=src.s, other=src.h, upper=src.s.str.upper(), label='new')")
     assert notebook.proven("receipt = %zkp_prove out\nreceipt")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
 import duckdb
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -10,6 +12,7 @@ import pytest
 import zkp_nb as zkp
 from tests.partitions.conftest import SHOPS, in_partitions, sales_table
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.project import Project
 
 
 def result_of(sql):
@@ -147,3 +150,19 @@ def test_what_has_no_proof_is_named(shared, claim, words):
     project, sales = shared
     with pytest.raises(StatementError, match=words):
         project.prove(pa.table({"units": [1]}) if claim.sql else sales, [claim], parents=sales)
+
+
+def test_a_small_table_with_packed_strings_is_joined(tmp_path, folder):
+    cities = pa.table({"town": ["Oslo", "Rome"], "region": ["north", "south"], "note": ["cold", "warm"]})
+    sql = "SELECT region, count(*) AS n FROM sales JOIN cities ON city = town GROUP BY region"
+    result = pa.table({"region": ["north", "south"], "n": [13, 11]})
+    with closing(Project(tmp_path / "project")) as project:
+        source = project.commit(cities, "cities")
+        sales = project.commit(in_partitions(folder, 20), "sales")
+        receipt = project.prove(result, [zkp.query(sql, sales=sales, cities=cities)])
+    assert zkp.verify(receipt).ok
+    copies = {it.id: it for it in receipt.file.records().values() if it.name == "cities"}
+    assert ["length" in it.type for it in copies.pop(source.id).columns] == [True, True, True]
+    assert [["length" in it.type for it in copy.columns] for copy in copies.values()] == [
+        [False, False, True]
+    ]

@@ -330,7 +330,7 @@ def _like(frame: pd.DataFrame, *, packed: bool = True) -> Case:
     strings = pd.DataFrame({"s": letters.view("S40").ravel().astype(str)})
     count = pd.DataFrame({"n": [strings.s.str.contains("x").sum()]})
     claim = zkp.query("SELECT COUNT(*) AS n FROM t WHERE s LIKE '%x%'", t=strings)
-    return Case(count, [claim], parent=strings, widths={"s": 40} if packed else None)
+    return Case(count, [claim], parent=strings, widths={"s": 40 if packed else 0})
 
 
 def _float_mean(frame: pd.DataFrame) -> Case:

@@ -32,7 +32,8 @@ if TYPE_CHECKING:
     "widths",
     multiple=True,
     metavar="COLUMN=WIDTH",
-    help="Declare numbers as 8, 16, 32 or 64 bits wide, or pack strings of at most so many bytes. May be repeated.",
+    help="Declare numbers as 8, 16, 32 or 64 bits wide, or strings as at most so many bytes long. "
+    "0 keeps strings hashed. May be repeated.",
 )
 @file_options
 @limit_options

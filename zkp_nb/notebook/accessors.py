@@ -53,7 +53,7 @@ class ZkpAccessor:
             scales: decimal places of numeric columns, such as `{"score": 6}`. Floats are rounded to them, so that sums
                 and means can be proven. The column's type records the rounding.
             widths: bit widths of numeric columns, such as `{"age": 8}`. Narrower columns give smaller and faster
-                proofs. For a column of strings, the most bytes of one; this makes string functions much faster.
+                proofs. For a column of strings, the most bytes of one, or 0 to keep it hashed.
             quiet: hide the progress bar.
 
         Raises:

@@ -27,6 +27,7 @@ from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
 from zkp_nb.project.committing import committed
 from zkp_nb.project.setup_change import note_recommit
+from zkp_nb.project.string_types import with_default_encodings
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.srs import srs_id_of, table_depth
 from zkp_nb.statements import BoundTable
@@ -36,7 +37,7 @@ from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
 from zkp_nb.table.hidden_names import as_recorded
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
-from zkp_nb.table.repacking import TEXT, derived_type
+from zkp_nb.table.repacking import TEXT, can_pack
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.vault import Vault
 from zkp_nb.verification.openings import typed
@@ -93,6 +94,10 @@ class CommittedTables:
 
     Args:
         append: logs an entry.
+
+    Attributes:
+        packs_sources: whether strings of tables without parents are packed by default. They are not beside
+            partitioned datasets and Dask DataFrames, whose strings are hashed.
     """
 
     def __init__(
@@ -103,6 +108,7 @@ class CommittedTables:
         self._prover = prover
         self._append = append
         self._read_on_workers: Callable[[object], Natural] | None = getattr(prover, "read", None)
+        self.packs_sources = self._read_on_workers is None
         self._held: OrderedDict[str, CommittedTable] = OrderedDict()
         self._named: dict[str, bytes] = {}
         self._variables: dict[str, set[VariableAt]] = {}
@@ -137,7 +143,7 @@ class CommittedTables:
         """The same loaded tables in another project, whose ledger must have their records."""
         other = CommittedTables(vault, ledger, prover, append)
         other._held.update((each, self._held[each]) for each in reversed([*self]))
-        other._read_on_workers = self._read_on_workers
+        other._read_on_workers, other.packs_sources = self._read_on_workers, self.packs_sources
         other._named = {**self._named}
         other._variables = {each: {*variables} for each, variables in self._variables.items()}
         return other
@@ -187,19 +193,18 @@ class CommittedTables:
         types |= _renamed(table, types, [self._held[name].table for name in sources])
         for record in known[0].record.columns if known else ():
             types.setdefault(record.name, ColumnType.from_json(record.type))
-        theirs = [column for name in sources for column in self._held[name].table.columns]
-        types |= {
-            it.name: derived_type(it, theirs)
-            for it in table.columns
-            if it.type == TEXT and it.name not in types
-        }
         for declared in [*(scales or ()), *(widths or ())]:
             types.pop(declared, None)
         if MIXED in types.values():
             # Any value can be tagged, but a column that was converted to numbers must keep its sums and its order.
             untyped = may_be_mixed(frame)
             types = {name: type_ for name, type_ in types.items() if type_ != MIXED or name in untyped}
-        return Content(table.aligned(types), known, digest)
+        table = table.aligned(types)
+        if sources or self.packs_sources:
+            parents = [self._held[name].table for name in sources]
+            others = [self._held[name].table for name in self if name not in sources]
+            table = with_default_encodings(table, {*types, *(widths or ())}, parents, others)
+        return Content(table, known, digest)
 
     def _on_workers(self, frame: object) -> Natural | None:
         """A Dask DataFrame as the prover's workers read it; None for other frames and provers."""
@@ -480,6 +485,8 @@ def _may_come_from(column: Column, parent: Column) -> bool:
     and any number could be rounded. So a column is treated as floats, or rounded like the parent's, only if its
     values are the parent's own.
     """
+    if column.type == TEXT and parent.type.words:
+        return can_pack(column, parent.type)
     try:
         taken = cast(column, parent.type)
     except TableError:

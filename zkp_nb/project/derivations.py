@@ -59,8 +59,13 @@ class _Private(Exception):
 class Inputs:
     """The tables that readings scan, by their names in the plan."""
 
-    def __init__(self, bound: Callable[[str], BoundTable], like: BoundTable) -> None:
-        self._bound, self._like = bound, like
+    def __init__(
+        self,
+        bound: Callable[[str], BoundTable],
+        like: BoundTable,
+        read: Callable[[object], Table] = from_frame,
+    ) -> None:
+        self._bound, self._like, self._read = bound, like, read
         self.tables: dict[str, BoundTable] = {}
         self.new: dict[Table, object] = {}
         """The frames that are committed only if the plan that scans them is proven, by their tables."""
@@ -81,7 +86,7 @@ class Inputs:
 
     def uncommitted(self, frame: object, name: str) -> BoundTable:
         """As `added`, for one candidate plan: its name stays free."""
-        table = from_frame(frame)
+        table = self._read(frame)
         self.new[table] = frame
         return uncommitted(table, self._free(name), self._like)
 

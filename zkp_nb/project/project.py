@@ -306,8 +306,8 @@ class Project:
             scales: decimal places of numeric columns. Floats are rounded to them, so that sums and means can be proven.
                 The column's type records the rounding.
             widths: bit widths of numeric columns (8, 16, 32, or a name such as "uint16"). They are public. Narrower
-                columns give smaller and faster proofs. For a column of strings, the most bytes of one; this makes
-                string functions much faster.
+                columns give smaller and faster proofs. For a column of strings, the most bytes of one, or 0 to
+                keep it hashed.
             written: the literals in the code that produced the frame; by default from `written_of`.
             progress: see `zkp_nb.progress`.
 

@@ -88,9 +88,7 @@ class Step:
         workspace = self._workspace
         subject, _ = self._committed(self._as_calculated())
         try:
-            statements = [
-                _stated_in_place(claim, subject) or stated(claim, subject) for claim in self._claims
-            ]
+            statements = [statement for claim in self._claims for statement in _stated(claim, subject)]
         except StatementError:
             self._recorder.dataset(subject.record)  # the frame stays committed for a corrected claim
             raise
@@ -231,7 +229,8 @@ class Step:
         from zkp_nb.project.derivations import Inputs, Planning
 
         if self._planned is None or self._planned[0] is not derivation:
-            inputs = Inputs(self._tables.bound, self._tables.bound(like))
+            tables = self._tables
+            inputs = Inputs(tables.bound, tables.bound(like), lambda frame: tables.read(frame).table)
             self._planned = derivation, Planning(derivation, inputs, self._gate, self._written)
         return self._planned[1]
 
@@ -277,6 +276,18 @@ class Step:
 
     def _is_intermediate(self, dataset_id: str) -> bool:
         return self._tables[dataset_id].record.made_for_a_proof
+
+
+def _stated(claim: Claim, subject: BoundTable) -> list[Statement]:
+    """The statement of a claim, and those that convert its strings if it needs that."""
+    try:
+        return [_stated_in_place(claim, subject) or stated(claim, subject)]
+    except (StatementError, TableError) as error:
+        failure = error
+    # Imported on first use: building the classes of plans takes time.
+    from zkp_nb.project.conversions import stated_with_copies
+
+    return stated_with_copies(claim, subject, failure)
 
 
 def _stated_in_place(claim: Claim, subject: BoundTable) -> Statement | None:

@@ -302,7 +302,7 @@ def _few(data: pa.ChunkedArray[Any]) -> tuple[str, ...]:
     rows = pa.chunked_array([chunk for block in blocks for chunk in block], data.type)
     found = rows.cast(pa.large_string()).unique().drop_null()
     texts = tuple(map(str, found.to_pylist()))
-    return Texts(texts if len(texts) <= MAX_TEXTS else some_of(texts), partial(_with_heads, data))
+    return Texts(texts if len(texts) <= MAX_TEXTS else some_of(texts), partial(_with_heads, data), data)
 
 
 def _with_heads(data: pa.ChunkedArray[Any], heads: Cells) -> dict[int, bytes]:

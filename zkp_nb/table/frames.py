@@ -21,7 +21,7 @@ from zkp_nb.table.index import has_row_labels, row_label_fields
 from zkp_nb.table.natural import cast, check_scale
 from zkp_nb.table.objects import canonical
 from zkp_nb.table.packed import MAX_LENGTH
-from zkp_nb.table.repacking import as_packed
+from zkp_nb.table.repacking import as_hashed, as_packed
 from zkp_nb.table.table import Table
 from zkp_nb.table.types import ColumnType
 from zkp_nb.util.suggestions import column_advice
@@ -111,7 +111,7 @@ def from_frame(
         widths: bits (8, 16, 32, 64, signed) or a name such as `"uint16"`, for columns of int or decimal. A
             narrower width is public, is checked, and makes proofs about ranges smaller and faster. For a column
             of strings, the most bytes of one, which is rounded up to a multiple of 31. They are then packed, which
-            makes string functions much faster.
+            makes string functions much faster; with 0 they are hashed.
         nullable: columns that get a null companion even where no value is null.
         types: full types, those of a parent for instance; not together with a scale or width of the same
             column.
@@ -253,12 +253,12 @@ def _with_scale(column: Column, scale: int) -> Column:
 
 def _with_width(column: Column, width: int | str) -> Column:
     if column.type.kind == "text":
-        if type(width) is not int or not 1 <= width <= MAX_LENGTH:
+        if type(width) is not int or not 0 <= width <= MAX_LENGTH:
             raise TableError(
                 f"Column {column.name!r} holds strings, so its width is a number of bytes from 1 to {MAX_LENGTH}.",
-                todo="Leave the width out for longer strings.",
+                todo="Declare the width 0 to commit their hashes, which fit any length.",
             )
-        return as_packed(column, ColumnType.packed(width))
+        return as_packed(column, ColumnType.packed(width)) if width else as_hashed(column)
     bits, signed = _WIDTHS.get(f"int{width}" if isinstance(width, int) else width, (0, True))
     if bits == 0:
         raise TableError(

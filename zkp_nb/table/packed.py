@@ -54,13 +54,19 @@ def symbols_of(texts: Sequence[bytes], width: int) -> Bytes:
     return np.frombuffer(joined, np.uint8).reshape(len(texts), width)
 
 
-def pack(texts: Sequence[bytes], words: int) -> list[Cells]:
-    """The heads and the words of strings that fit them."""
-    symbols, heads = symbols_of(texts, words * WORD), np.empty(len(texts), np.uint64)
-    weights = np.array([*map(weight, range(words * WORD))], np.uint64)
-    for block in blocks(len(texts)):
-        heads[block] = 1 + symbols[block].astype(np.uint64) @ weights
-    return [heads, *(np.pad(each, ((0, 0), (0, 1))) for each in np.hsplit(symbols, words))]
+def pack(data: Bytes, lengths: Cells, words: int) -> list[Cells]:
+    """The heads and the words of strings that fit them, and whose bytes lie one after another."""
+    longest = int(lengths.max(initial=0))
+    symbols, heads = np.zeros((len(lengths), longest), np.uint8), np.empty(len(lengths), np.uint64)
+    symbols[np.arange(longest) < lengths[:, None]] = data + np.uint8(1)
+    weights = np.array([*map(weight, range(longest))], np.uint64)
+    for block in blocks(len(lengths)):
+        heads[block] = 1 + np.einsum("ij,j->i", symbols[block], weights)
+    cells = [np.zeros((len(lengths), WORD + 1), np.uint8) for _ in range(words)]
+    for at, word in enumerate(cells):
+        piece = symbols[:, at * WORD : (at + 1) * WORD]
+        word[:, : piece.shape[1]] = piece
+    return [heads, *cells]
 
 
 def hashed(words: Sequence[Cells], null: Cells | None) -> tuple[Cells, Bytes]:

@@ -2,30 +2,111 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 from threading import Lock
-from typing import Final
+from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
 import numpy as np
 
 from zkp_nb.errors import TableError
 from zkp_nb.table import packed
-from zkp_nb.table.cells import Cells
+from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells, blocks
 from zkp_nb.table.columns import Column
 from zkp_nb.table.types import ColumnType
-from zkp_nb.table.vectors import groups, known
+from zkp_nb.table.vectors import Places, groups, hash_values, repeated
 
 TEXT: Final = ColumnType("text")
-
-_LABELS: Final = 128
-"""Up to this many distinct strings are more likely constants, which plans hash, than results of a function."""
 
 _origins: Final[WeakKeyDictionary[Column, Column]] = WeakKeyDictionary()
 """Each packed column with the hashes that it was made from. A frame is read again for every claim about it."""
 
 _lock: Final = Lock()
+
+
+class Dictionary(NamedTuple):
+    """The distinct strings of a column. Null counts as one more, which has no bytes and the head 0.
+
+    Attributes:
+        heads: of their hashes.
+        data: their bytes, one after another.
+        first: the first row that has each.
+        codes: the number of each row's string.
+    """
+
+    heads: Cells
+    data: Bytes
+    lengths: Places
+    first: Places
+    codes: Places
+
+    @property
+    def longest(self) -> int:
+        """The most bytes of a string."""
+        return int(self.lengths.max(initial=0))
+
+
+_dictionaries: Final[WeakKeyDictionary[Column, Dictionary]] = WeakKeyDictionary()
+
+
+def dictionary_of(column: Column, most: int | None = None) -> Dictionary | None:
+    """The dictionary of a hashed column. Only its distinct strings are hashed again.
+
+    It is None if there are more than `most`, or if only the hash of one is known.
+    """
+    with _lock:
+        found = _dictionaries.get(column)
+    if found is None and (found := _dictionary(column, most)):
+        with _lock:
+            _dictionaries[column] = found
+    return found if found and (most is None or len(found.heads) <= most) else None
+
+
+def can_pack(column: Column, target: ColumnType) -> bool:
+    """Whether `as_packed` would succeed."""
+    found = dictionary_of(as_hashed(column))
+    return found is not None and found.longest <= packed.WORD * target.words
+
+
+def _dictionary(column: Column, most: int | None) -> Dictionary | None:
+    heads, tails = column.data
+    if most is not None and len(heads) > 2 * most and 2 * most - repeated(heads[: 2 * most]) > most:
+        return None
+    first, codes, _ = groups(heads)
+    if most is not None and len(first) > most:
+        return None
+    null = None if column.null is None else column.null[first]
+    for read in (_in_rows, _by_heads):
+        data, lengths = read(column, first)
+        own_heads, own_tails = hash_values(HASH_TAGS["text"], data, np.append(0, np.cumsum(lengths)), null)
+        if np.array_equal(own_heads, heads[first]):
+            # The rows were grouped by 64 bits of their hashes.
+            ours, theirs = own_tails.view(np.uint64), tails.view(np.uint64)
+            same = (np.array_equal(ours.take(codes[it], axis=0), theirs[it]) for it in blocks(len(codes)))
+            return Dictionary(own_heads, data, lengths, first, codes) if all(same) else None
+    return None
+
+
+def _in_rows(column: Column, rows: Places) -> tuple[Bytes, Places]:
+    """The bytes and lengths of the strings in these rows of the array that was read, which need not be the column's."""
+    array = getattr(column.texts, "rows", None)
+    if array is None or len(array) != len(column.data[0]):
+        return np.empty(0, np.uint8), np.zeros(len(rows), np.int64)
+    import pyarrow as pa  # A verifier does without it.
+
+    # From the buffer, as converting a NumPy array imports pandas.
+    places = pa.Array.from_buffers(pa.int64(), len(rows), [None, pa.py_buffer(rows.data)])  # type: ignore[list-item]
+    _, offsets, content = array.cast(pa.large_binary()).take(places).combine_chunks().buffers()
+    ends = np.frombuffer(offsets, np.int64, len(rows) + 1)
+    return np.frombuffer(content or b"", np.uint8)[ends[0] : ends[-1]], np.diff(ends)
+
+
+def _by_heads(column: Column, rows: Places) -> tuple[Bytes, Places]:
+    """The same, from a search for their hashes. A string that is not found is empty."""
+    heads = column.data[0][rows]
+    strings = column.strings(heads[heads != 0])
+    texts = [strings.get(head, b"") for head in heads.tolist()]
+    return np.frombuffer(b"".join(texts), np.uint8), np.array([*map(len, texts)], np.int64)
 
 
 def as_hashed(column: Column) -> Column:
@@ -57,41 +138,20 @@ def as_packed(column: Column, target: ColumnType) -> Column:
     return found
 
 
-def derived_type(column: Column, parents: Sequence[Column]) -> ColumnType:
-    """The type for a new column of hashed strings that spares a plan over these columns from converting it."""
-    texts = sorted((each for each in parents if each.type.kind == "text"), key=lambda each: each.type.words)
-    if not texts or not texts[-1].type.words:
-        return TEXT
-    heads = column.data[0] if column.null is None else column.data[0][~column.null]
-    for each in texts:
-        if known(as_hashed(each).data[0], heads).all():
-            return each.type
-    return texts[-1].type if len(groups(heads).first) > _LABELS else TEXT
-
-
 def _packed(column: Column, target: ColumnType) -> Column:
     width = packed.WORD * target.words
-    present = slice(None) if column.null is None else ~column.null
-    heads = column.data[0][present]
-    first, places, _ = groups(heads)
-    strings = column.strings(heads[first])
-    texts = [strings.get(each, b"") for each in heads[first].tolist()]
-    if max(map(len, texts), default=0) > width:
+    dictionary = dictionary_of(column)
+    if dictionary is None:
+        raise TableError(
+            f"The strings of column {column.name!r} cannot be recovered from their hashes.",
+            todo="Commit the frame that holds the strings, or declare the width 0.",
+        )
+    if dictionary.longest > width:
         raise TableError(
             f"Column {column.name!r} holds strings of more than {width} bytes in UTF-8.",
             todo=f"Declare a greater width, up to {packed.MAX_LENGTH}, or leave the declaration out.",
         )
-
-    def on_rows(distinct: Cells) -> Cells:
-        cells = np.zeros((len(column.data[0]), *distinct.shape[1:]), distinct.dtype)
-        cells[present] = distinct[places]
-        return cells
-
-    cells = [*map(on_rows, packed.pack(texts, target.words))]
-    # The strings were found by 64 bits of their hashes, and some may not have been found at all.
-    if not all(map(np.array_equal, packed.hashed(cells[1:], column.null), column.data)):
-        raise TableError(
-            f"The strings of column {column.name!r} cannot be recovered from their hashes.",
-            todo="Commit the frame that holds the strings, or leave the width out.",
-        )
+    distinct = packed.pack(dictionary.data, dictionary.lengths, target.words)
+    distinct[0][dictionary.heads == 0] = 0
+    cells = [part.take(dictionary.codes, axis=0) for part in distinct]
     return Column.of(column.name, target, cells, column.null, column.texts)

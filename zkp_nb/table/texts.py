@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Self, TypeAlias
+from typing import Any, Self, TypeAlias
 
 from zkp_nb.table.cells import Cells
 
@@ -12,13 +12,18 @@ Finder: TypeAlias = "Callable[[Cells], dict[int, bytes]]"
 
 
 class Texts(tuple[str, ...]):
-    """Some strings of a column, and a way to all others. Columns that are derived from it pass this on as it is."""
+    """Some strings of a column, and a way to all others. Columns that are derived from it pass this on as it is.
+
+    Attributes:
+        rows: the Arrow array that was read, if any. A derived column has other rows.
+    """
 
     find: Finder | None
+    rows: Any
 
-    def __new__(cls, some: Iterable[str] = (), find: Finder | None = None) -> Self:
+    def __new__(cls, some: Iterable[str] = (), find: Finder | None = None, rows: Any = None) -> Self:
         texts = super().__new__(cls, some)
-        texts.find = find
+        texts.find, texts.rows = find, rows
         return texts
 
 

@@ -203,8 +203,10 @@ def _schema(
 ) -> Schema:
     """One type and nullability for each column, since differences would tell of the partitions' content."""
     names = [*dict.fromkeys(name for each in surveys for name in each.columns)]
-    for name in widths or ():
-        if any(name in each.columns and each.columns[name].type == ColumnType("text") for each in surveys):
+    strings = {name for each in surveys for name, it in each.columns.items() if it.type == ColumnType("text")}
+    widths = {name: width for name, width in (widths or {}).items() if width != 0 or name not in strings}
+    for name in widths:
+        if name in strings:
             raise TableError(
                 f"Column {name!r} holds strings, which cannot be packed in a partitioned dataset.",
                 todo="Leave its width out.",
@@ -213,12 +215,12 @@ def _schema(
     declared, schema = from_frame(nothing, scales=scales, widths=widths).types(), {}
     for name in names:
         columns = [each.columns.get(name, ColumnSurvey(None, True)) for each in surveys]
-        is_declared = name in (scales or ()) or name in (widths or ())
+        is_declared = name in (scales or ()) or name in widths
         wanted = () if is_declared else (each[name] for each in preferred if name in each)
         type_, own = common_type(name, columns, wanted), declared[name]
         if name in (scales or ()):
             type_ = ColumnType.rounded_to(own.scale or 0, own.bits or 64) if type_.kind == "float64" else own
-        elif name in (widths or ()):
+        elif name in widths:
             type_ = type_.with_bits(own.bits or 64, signed=bool(own.signed))
         schema[name] = type_, any(each.nullable for each in columns)
     return schema

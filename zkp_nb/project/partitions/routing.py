@@ -148,6 +148,7 @@ class Streams:
         if workspace.ledger.index_of(entry := DatasetEntry(record=dataset.record)) is None:
             workspace.recorder.append(entry)
         self._datasets[dataset.record.id] = dataset
+        workspace.tables.packs_sources = False
         return dataset
 
     def find(self, workspace: Workspace, frame: object) -> DatasetRecord | None:
@@ -189,6 +190,8 @@ class Streams:
         if len(changes) < len(claims) and not self.is_large(frame):
             raise unsupported_claim()
 
+        workspace.tables.packs_sources = False
+
         def record_of(table: object) -> DatasetRecord:
             if self.is_large(table):
                 return self.partitioned(workspace, table, None, progress).record
@@ -196,6 +199,13 @@ class Streams:
 
         sources = [*map(record_of, parents)]
         named = {id(it): record_of(it) for each in claims for it in each.others}
+        plans = [_plan(it, sources, [named[id(other)] for other in it.others], None) for it in changes]
+        hashed = {
+            record.id: _with_hashed_strings(workspace, record, plans, progress)
+            for record in {it.id: it for it in (*sources, *named.values())}.values()
+        }
+        sources = [hashed[it.id] for it in sources]
+        named = {key: hashed[it.id] for key, it in named.items()}
         records = {each.id: each for each in (*sources, *named.values())}
         tables = [(each, [named[id(it)] for it in each.others]) for each in changes]
         like = {
@@ -248,6 +258,34 @@ def file_name(frame: object) -> str | None:
         return None
     name = Path(source).absolute().name
     return name.split(".")[0] or name
+
+
+def _with_hashed_strings(
+    workspace: Workspace,
+    record: DatasetRecord,
+    plans: Sequence[tuple[Plan, Mapping[str, DatasetRecord]]],
+    progress: Progress | None,
+) -> DatasetRecord:
+    """A small table, or a proven copy of it in which the strings that the plans read are hashed like partitions'."""
+    from zkp_nb.plan.expressions import columns_of
+    from zkp_nb.plan.operators import expressions_of, names_of, operators_of
+    from zkp_nb.project.conversions import hashed_copy
+
+    if record.partitions or not record.n_rows:
+        return record
+    names = set[str]()
+    for plan, tables in plans:
+        names.update(columns_of(*(expr for it in operators_of(plan) for expr in expressions_of(it))))
+        names.update(
+            names_of(plan, {name: tuple(it.name for it in own.columns) for name, own in tables.items()})
+        )
+    table = workspace.subject(record.id, (), None)
+    assert table.commit
+    if (statement := hashed_copy(table, names, table.commit)) is None:
+        return record
+    workspace.gate.clear_claims([statement])
+    workspace.recorder.prove(statement, progress)
+    return workspace.tables[statement.outputs[0]].record
 
 
 def _copied_types(

@@ -1,7 +1,7 @@
 """Strings parsed as numbers and dates: `pd.to_datetime(df.day)`, `df.price.str.replace("$",
 "").astype(float)`.
 
-A string is committed as a hash, which no proof can look into. So a public rule enumerates the possible
+This statement does not look into strings, which may be committed as hashes. A public rule enumerates the possible
 strings and their values; the prover commits to this list, proves that it is the rule's list, and looks up
 each row in it. Which strings occur is not disclosed.
 """
@@ -35,11 +35,11 @@ from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.packing import Task
 from zkp_nb.statements.programs.program import Extent
 from zkp_nb.statements.programs.sources import Listed, Source, SourceColumn
-from zkp_nb.statements.statement import DocumentModel, Statement, register
+from zkp_nb.statements.statement import DocumentModel, FormatVersion, Statement, register
 from zkp_nb.statements.wording import listed, name_of, quoted, value_text
 from zkp_nb.table import Column, ColumnType
 from zkp_nb.table.cells import hash_scalar
-from zkp_nb.table.repacking import TEXT
+from zkp_nb.table.packed import pack_scalar
 from zkp_nb.table.vectors import Places, places
 
 _READ: Final = ("int", "decimal", "date", "timestamp")
@@ -84,8 +84,8 @@ class Parsed(DocumentModel):
         Raises:
             StatementError: the one is no text, or the rule does not fit the type of the other.
         """
-        ours = output.column(self.into)
-        return _Sides(text_column(source, self.column), ours, listing(self.rule, ours.type))
+        ours, theirs = output.column(self.into), text_column(source, self.column)
+        return _Sides(theirs, ours, listing(self.rule, ours.type, theirs.type))
 
     def holds(self, parent: BoundTable, child: BoundTable) -> bool:
         """Whether it is true of every row; raises as `sides`."""
@@ -120,7 +120,7 @@ class _Sides(NamedTuple):
         at = self.places()
         wrong: Mask = (
             (self.listing.cells(0)[at] != cells_of(self.theirs))
-            | (self.listing.cells(3)[at] != cells_of(self.ours))
+            | (self.listing.cells(-2)[at] != cells_of(self.ours))
             | ((at < self.listing.nulls) == present_of(self.ours))
         )
         return wrong
@@ -132,6 +132,7 @@ class Parsing(Statement):
 
     Attributes:
         columns: what is read. The output has all columns of the input, and those.
+        packed: whether a column that is read holds packed strings.
     """
 
     kind: ClassVar[str] = "parsed"
@@ -139,6 +140,11 @@ class Parsing(Statement):
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
 
     columns: Annotated[tuple[Parsed, ...], Field(min_length=1, max_length=16)]
+    packed: bool = Field(default=False, exclude_if=lambda packed: not packed)
+
+    @property
+    def format_version(self) -> FormatVersion:
+        return 5 if self.packed else 1
 
     @model_validator(mode="after")
     def _each_once(self) -> Parsing:
@@ -157,10 +163,12 @@ class Parsing(Statement):
         found: dict[str | None, ValueBound] = {}
         for each in self.columns:
             _, ours, allowed = each.sides(source, output)
-            found[each.into] = of_cells(ours, *(row[3] for row in allowed.rows))
+            found[each.into] = of_cells(ours, *(row[-2] for row in allowed.rows))
         return found
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
+        if self.packed != _reads_packed(builder.table(self.inputs[0]), self.columns):
+            raise StatementError("The statement does not say correctly whether its strings are packed.")
         return [partial(self._read, at) for at in range(len(self.columns))]
 
     def _read(self, at: int, builder: Builder) -> None:
@@ -172,16 +180,17 @@ class Parsing(Statement):
             equations.close()
         rows, nulls = sides.listing.rows, sides.listing.nulls
         table = Listed(Extent(table_depth(len(rows)), len(rows)))
-        head, tail, value = (
+        *parts, value = (
             builder.aux(table, f"{label}/{at}", partial(sides.listing.cells, slot))
-            for slot, label in ((0, "head"), (1, "tail"), (3, "value"))
+            for slot, label in (*enumerate(sides.theirs.parts), (-2, "value"))
         )
         # What is null stands in places that everybody knows.
-        slots = (head, tail, builder.first(table, 1), value, builder.first(table, nulls))
+        slots = (*parts, builder.first(table, 1), value, builder.first(table, nulls))
 
         def fingerprint(alpha: Expr) -> Expr:
             return reduce(
-                add, (power * slot for power, slot in zip(builder.powers(alpha, 5), slots, strict=True))
+                add,
+                (power * slot for power, slot in zip(builder.powers(alpha, len(slots)), slots, strict=True)),
             )
 
         public = builder.family()
@@ -197,6 +206,10 @@ class Parsing(Statement):
         )
 
 
+def _reads_packed(source: Source, columns: Sequence[Parsed]) -> bool:
+    return any(source.column(parsed.column).type.words for parsed in columns)
+
+
 def state_parsed(parent: BoundTable, child: BoundTable, columns: Sequence[Parsed]) -> Parsing:
     """States that columns of the child are what texts of the parent say.
 
@@ -204,7 +217,12 @@ def state_parsed(parent: BoundTable, child: BoundTable, columns: Sequence[Parsed
         StatementFalse: they are not, or another column is not the parent's.
         StatementError: the rules do not fit the tables.
     """
-    statement = Parsing(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=tuple(columns))
+    statement = Parsing(
+        inputs=(parent.dataset_id,),
+        outputs=(child.dataset_id,),
+        columns=tuple(columns),
+        packed=_reads_packed(source_of(parent), columns),
+    )
     statement.programs(records_of(parent, child))
     source, output = source_of(parent), source_of(child)
     masks = {each.into: each.sides(source, output).wrong() for each in columns}
@@ -218,18 +236,19 @@ def made(table: BoundTable, column: Parsed, type_: ColumnType) -> Column:
     Raises:
         StatementError: the rule has not all of them.
     """
-    theirs, allowed = text_column(source_of(table), column.column), listing(column.rule, type_)
+    theirs = text_column(source_of(table), column.column)
+    allowed = listing(column.rule, type_, theirs.type)
     heads = allowed.cells(0)
     at = places(heads, cells_of(theirs))
     if (heads[at] != cells_of(theirs)).any():
         raise StatementError(f"The strings of column {column.column!r} do not match the parsing rule.")
     null = at < allowed.nulls
-    return Column.of(column.into, type_, (allowed.cells(3)[at],), null if null.any() else None)
+    return Column.of(column.into, type_, (allowed.cells(-2)[at],), null if null.any() else None)
 
 
 def became_values(parent: BoundTable, child: BoundTable) -> list[str]:
     """Texts that became numbers, dates or times under the same names."""
-    texts = {each.name for each in parent.table.columns if each.type == TEXT}
+    texts = {each.name for each in parent.table.columns if each.type.kind == "text"}
     return [each.name for each in child.table.columns if each.name in texts and each.type.kind in _READ]
 
 
@@ -244,11 +263,6 @@ def text_column(source: Source, name: str) -> SourceColumn:
         raise StatementError(
             f"Column {name!r} of `{source.record.name}` is {column.type.describe()}, not a string column.",
             todo="Name a column of texts.",
-        )
-    if column.type.words:
-        raise StatementError(
-            f"Column {name!r} of `{source.record.name}` holds packed strings, which this statement cannot read.",
-            todo="Prove the step as a query.",
         )
     return column
 
@@ -315,7 +329,7 @@ def _value(column: SourceColumn, cell: int) -> Value:
 def _meanings(theirs: SourceColumn, ours: SourceColumn) -> dict[str, Value | None]:
     """What those texts were read as that are at hand."""
     texts = data_of(theirs).texts
-    heads = np.array([hash_scalar("text", text.encode())[0] for text in texts], np.uint64)
+    heads = np.array([_head(theirs, text) for text in texts], np.uint64)
     found: dict[str, Value | None] = {}
     for text, head, row in zip(texts, heads, places(cells_of(theirs), heads) if texts else (), strict=True):
         if cells_of(theirs)[row] == head:
@@ -326,7 +340,12 @@ def _meanings(theirs: SourceColumn, ours: SourceColumn) -> dict[str, Value | Non
 
 def _rows_with(column: SourceColumn, text: str) -> int:
     """How many rows hold a text."""
-    return int(np.count_nonzero(cells_of(column) == np.uint64(hash_scalar("text", text.encode())[0])))
+    return int(np.count_nonzero(cells_of(column) == np.uint64(_head(column, text))))
+
+
+def _head(column: SourceColumn, text: str) -> int:
+    encoded = text.encode()
+    return pack_scalar(encoded, 0)[0] if column.type.words else hash_scalar("text", encoded)[0]
 
 
 def worth_telling(text: str, rows: int) -> bool:

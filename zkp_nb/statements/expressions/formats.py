@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from datetime import date
 from fractions import Fraction
 from functools import lru_cache, partial
-from math import ceil, floor, trunc
+from math import ceil, floor, inf, trunc
 from typing import Any, Final, NamedTuple, TypeAlias
 
 import numpy as np
@@ -22,6 +22,8 @@ from zkp_nb.errors import StatementError
 from zkp_nb.statements.expressions.literals import Literal, exact_number, number_literal, value_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import Cells, hash_scalar, wide_from_ints
+from zkp_nb.table.packed import pack_scalar
+from zkp_nb.table.repacking import TEXT
 from zkp_nb.table.types import UNITS
 
 MAX_LISTED: Final = 2**14
@@ -276,26 +278,30 @@ class Listing(NamedTuple):
     """What a rule allows, as rows of a table.
 
     Attributes:
-        rows: of each the head and the tail of the text, whether it is null, the cell that it is read as, and whether
+        rows: of each the parts of the text, whether it is null, the cell that it is read as, and whether
             that is null: first a null text, then those that mean null, then all others.
         nulls: how many are read as null.
     """
 
-    rows: tuple[tuple[int, int, int, int, int], ...]
+    rows: tuple[tuple[int, ...], ...]
     nulls: int
 
     def cells(self, slot: int) -> Cells:
-        """One of the columns."""
+        """One of the columns; -2 has the values."""
         found = [row[slot] for row in self.rows]
-        # Heads are whole numbers of 64 bits without sign, and tails longer.
-        return wide_from_ints(found) if slot == 1 else np.array(found, np.int64 if slot else np.uint64)
+        # Heads are whole numbers of 64 bits without sign, and tails and words longer.
+        is_wide = 0 < slot < len(self.rows[0]) - 3
+        return wide_from_ints(found) if is_wide else np.array(found, np.int64 if slot else np.uint64)
 
 
 @lru_cache(maxsize=16)
-def listing(rule: Rule, type_: ColumnType) -> Listing:
-    """The listing of a rule for a column that is read as that type; raises as `Rule.written`."""
-    texts = rule.written(type_)
-    rows = [
-        (*hash_scalar("text", text.encode()), 0, cell or 0, int(cell is None)) for text, cell in texts.items()
-    ]
-    return Listing(((0, 0, 1, 0, 1), *rows), 1 + len(rule.missing))
+def listing(rule: Rule, type_: ColumnType, strings: ColumnType = TEXT) -> Listing:
+    """The listing of a rule for a column of `strings` that is read as that type; raises as `Rule.written`."""
+    length = strings.length or inf
+    texts = {
+        text.encode(): cell for text, cell in rule.written(type_).items() if len(text.encode()) <= length
+    }
+    parts = partial(pack_scalar, words=strings.words) if strings.words else partial(hash_scalar, "text")
+    rows = [(*parts(text), 0, cell or 0, int(cell is None)) for text, cell in texts.items()]
+    nulls = sum(len(text.encode()) <= length for text in rule.missing)
+    return Listing(((*[0] * len(strings.parts), 1, 0, 1), *rows), 1 + nulls)

@@ -14,6 +14,7 @@ from zkp_nb.statements.plans.floats.functions import extreme
 from zkp_nb.statements.plans.functions import Function, apply, is_true
 from zkp_nb.statements.plans.keys import chain, constants, match
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.encodings import as_labels
 from zkp_nb.statements.plans.terms import ONE, ZERO, all_bits, any_bit
 from zkp_nb.statements.plans.values import Value, are_inexact, key_of, unified
 
@@ -63,7 +64,7 @@ def _looked_up(
     if are_inexact(value, *keys) or are_inexact(*results):
         return None
     value, *keys = unified(value, *keys)
-    results = unified(*results)
+    results = unified(*as_labels(rows, results))
     if value.divisor != ONE or not all(map(_is_constant, (*keys, *results))):
         return None
     probe, table = key_of([value], nulls=False), dict[tuple[int, ...], list[int]]()

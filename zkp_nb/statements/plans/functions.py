@@ -13,10 +13,10 @@ from zkp_nb.plan.expressions import Unsupported
 from zkp_nb.statements.plans.floats import functions as floats
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings import functions as strings
-from zkp_nb.statements.plans.strings.encodings import same_encoding
+from zkp_nb.statements.plans.strings.encodings import as_labels, same_encoding
 from zkp_nb.statements.plans.strings.order import as_ranks
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
-from zkp_nb.statements.plans.values import Value, as_number, described, packed_literals, unified
+from zkp_nb.statements.plans.values import Value, as_number, described, unified
 
 Function: TypeAlias = Callable[..., Value]
 
@@ -82,7 +82,7 @@ def _chosen(rows: Rows, bit: Term, then: Value, otherwise: Value) -> Value:
 def _case(rows: Rows, first: Value, *others: Value) -> Value:
     if len(others) % 2:
         raise Unsupported("The function 'case' takes conditions and values in pairs, and then a default.")
-    *pairs, found = packed_literals([first, *others])
+    *pairs, found = as_labels(rows, [first, *others])
     for at in reversed(range(0, len(pairs), 2)):
         found = _chosen(rows, is_true(pairs[at]), pairs[at + 1], found)
     return found

@@ -27,6 +27,7 @@ from zkp_nb.statements.plans.output import require_output
 from zkp_nb.statements.plans.placement import Placement
 from zkp_nb.statements.plans.relation import Relation, union
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.strings.encodings import choose_label_encoding
 from zkp_nb.statements.plans.strings.order import Budget
 from zkp_nb.statements.plans.ties import Site
 from zkp_nb.statements.plans.values import Value, of_column
@@ -61,6 +62,7 @@ class Lowering:
 
     def run(self) -> int:
         """Adds all constraints, and returns by how many of the top sort's keys the output is proven to be ordered."""
+        choose_label_encoding(self._circuit, self._sources.values(), self._output)
         plan, sort = self._plan, top_sort(self._plan)
         exprs: list[Expr] = [Column(name=name) for name in names_of(plan, self._schemas)]
         if isinstance(plan, op.Project):

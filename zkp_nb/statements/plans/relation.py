@@ -13,7 +13,7 @@ from zkp_nb.statements.plans.calls import evaluate
 from zkp_nb.statements.plans.floats.reals import fixed
 from zkp_nb.statements.plans.functions import is_true
 from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.strings.encodings import same_encoding
+from zkp_nb.statements.plans.strings.encodings import as_labels, same_encoding
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, all_bits, select
 from zkp_nb.statements.plans.values import Value, are_inexact, of_literal, rebuilt, terms_of, unified
 
@@ -69,7 +69,7 @@ def union(first: Relation, second: Relation) -> Relation:
     def paired(a: Value, b: Value) -> list[Value]:
         if are_inexact(a, b):
             a, b = fixed(first.rows, a, 120), fixed(second.rows, b, 120)
-        return unified(*same_encoding([first.rows, second.rows], [a, b]))
+        return unified(*same_encoding([first.rows, second.rows], as_labels(first.rows, [a, b])))
 
     pairs = {name: paired(value, second.columns[name]) for name, value in first.columns.items()}
     values = [{name: pair[at] for name, pair in pairs.items()} for at in (0, 1)]

@@ -247,8 +247,8 @@ def unified(*values: Value) -> list[Value]:
     return found
 
 
-def packed_literals(values: Sequence[Value]) -> list[Value]:
-    """The values, with string literals packed if any of the values is."""
+def packed_literals(values: Sequence[Value], *, always: bool = False) -> list[Value]:
+    """The values, with string literals packed `always`, or else if any of the values is."""
 
     def packed(value: Value) -> Value:
         if value.kind != "text" or not value.literal:
@@ -257,7 +257,7 @@ def packed_literals(values: Sequence[Value]) -> list[Value]:
         head, *words = map(lift, pack_scalar(text, words_for(len(text))))
         return Value("text", head, words=tuple(words), literal=value.literal)
 
-    return [*map(packed, values)] if any(each.words for each in values) else [*values]
+    return [*map(packed, values)] if always or any(each.words for each in values) else [*values]
 
 
 def _with_words(values: Sequence[Value], count: int) -> list[Value]:

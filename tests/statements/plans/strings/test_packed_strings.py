@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 
 import numpy as np
 import pandas as pd
@@ -22,7 +23,17 @@ from zkp_nb.plan.expressions import Unsupported, call
 from zkp_nb.plan.operators import tables_of
 from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.statements.plans.statement import evaluated
-from zkp_nb.statements.plans.strings import acceptors, encodings, functions, memory, programs, symbols
+from zkp_nb.statements.plans.strings import (
+    acceptors,
+    ascii_case,
+    encodings,
+    functions,
+    memory,
+    packed_order,
+    programs,
+    symbols,
+)
+from zkp_nb.statements.plans.strings.runs import Runs
 from zkp_nb.table import ColumnType, from_frame, packed
 from zkp_nb.verifiers import verify_all
 
@@ -70,6 +81,9 @@ def proves_hashes(circuit):
         f"SELECT k FROM t WHERE s IN ('a', 'b', 'c', '', '{'x' * 32}', '{'x' * 300}')",
         "SELECT k, n FROM t LEFT JOIN narrow ON s = n",
         "SELECT s FROM t UNION SELECT n FROM narrow",
+        "SELECT k, CASE WHEN k < 5 THEN 'low' WHEN k = 5 THEN 'five' END AS r FROM t ORDER BY r, k",
+        "SELECT 'one' AS r FROM t UNION ALL SELECT 'two' FROM narrow",
+        "SELECT j, CAST(j AS VARCHAR) || n AS r FROM narrow",
     ],
 )
 def test_packed_strings_need_no_hash(sql):
@@ -87,6 +101,26 @@ def test_packed_strings_need_no_hash(sql):
 )
 def test_packed_strings_meet_hashed_ones(sql):
     assert proves_hashes(checked(sql))
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
+        "SELECT s FROM t ORDER BY s NULLS FIRST",
+        "SELECT k, j FROM t JOIN narrow ON k = j WHERE n >= s OR s > 'x'",
+        "SELECT j, upper(n) AS r, lower(upper(n)) AS s FROM narrow",
+        "SELECT count(*) AS c FROM t WHERE k < 0 AND s < 'b'",
+    ],
+)
+def test_order_and_ascii_case_run_no_automaton(sql):
+    assert not any(isinstance(gadget, Runs) for gadget in checked(sql)._made.values())
+
+
+def test_labels_stay_hashed_beside_hashed_strings():
+    label = "CASE WHEN j = 1 THEN 'a' ELSE 'b' END"
+    assert not proves_hashes(checked(f"SELECT n, {label} AS h FROM narrow"))
+    either = "CASE WHEN j = 1 THEN h WHEN j = 2 THEN 'a' ELSE 'b' END"
+    assert not proves_hashes(checked(f"SELECT n, {either} AS h FROM narrow JOIN hashed USING (j)"))
 
 
 def test_a_false_result_and_a_string_that_grows_too_long():
@@ -262,3 +296,78 @@ def test_strings_with_equal_heads_have_no_proof_and_no_false_one(monkeypatch):
     rows, is_ab = strings("ba", k=[1]), select(where(T, "=", S, string("ab")), K)
     assert violated(is_ab, rows, table(k=[1])) == [Zero]
     assert violated(select(where(T, "starts_with", S, string("b")), K), rows, table(k=[1])) == []
+
+
+IS_LESS = select(T, k=call("<", S, string("b")))
+LOWER = select(T, s=call("lower", S))
+
+
+def less(text, is_less, lies=()):
+    return Forger(IS_LESS, {"t": text}, table(k=[is_less]), lies, version=2).violated()
+
+
+def test_both_verifiers_accept_an_order_and_a_case(monkeypatch):
+    plan = select(where(T, "<", S, string("b")), s=call("lower", S))
+    forger = Forger(plan, {"t": strings("AZ", "c")}, strings("az"), choices=(0, 0, 0, 0, 1), version=2)
+    assert forger.violated() == []
+    verify_all(*proven(plan, forger, monkeypatch), verifier="both")
+
+
+def test_a_table_of_strings_that_does_not_ascend(monkeypatch):
+    assert less(strings("a"), True) == []
+    monkeypatch.setattr(packed_order, "sorted", lambda texts: sorted(texts, reverse=True), raising=False)
+    assert less(strings("a"), False) == [Nonnegative]
+
+
+def test_one_string_with_two_ranks(monkeypatch):
+    monkeypatch.setattr(packed_order, "sorted", lambda texts: [*texts, *texts], raising=False)
+    assert Zero in less(strings("b"), True, {"_at_least 10": [0]})
+
+
+def test_the_rank_of_another_string():
+    assert less(strings("c"), False) == []
+    assert less(strings("a"), False, {"_at_least 10": [1]}) == [Balance]
+
+
+def test_an_order_of_digits_that_are_no_symbols(monkeypatch):
+    # "ab" as one digit comes after "b". With equal weights for 256 and 1, it even has the right head.
+    monkeypatch.setattr(packed, "weight", lambda at: 256 ** (at % 2))
+    cells = packed_order._cells
+
+    def carried(*args):
+        found = cells(*args).astype(np.int64)
+        found[1, :2] = 98 + 99 * 256, 0
+        found[2:, 0] = 2**15
+        return found
+
+    monkeypatch.setattr(packed_order, "sorted", lambda texts: [b"b", b"ab"], raising=False)
+    monkeypatch.setattr(packed_order, "_cells", carried)
+    monkeypatch.setattr(np, "bincount", partial(clipped_counts, np.bincount))
+    assert less(strings("ab"), False) == [Balance]
+
+
+def clipped_counts(bincount, places, minlength):
+    return bincount(places % minlength, minlength=minlength)
+
+
+def lowered(text, result):
+    return Forger(LOWER, {"t": strings(text)}, strings(result), (), (0, 0, 1), version=2).violated()
+
+
+def test_another_case_than_the_table_lists(monkeypatch):
+    assert lowered("Ab", "ab") == []
+    assert lowered("Ab", "Ab") == [Zero]
+    monkeypatch.setattr(ascii_case, "_mapped", lambda _, cells: cells)
+    assert lowered("Ab", "Ab") == [Balance]
+
+
+def test_a_result_that_the_mapped_symbols_do_not_give(monkeypatch):
+    cells = iter(packed.pack_scalar(b"xy", 1))
+    monkeypatch.setattr(symbols.Symbols, "_on_rows", lambda *_: np.array([next(cells)]))
+    assert lowered("Ab", "xy") == [Balance]
+
+
+def test_ascii_claimed_of_other_letters(monkeypatch):
+    monkeypatch.setattr(ascii_case, "_mapped", lambda _, cells: cells)
+    monkeypatch.setattr(np, "bincount", partial(clipped_counts, np.bincount))
+    assert lowered("É", "É") == [Balance]

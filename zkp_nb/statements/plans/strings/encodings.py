@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from typing import Final
 
 import numpy as np
 
+from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.keys import constants
 from zkp_nb.statements.plans.rows import Rows
@@ -28,7 +29,10 @@ from zkp_nb.statements.plans.strings.sha256 import GAP
 from zkp_nb.statements.plans.strings.symbols import Symbols
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term
 from zkp_nb.statements.plans.values import NOMINAL, Value, packed_literals
+from zkp_nb.statements.programs.sources import Source
 from zkp_nb.table import packed
+
+_LABELS: Final = "packed labels"
 
 _SYMBOLS_PER_BLOCK: Final = 256
 """How many symbols of packed strings cost about as much to order as one block of SHA-256."""
@@ -37,6 +41,28 @@ _SYMBOLS_PER_BLOCK: Final = 256
 def memory_of(rows: Rows, *values: Value) -> Memory:
     """The memory for values of one encoding."""
     return (PackedMemory if any(each.words for each in values) else HashedMemory).of(rows.circuit)
+
+
+def choose_label_encoding(circuit: Circuit, inputs: Collection[Source], output: Source) -> None:
+    """Lets strings that no column gives be packed, if a table has packed strings and no new column is hashed."""
+    given = [column for source in inputs for column in source.columns if column.type.kind == "text"]
+    shown = [column for column in output.columns if column.type.kind == "text"]
+    hashed = {column.name for column in given if not column.type.words}
+    is_packed = any(column.type.words for column in (*given, *shown)) and all(
+        column.type.words or column.name in hashed for column in shown
+    )
+    circuit.once(_LABELS, lambda: circuit.version > 1 and is_packed)
+
+
+def packs_labels(circuit: Circuit) -> bool:
+    """Whether strings that come from literals or numbers alone are packed."""
+    return circuit.once(_LABELS, bool)
+
+
+def as_labels(rows: Rows, values: Sequence[Value]) -> list[Value]:
+    """The values that a row chooses from, with their literals packed unless a hashed string is among them."""
+    only_literals = not any(value.tail and not value.literal for value in values)
+    return packed_literals(values, always=only_literals and packs_labels(rows.circuit))
 
 
 def same_encoding(rows: Sequence[Rows], values: Sequence[Value]) -> list[Value]:

@@ -18,7 +18,8 @@ from zkp_nb.statements.plans.leaks import rounded_up
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings import letters, parsing, programs
 from zkp_nb.statements.plans.strings.acceptors import accepted
-from zkp_nb.statements.plans.strings.encodings import memory_of, same_encoding
+from zkp_nb.statements.plans.strings.ascii_case import case_of_ascii
+from zkp_nb.statements.plans.strings.encodings import PackedMemory, memory_of, packs_labels, same_encoding
 from zkp_nb.statements.plans.strings.machines import too_complex
 from zkp_nb.statements.plans.strings.memory import HashedMemory, Strings
 from zkp_nb.statements.plans.strings.runs import Runs, Work, written_strings
@@ -159,6 +160,12 @@ def _rewritten(name: str, rows: Rows, value: Value, *args: Value) -> Value:
     return rows.once((automaton, _checked(name, value).terms), make)
 
 
+def _case_mapped(name: str, rows: Rows, value: Value) -> Value:
+    is_direct = rows.circuit.version > 1 and _checked(name, value).words
+    found = case_of_ascii(rows, value, upper=name == "upper") if is_direct else None
+    return found or _rewritten(name, rows, value)
+
+
 def _concat(rows: Rows, first: Value, *others: Value) -> Value:
     given = [_checked("concat", each) for each in (first, *others)]
     values = same_encoding([rows] * len(given), given)
@@ -224,7 +231,8 @@ def _to_string(rows: Rows, value: Value) -> Value:
         numbers, places = np.unique(present.values(value.number)[present.mask], return_inverse=True)
         return [str(each * unit).encode() for each in numbers.tolist()], places
 
-    result, made = HashedMemory.of(rows.circuit).made(present, lambda: distinct()[0], lambda: distinct()[1])
+    memory = (PackedMemory if packs_labels(rows.circuit) else HashedMemory).of(rows.circuit)
+    result, made = memory.made(present, lambda: distinct()[0], lambda: distinct()[1])
     limit = f"Only integers of at most {parsing.DIGITS} digits can be converted to strings."
     _, negative, whole = _read(made, _compiled(parsing.integer), [_BIT, _BIT, _DIGITS], limit)
     present.zero((1 - 2 * negative) * whole * unit.denominator - value.number * unit.numerator)
@@ -259,6 +267,7 @@ def _with_arity(name: str, function: Callable[..., Value], rows: Rows, *args: Va
 _FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
     **{name: partial(_test, name) for name in programs.TESTS},
     **{name: partial(_rewritten, name) for name in programs.REWRITES},
+    **{name: partial(_case_mapped, name) for name in ("lower", "upper")},
     "length": _length,
     "concat": _concat,
     "to_number": _to_number,

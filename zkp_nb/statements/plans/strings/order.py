@@ -19,6 +19,7 @@ from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.encodings import memory_of
 from zkp_nb.statements.plans.strings.lookups import Query, column, look_up_all, padded, rounded_size
 from zkp_nb.statements.plans.strings.memory import MAX_BLOCKS, Strings, on_live_rows
+from zkp_nb.statements.plans.strings.packed_order import packed_ranks
 from zkp_nb.statements.plans.strings.runs import Runs, Work
 from zkp_nb.statements.plans.strings.transducers import Automaton, Steps, Transition
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term
@@ -93,6 +94,8 @@ def as_ranks(rows: Rows, *values: Value) -> Sequence[Value]:
 
 def ranks(rows: Rows, *values: Value) -> list[Term]:
     """Numbers that compare as the strings do, within and between the values; 0 for null."""
+    if rows.circuit.version > 1 and any(value.words for value in values):
+        return packed_ranks(rows, values)
     circuit, memory = rows.circuit, memory_of(rows, *values)
     opened = [memory.opened(rows, each) for each in values]
     texts = cache(lambda: sorted({text for each in opened for text in each.texts()}))

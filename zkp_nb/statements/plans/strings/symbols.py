@@ -21,7 +21,7 @@ from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.strings.lookups import Query, Texts, column, look_up_all, too_many_strings
 from zkp_nb.statements.plans.strings.memory import key_of_strings, on_live_rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term
-from zkp_nb.statements.plans.values import Value
+from zkp_nb.statements.plans.values import NOMINAL, Value
 from zkp_nb.table import packed
 
 MAX_SYMBOLS: Final = 2**26
@@ -47,12 +47,20 @@ def chosen_width(circuit: Circuit, texts: Texts, term: Term | None = None) -> in
         if longest > packed.MAX_LENGTH:
             raise Unsupported(
                 f"A function of packed strings reads or makes one of more than {packed.MAX_LENGTH} bytes.",
-                todo="Commit the column without a width.",
+                todo="Commit the column with the width 0.",
             )
         return next(at for at, width in enumerate(_WIDTHS) if width >= longest)
 
     reveals = rounded_up("the greatest length of {subject} is {range} bytes", _WIDTHS, term)
     return _WIDTHS[circuit.choose(len(_WIDTHS), pick, reveals)]
+
+
+def packed_cells(columns: Sequence[Term], count: int) -> list[Term]:
+    """The head and that many words of the strings that have these symbols."""
+    weights = map(packed.weight, range(len(columns)))
+    head = sum((symbol * weight for symbol, weight in zip(columns, weights, strict=True)), ONE)
+    pieces = (columns[at * packed.WORD : (at + 1) * packed.WORD] for at in range(count))
+    return [head, *(sum((symbol * 256**at for at, symbol in enumerate(piece)), ZERO) for piece in pieces)]
 
 
 class Symbols:
@@ -118,17 +126,25 @@ class Symbols:
 
     def spread(self, term: Term) -> Term:
         """A column of the table, on each row of the value: each looks up its head and all of its words."""
-        weights = map(packed.weight, range(len(self.columns)))
-        head = sum((each * weight for each, weight in zip(self.columns, weights, strict=True)), ONE)
-        count = max(len(self._value.words), packed.words_for(len(self.columns)))
-        pieces = (self.columns[at * packed.WORD : (at + 1) * packed.WORD] for at in range(count))
-        words = [sum((each * 256**at for at, each in enumerate(piece)), ZERO) for piece in pieces]
-
-        def cells() -> Integers:
-            return on_live_rows(self._rows, self.places, lambda: self.table.space.values(term))
-
-        found = column(self._rows.space, cells).within(term.low, term.high)
-        own = [*self._value.words, *[ZERO] * (count - len(self._value.words))]
-        query = Query(self._rows.side([self._value.number, *own, found]), self.places)
-        look_up_all([query], self.table, [head, *words, term], 1)
+        found = column(self._rows.space, partial(self._on_rows, term)).within(term.low, term.high)
+        self._look_up([found], [term])
         return found
+
+    def spread_strings(self, columns: Sequence[Term]) -> Value:
+        """The same for the strings that have these symbols."""
+        terms = packed_cells(columns, packed.words_for(len(columns)))
+        head, *words = found = [
+            self._rows.space.wire(0, NOMINAL if at else 2**64 - 1, partial(self._on_rows, term))
+            for at, term in enumerate(terms)
+        ]
+        self._look_up(found, terms)
+        return Value("text", head, words=tuple(words))
+
+    def _on_rows(self, term: Term) -> Integers:
+        return on_live_rows(self._rows, self.places, lambda: self.table.space.values(term))
+
+    def _look_up(self, found: Sequence[Term], terms: Sequence[Term]) -> None:
+        count = max(len(self._value.words), packed.words_for(len(self.columns)))
+        own = [*self._value.words, *[ZERO] * (count - len(self._value.words))]
+        query = Query(self._rows.side([self._value.number, *own, *found]), self.places)
+        look_up_all([query], self.table, [*packed_cells(self.columns, count), *terms], 1)
