@@ -86,7 +86,7 @@ def test_an_explicit_formula_takes_floats(local):
     with local.dry_run() as dry:
         dry.commit(PEOPLE, "people")
         assert (
-            "load to within 1e-8"
+            "load to within 1e-9 relative"
             in dry.prove(out, [zkp.derive(load="bmi * risk - 2.5")], parents=PEOPLE).sentence
         )
         with pytest.raises(StatementFalse):
@@ -144,5 +144,5 @@ def test_a_plan_states_its_tolerance_to_both_verifiers(local):
     result = pd.DataFrame({"score": np.log(PEOPLE.bmi) / np.sqrt(PEOPLE.risk)})
     claim = zkp.query("SELECT ln(bmi) / sqrt(risk) AS score FROM people", people=PEOPLE)
     receipt = local.prove(result, [claim], name="scores")
-    assert "is the result (score to within 1e-8) of" in receipt.sentence
+    assert "is the result (score to within 1e-9 relative) of" in receipt.sentence
     assert all(zkp.verify(receipt, verifier=each).ok for each in ("native", "reference"))

@@ -5,12 +5,14 @@ from __future__ import annotations
 import base64
 import json
 
+import numpy as np
 import pandas as pd
 import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import ProofRejected
 from zkp_nb.notebook.views.cards import receipt_facts
+from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.verification.verdict import verify_entry
 
 
@@ -26,11 +28,14 @@ def test_a_join_on_strings(project):
 
 def test_a_plan_may_not_assume_types(tmp_path):
     project = zkp.Project(tmp_path / "project")
-    people = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "people")
+    # No window proves the type of a large column of floats.
+    ages = np.random.default_rng(0).random(MAX_SMALL_ROWS + 1) * 90
+    people = project.commit(pd.DataFrame({"age": ages}), "people")
     claim = zkp.query("SELECT COUNT(*) AS n FROM people WHERE age > 18")
-    file = project.prove(pd.DataFrame({"n": [2]}), [claim], parents=people).file
+    file = project.prove(pd.DataFrame({"n": [int((ages > 18).sum())]}), [claim], parents=people).file
     project.close()
-    stripped = file.entry.model_copy(update={"version": 1, "type_proofs": ()})
+    assert file.entry.type_proofs
+    stripped = file.entry.model_copy(update={"type_proofs": ()})
     key = base64.b64decode(file.verification_key)
     with pytest.raises(ProofRejected, match="lacks a type proof"):
         verify_entry(stripped, file.records(), key, people.receipt.ledger_id)

@@ -31,7 +31,7 @@ def test_a_query_in_the_notebook_is_one_exact_step(shop):
     shop.run(f"out = duckdb.sql({ABOVE!r}).df()")
     receipt = shop.run("%zkp_prove out")
     assert (receipt.file.entry.statement["kind"], receipt.exact) == ("plan", True)
-    assert "`mean` to within 1e-8" in receipt.sentence
+    assert "`mean` to within 1e-9 relative" in receipt.sentence
     assert "price > least + 0.25" in receipt.sentence
     assert b"Okafor" not in receipt.to_bytes()
     for verifier in ("native", "reference"):

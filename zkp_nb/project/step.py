@@ -146,7 +146,9 @@ class Step:
             if fit and (receipt := self._proven_by(planning, fit, subject)):
                 return receipt
         found = self._searched(subject, chosen, made_from=bool(origins))
-        if planning and planning.why and {*origins} - {it for step in found.steps for it in step.inputs}:
+        left_out = {*origins} - {it for step in found.steps for it in step.inputs}
+        # A published model stands for the table that it was fitted on.
+        if planning and planning.why and left_out and not predictions(self._workspace.models, subject):
             found.steps = []  # unknown code read a table that the search left out, so its match may be chance
         if planning and (not found.steps or found.withheld):
             fit = planning.fit(subject.table, "" if found.steps else subject.name, partial=not found.steps)

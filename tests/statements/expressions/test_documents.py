@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -256,7 +257,8 @@ def test_stronger_statements_are_preferred() -> None:
 
 def test_every_kind_of_statement_is_in_the_catalogue() -> None:
     text = (Path(__file__).parents[3] / "docs" / "catalogue.md").read_text()
-    assert [kind for kind in kinds() if text.count(f"| `{kind}` |") != 1] == []
+    without_weak_kinds = re.sub(r"(?ms)^\| Kind \| The prover could pick \|.*?^$", "", text)
+    assert [kind for kind in kinds() if without_weak_kinds.count(f"| `{kind}` |") != 1] == []
 
 
 @pytest.mark.parametrize("number", [2**53, -(10**5000)], ids=["54 bits", "5001 digits"])
