@@ -188,14 +188,14 @@ class Worker:
             if why := step.why_inexact(derivation, open_):
                 self._fail(job, why)
                 return None
-            return step.derived(derivation, project.parentage.chosen(job.variable), job.version.code)
+            return step.derived(derivation, partial(project.parentage.chosen, job.variable), job.version.code)
 
     def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:
         return project.prove(
             job.frame,
             name=name,
             parents=committed(job.version.parents),
-            chosen=project.parentage.chosen(job.variable),
+            chosen=partial(project.parentage.chosen, job.variable),
             hints=[claims.split(*(each.dataset for each in parts))] if parts else [],
             code=job.version.code,
             written=job.written,

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import copy
 import os
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -43,7 +43,7 @@ from zkp_nb.project.dry_run import DryProver, throwaway
 from zkp_nb.project.parent_resolution import Parentage
 from zkp_nb.project.partitions.routing import Streams
 from zkp_nb.project.recorder import Recorder
-from zkp_nb.project.step import Step
+from zkp_nb.project.step import Chosen, Step
 from zkp_nb.project.workspace import Workspace
 from zkp_nb.proving import LocalProver, Prover
 from zkp_nb.receipt import Dataset, Receipt
@@ -90,7 +90,7 @@ class _ProveOptions(TypedDict, total=False):
 
     name: str | None
     parents: object
-    chosen: Collection[str] | None
+    chosen: Chosen
     hints: Sequence[Claim]
     code: str
     written: Written | None
@@ -482,7 +482,7 @@ class Project:
         *,
         name: str | None = None,
         parents: object = (),
-        chosen: Collection[str] | None = None,
+        chosen: Chosen = None,
         hints: Sequence[Claim] = (),
         code: str = "",
         written: Written | None = None,
@@ -500,9 +500,9 @@ class Project:
             name: the public name of the dataset, if this call commits it.
             parents: the frames or datasets that it may be derived from. By default those that the notebook's code used,
                 or else all that this session knows.
-            chosen: ids of the parents that rows and columns are known to be selected from; by default those in
-                `parents`, or those that the code selects from. For any other parent, a selection is proven only if the
-                match is unlikely to be a coincidence.
+            chosen: ids of the parents that rows and columns are known to be selected from, or a function that
+                returns them; by default those in `parents`, or those that the code selects from. For any other
+                parent, a selection is proven only if the match is unlikely to be a coincidence.
             hints: claims to try in the search; each is checked against the data.
             code: the code that produced the frame. For an asserted change, the vault keeps it and the log gets it with
                 literals masked.

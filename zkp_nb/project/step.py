@@ -7,11 +7,11 @@ with hidden constants comes before the data.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from zkp_nb.disclosure.search import Found
 from zkp_nb.disclosure.written import Written
@@ -43,6 +43,9 @@ if TYPE_CHECKING:
     from zkp_nb.planner.search import Fit
     from zkp_nb.project.derivations import Derivation, Planning
     from zkp_nb.project.workspace import Workspace
+
+Chosen: TypeAlias = Collection[str] | Callable[[], Collection[str]] | None
+"""As in `Project.prove`. Finding them reads all cells, and only the search of the catalogue needs them."""
 
 _MAX_REASON: Final = 2_000
 """Characters of the longest reason that an asserted entry keeps if it is too large."""
@@ -102,7 +105,7 @@ class Step:
         workspace.models = [*workspace.models, *(claim for claim in self._claims if claim.model)]
         return receipt
 
-    def derived(self, derivation: Derivation | None, chosen: Collection[str] | None, code: str) -> Receipt:
+    def derived(self, derivation: Derivation | None, chosen: Chosen, code: str) -> Receipt:
         """Proves as much as can be of how the frame was derived."""
         planning, table, fit = self._planning(derivation), self._as_calculated(), None
         if planning and planning.readings:
@@ -132,7 +135,7 @@ class Step:
         origins: Sequence[str],
         planning: Planning | None,
         fit: Fit | None,
-        chosen: Collection[str] | None,
+        chosen: Chosen,
     ) -> Receipt | Found:
         """The receipt of the strongest statement about a table's origin, or the search that found none."""
         if planning and fit and (receipt := self._proven_by(planning, fit, subject)):
@@ -236,9 +239,11 @@ class Step:
             self._planned = derivation, Planning(derivation, inputs, self._gate, self._written)
         return self._planned[1]
 
-    def _searched(self, subject: BoundTable, chosen: Collection[str] | None, *, made_from: bool) -> Found:
+    def _searched(self, subject: BoundTable, chosen: Chosen, *, made_from: bool) -> Found:
         workspace = self._workspace
-        if chosen is None and (self._named or self._variable):
+        if callable(chosen):
+            chosen = chosen()
+        elif chosen is None and (self._named or self._variable):
             chosen = self._named or workspace.parentage.chosen(self._variable)
         hints = [*predictions(workspace.models, subject), *self._hints]
         return self._gate.find_origin(
