@@ -205,14 +205,17 @@ def test_lines_keep_their_numbers() -> None:
 
 
 @pytest.mark.parametrize("join", ["LEFT JOIN quotes ON trades.t > quotes.t", "JOIN quotes USING (t)"])
-def test_an_asof_join_is_proven_but_leaves_ties_to_the_prover(notebook, join):
+@pytest.mark.parametrize(("times", "exact"), [([2, 4], True), ([4, 4], False)])
+def test_an_asof_join_is_exact_without_ties(notebook, join, times, exact):
     notebook.run(
         "import duckdb, pandas as pd\n"
-        "trades, quotes = pd.DataFrame({'t': [1, 4, 9]}), pd.DataFrame({'t': [2, 4], 'bid': [7, 8]})\n"
+        f"trades, quotes = pd.DataFrame({{'t': [1, 4, 9]}}), pd.DataFrame({{'t': {times}, 'bid': [7, 8]}})\n"
         "trades.zkp.commit()\nquotes.zkp.commit()"
     )
     query = f"SELECT trades.*, bid FROM trades ASOF {join}"
     notebook.run(f"out = duckdb.sql({query!r}).df()\nreceipt = out.zkp.prove()")
     receipt = notebook.shell.user_ns["receipt"]
     assert receipt.verify().ok
-    assert "the prover could pick which come first" in " ".join(receipt.weaknesses)
+    assert receipt.exact is exact
+    assert ("depends on the order of tied rows" in " ".join(receipt.weaknesses)) is not exact
+    assert ("is a possible result" in receipt.sentence) is not exact

@@ -167,7 +167,7 @@ def covered(receipt):
 
 
 def test_a_new_receipt_assumes_nothing_and_keeps_type_proofs_apart(project):
-    receipt = project.prove(PAY, [zkp.mean("pay")])
+    receipt = project.prove(PAY[["pay", "age"]], [zkp.mean("pay")])
     verdict = zkp.verify(receipt.to_bytes(), verifier="both")
     assert (verdict.ok, verdict.assumptions) == (True, ())
     assert (len(receipt.proofs), len(receipt.file.type_proofs)) == (1, 1)
@@ -176,7 +176,7 @@ def test_a_new_receipt_assumes_nothing_and_keeps_type_proofs_apart(project):
 
 
 def test_only_columns_that_are_computed_with_or_compared_get_a_type_proof(project):
-    project.commit(PAY, "pay")
+    project.commit(PAY, "pay", widths={"name": 0})
     assert covered(project.prove(PAY[PAY.age > 25], [zkp.filter("age > 25")])) == ["age"]
     assert covered(project.prove(PAY, [zkp.between("age", 0, 120)])) == [], "it proves the type itself"
     assert covered(project.prove(PAY, [zkp.unique("name")])) == [], "any cells can be a hash"
