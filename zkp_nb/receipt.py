@@ -90,9 +90,9 @@ class Receipt:
 
     @property
     def proofs(self) -> tuple[bytes, ...]:
-        """The proofs, one per program of this statement and of the preceding steps, each at most 1,024 bytes.
+        """The proofs, one per program of this statement and of the preceding steps.
 
-        Empty if nothing is proven.
+        Each has at most 1,024 bytes, except that a plan's may have up to 16,384. Empty if nothing is proven.
         """
         return self.file.proofs
 

@@ -302,7 +302,7 @@ class Statement(DocumentModel):
         """The layouts of its programs that make proving fastest.
 
         Raises:
-            StatementError: the statement does not fit the records, or not into proofs of 1,024 bytes.
+            StatementError: the statement does not fit the records, or not into proofs of `proof_limit` bytes.
         """
         return fastest(LayoutCacheKey(self._source(records)))
 

@@ -42,7 +42,7 @@ class WitnessTables:
             others: the tables that it names besides these and the subject.
 
         Raises:
-            StatementError: they cannot be committed here, or the statement does not fit into proofs of 1,024 bytes.
+            StatementError: they cannot be committed here, or the statement does not fit into its proofs.
         """
         assert statement.witnesses == self.ids
         commit = self._subject.commit

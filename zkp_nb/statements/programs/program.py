@@ -36,7 +36,7 @@ MAX_SUM_DEGREE: Final = 16
 
 
 class ProgramTooLarge(StatementError):
-    """A statement does not fit into one proof of 1,024 bytes."""
+    """A program does not fit into one proof."""
 
 
 def proof_bytes(columns: int, opened: int) -> int:
