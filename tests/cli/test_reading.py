@@ -42,7 +42,7 @@ def test_commit_lists_columns_and_notes(zkp: Zkp) -> None:
     code, said = zkp("commit", "a.csv", "--type", "n=text")
     assert code == 0
     assert (
-        "  columns     zip    text\n              price  decimal(1), with nulls\n              n      text\n"
+        "  columns     zip    text(31)\n              price  decimal(1), with nulls\n              n      text(31)\n"
         in said
     )
     assert "Note on a.csv: Column 'zip' was read as text" in said

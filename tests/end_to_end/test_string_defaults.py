@@ -58,6 +58,12 @@ def test_related_columns_take_one_type(project, few_distinct):
     assert committed(project, "siblings", p=["q", "r"], s=["q", LONG + "!"]) == {"p": 62, "s": 62}
 
 
+def test_a_category_that_no_row_has_does_not_count(project):
+    dataset = project.commit(pd.DataFrame({"s": pd.Categorical(["a", None], [LONG, "a"])}), "t")
+    assert lengths(dataset.record) == {"s": 31}
+    assert project.values(dataset.id, "s") == ["a", None]
+
+
 def test_a_committed_table_keeps_its_types(project):
     frame = pd.DataFrame({"s": ["a", "b"]})
     hashed = project.commit(frame, "t", widths={"s": 0})

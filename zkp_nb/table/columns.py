@@ -86,12 +86,16 @@ class Column:
         null = Part("null", np.zeros(len(self.data[0]), np.bool_))
         return replace(self, nullable=True, parts=(*self.parts, null))
 
+    def fitting_texts(self) -> list[str]:
+        """Those of `texts` that its type can hold. A category that no row has may be longer."""
+        return [text for text in self.texts if not self.type.length or len(text.encode()) <= self.type.length]
+
     def known_texts(self) -> list[str | None] | None:
         """The text in each row, None where null; None where a row has one that is not kept."""
         heads, null = self.data[0], self.null
         found = np.full(len(heads), None, np.object_)
         left = np.ones(len(heads), np.bool_) if null is None else ~null
-        for text in self.texts:
+        for text in self.fitting_texts():
             head, *_ = cast("tuple[int, ...]", self.type.encode_scalar(text))
             here = left & (heads == np.uint64(head))
             found[here] = text

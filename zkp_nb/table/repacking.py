@@ -95,7 +95,7 @@ def _in_rows(column: Column, rows: Places) -> tuple[Bytes, Places]:
     import pyarrow as pa  # A verifier does without it.
 
     # From the buffer, as converting a NumPy array imports pandas.
-    places = pa.Array.from_buffers(pa.int64(), len(rows), [None, pa.py_buffer(rows.data)])  # type: ignore[list-item]
+    places = pa.Array.from_buffers(pa.int64(), len(rows), [None, pa.py_buffer(rows.data)])
     _, offsets, content = array.cast(pa.large_binary()).take(places).combine_chunks().buffers()
     ends = np.frombuffer(offsets, np.int64, len(rows) + 1)
     return np.frombuffer(content or b"", np.uint8)[ends[0] : ends[-1]], np.diff(ends)

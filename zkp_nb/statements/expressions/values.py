@@ -123,7 +123,7 @@ def value_at(column: SourceColumn, row: int) -> object:
     cells = tuple(to_ints(vector[row : row + 1])[0] for vector in data.data)
     if not column.type.is_hashed:
         return column.type.decode(cells[0])
-    for text in data.texts:
+    for text in data.fitting_texts():
         if column.type.encode_scalar(text) == cells:
             return text
     raise StatementError(f"Column {column.name!r} has too many different values to name one.")
