@@ -65,10 +65,13 @@ class ColumnTypes:
         for origin, shown in zip(uses.copies, output.columns, strict=False):
             if origin:
                 own = sources[origin[0]].column(origin[1])
-                is_plain = own.type == shown.type and not (own.nullable and uses.has_outer_join)
+                # A rounded output is only near its value, which would turn a fraction into a cell of the type.
+                is_equal = own.type == shown.type and not shown.type.rounded
+                is_plain = is_equal and not (own.nullable and uses.has_outer_join)
                 (moved if is_plain else read).add(_key(own))
         circuit.untyped |= moved - read
         self._windows: dict[tuple[str, int], tuple[Window | None, Term]] = {}
+        self._has_a_window = False
 
     def value(self, column: SourceColumn) -> Value:
         """An input column, with the interval and the unit of its window if the plan computes with it."""
@@ -161,9 +164,13 @@ class ColumnTypes:
                 if it is None or (it.step in steps and it.low * it.step <= low and high <= it.high * it.step)
             )
 
-        return options[
-            self._circuit.choose(len(options), first_that_fits, lambda at: _leak(column, options, at))
-        ]
+        def reveals(at: int) -> Leak | None:
+            # If no column has a window, the user may have turned them off.
+            return _leak(column, options, at) if self._has_a_window else None
+
+        window = options[self._circuit.choose(len(options), first_that_fits, reveals)]
+        self._has_a_window |= window is not None
+        return window
 
 
 def _key(column: SourceColumn) -> tuple[str, int]:
@@ -189,19 +196,21 @@ def _windows(column: SourceColumn, rows: int, *, with_units: bool) -> Iterator[W
             yield from (it for it in windows if least <= it.low and it.high < most)
 
 
-def _leak(column: SourceColumn, options: Sequence[Window | None], at: int) -> Leak | None:
+def _leak(column: SourceColumn, options: Sequence[Window | None], at: int) -> Leak:
+    """The prover takes the first window that fits, so the choice also tells that those before it do not."""
     window = options[at]
     if window is None:
-        return None  # It may also be the user's choice.
-    sign = "is not negative and" if window.low == 0 else "has a magnitude that"
+        return Leak("{subject} fits no window", column=_key(column))
     if not column.type.unit and column.type.kind != "date":
-        limit = Fraction(window.high + 1)
-        return Leak(f"{{subject}} {sign} is {{range}}", None, limit, column=_key(column))
-    seconds = Fraction(window.step, column.unit) if column.type.unit else 86_400
+        sign, size = ("has a negative value", "magnitude") if window.low else ("is not negative", "value")
+        narrower = (it.high + 1 for it in options[:at] if it and bool(it.low) == bool(window.low))
+        text = f"{{subject}} {sign}, and its largest {size} is {{range}}"
+        return Leak(text, max(narrower, default=None), window.high + 1, column=_key(column))
+    seconds = Fraction(window.step, column.unit) if column.type.unit else Fraction(86_400)
     unit = f"whole {_UNITS[int(seconds)]}" if seconds in _UNITS else f"units of {column.type.unit}"
+    sign = "signed" if window.low else "unsigned"
     return Leak(
-        f"{{subject}} is {window.bits} bits of {unit}{'' if window.low else ', not negative'}",
-        column=_key(column),
+        f"{{subject}} fits {window.bits} {sign} bits of {unit}, and no cheaper window", column=_key(column)
     )
 
 

@@ -138,7 +138,8 @@ def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_pl
         return _Tied(column, [value.null], [shown.null], shown, value)
     if max(value.number.size, shown.number.size) >= LIMIT:
         raise too_large()
-    if rows.circuit.version > 1 and shown.number.wire:  # Its cells are the result's, whatever its type holds.
+    if rows.circuit.version > 1 and shown.number.wire and shown.number.wire.dataset:
+        # Its cells are the result's, whatever its type holds. Those of a converted string are not.
         rows.circuit.untyped.add((column.source.dataset, column.number))
     ours, theirs = ([each.null, each.number, *(each.rest or [ZERO])] for each in (value, shown))
     return _Tied(column, ours, theirs, shown)

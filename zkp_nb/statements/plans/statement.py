@@ -197,7 +197,7 @@ class PlanStatement(Statement):
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
         if self.version > 1:
-            return _sized_tasks(circuit, witnesses, tables)
+            return _sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
 
         def task(constraint: Constraint, builder: Builder) -> None:
             if isinstance(constraint, Nonnegative) and constraint.rows in self.narrow:
@@ -239,7 +239,9 @@ def _circuit_of(source: StatementSource) -> Circuit:
     return source.statement.circuit(Builder(source.records))
 
 
-def _sized_tasks(circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping[int, str]) -> list[Task]:
+def _sized_tasks(
+    circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping[int, str], *, is_capped: bool
+) -> list[Task]:
     """The constraints of version 2, the largest size class first."""
 
     def task(constraint: Constraint, plain: frozenset[Wire], builder: Builder) -> None:
@@ -251,7 +253,8 @@ def _sized_tasks(circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping
     ordered = sorted(circuit.constraints, key=lambda constraint: -size_class(rows_of(constraint)))
     for _, group in groupby(ordered, lambda constraint: size_class(rows_of(constraint))):
         constraints = [*group]
-        plain = plain_wires(constraints)
+        # A capped proof may have no room for all the columns of one sum.
+        plain = frozenset[Wire]() if is_capped else plain_wires(constraints)
         found += [SizedTask(rows_of(it), partial(task, it, plain)) for it in constraints]
     return found
 
@@ -348,7 +351,8 @@ step to a copy of floats is stated again for every fact."""
 def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> Evaluation:
     """`evaluated`, unless it is known for these very tables. Raises as that does."""
     ids = [each.dataset_id for each in (*tables.values(), output)]
-    asked = plan, {name: ref(each.table) for name, each in tables.items()}, [*map(ids.index, ids)]
+    inputs = {name: ref(each.table) for name, each in tables.items()}
+    asked = plan, inputs, [*map(ids.index, ids)], settings.hides_magnitudes(), settings.max_proof()
     known = _EVALUATED.get(output.table)
     if known is None or known[0] != asked:
         circuit, ordered_by = evaluated(plan, tables, output)
