@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import random
+from collections.abc import Iterator
 from dataclasses import replace
 from decimal import Decimal
 
@@ -19,7 +20,7 @@ from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
 from tests.soundness.search.mutations import Mutations
-from tests.soundness.search.plans import PLANS
+from tests.soundness.search.plans import PLANS, WINDOWED
 from tests.soundness.search.system import RANGE_TABLE
 from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
@@ -27,6 +28,9 @@ from tests.statements import model
 from zkp_nb.srs import MIN_DEPTH
 from zkp_nb.statements import compilation
 from zkp_nb.statements.kinds import MODULE_OF
+from zkp_nb.statements.plans import column_types, constraints, lowering
+from zkp_nb.statements.plans import rows as row_gadgets
+from zkp_nb.statements.plans.statement import _circuit_of
 from zkp_nb.statements.programs import builder
 from zkp_nb.table import Table, from_frame
 
@@ -91,6 +95,37 @@ def test_no_statement_about_packed_strings_is_forged(name: str) -> None:
 @pytest.mark.parametrize("name", PLANS)
 def test_no_plan_is_forged(name: str) -> None:
     assert_no_forgery(Target(PLANS[name]), f"plan/{name}")
+
+
+@pytest.mark.parametrize("name", WINDOWED)
+def test_no_plan_with_windows_is_forged(name: str) -> None:
+    assert_no_forgery(Target(WINDOWED[name]), f"windows/{name}")
+
+
+@pytest.fixture
+def as_large_tables(compiled_anew: None, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """Plans over a few rows get the windows, the chosen widths and the weighted totals of large tables."""
+    for module in (column_types, constraints):
+        monkeypatch.setattr(module, "MAX_SMALL_ROWS", 1)
+    for module in (column_types, lowering, row_gadgets):
+        monkeypatch.setattr(module, "SMALL", 1)
+    monkeypatch.setattr(constraints, "_FEW", 2)
+    _circuit_of.cache_clear()
+    yield
+    _circuit_of.cache_clear()
+
+
+@pytest.mark.parametrize("name", ["filter", "days", "few-groups"])
+def test_no_plan_over_large_tables_is_forged(name: str, as_large_tables: None) -> None:
+    target = Target(WINDOWED[name])
+    helpers = [helper for each in target.statement.programs(target.records) for helper in each.helpers]
+    assert any(helper.label.startswith("weight/") for helper in helpers) == (name == "few-groups")
+    assert_no_forgery(target, f"large/{name}")
+
+
+def test_a_missing_window_is_found(as_large_tables: None, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(column_types, "ranged", lambda *_: None)
+    assert Search("window", 2000).run(Target(WINDOWED["days"]))
 
 
 @pytest.mark.parametrize(

@@ -57,3 +57,22 @@ PLANS |= {
     "packed-test": replace(_query("SELECT k FROM t WHERE s LIKE '%a%' OR s = 'c'", k=[1, 1, _]), packed=True),
     "packed-strings": replace(PLANS["strings"], packed=True),
 }
+
+_DAYS = pd.DataFrame({"day": pd.to_datetime(["2020-01-01", "2020-01-03", "2020-01-04"]), "y": [4, -6, 8]})
+
+WINDOWED = {
+    name: replace(PLANS[name], narrow=False) for name in ("filter", "sum", "foreign-key", "lookup")
+} | {
+    "days": Frames(
+        _frame({"total": [2]}),
+        [claims.query("SELECT sum(y) AS total FROM d WHERE day > DATE '2020-01-02'", d=_DAYS)],
+        None,
+        [_DAYS],
+        narrow=False,
+    ),
+    "few-groups": replace(
+        _query("SELECT j, sum(y) AS total FROM v WHERE y > 4 AND j < 3 GROUP BY j", j=[1], total=[6]),
+        narrow=False,
+    ),
+}
+"""Over columns of 64 bits. A narrow type has no room for a window."""

@@ -66,12 +66,17 @@ class Equations:
 
         multiset = [at for at, each in enumerate(document["helpers"]) if each["label"].startswith("helper/")]
         fractions = [self._simple(*each) for at in multiset for each in document["helpers"][at]["fractions"]]
+        weighted = {
+            at: found for at, each in enumerate(document["sums"]) if (found := self._weighted(each["expr"]))
+        }
+        fractions += [fraction for found in weighted.values() for fraction in found]
         self._scalars: dict[int, int] = {}
         self._below: list[frozenset[Any]] = []
         for at, node in enumerate(self._nodes):
             self._analyse(at, node, number)
         fractions = [each for each in fractions if ("aux", number, len(self.aux)) not in self._below[each[0]]]
-        sums, self.public = document["sums"], {}
+        sums, self.public = [each for at, each in enumerate(document["sums"]) if at not in weighted], {}
+        assert all(self._scalars[document["sums"][at]["value"]] == 0 for at in weighted)
         if multiset:
             *sums, balance = sums
             assert self._below[balance["expr"]] == {("h", at) for at in multiset}
@@ -111,6 +116,22 @@ class Equations:
             return numerator, denominator
         self._nodes += [["inv", factors[1]], ["*", numerator, len(self._nodes)]]
         return len(self._nodes) - 1, factors[0]
+
+    def _weighted(self, at: int) -> list[tuple[int, int]]:
+        """A sum of weight helpers times amounts, as fractions with the amounts in their numerators; else nothing."""
+        kind, *args = self._nodes[at]
+        if kind == "+":
+            left, right = map(self._weighted, args)
+            assert bool(left) == bool(right)
+            return left + right
+        if kind == "h" and (helper := self._document["helpers"][args[0]])["label"].startswith("weight/"):
+            return [tuple(each) for each in helper["fractions"]]
+        for factor, amount in (args, args[::-1]) if kind == "*" else ():
+            if self._nodes[factor][0] == "h" and (found := self._weighted(factor)):
+                ((numerator, denominator),) = found
+                self._nodes.append(["*", numerator, amount])
+                return [(len(self._nodes) - 1, denominator)]
+        return []
 
     def _analyse(self, at: int, node: list[Any], number: int) -> None:
         """Finds what lies below a node, and its value if it is a scalar."""
