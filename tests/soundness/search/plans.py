@@ -56,6 +56,7 @@ PLANS = {
 PLANS |= {
     "packed-test": replace(_query("SELECT k FROM t WHERE s LIKE '%a%' OR s = 'c'", k=[1, 1, _]), packed=True),
     "packed-strings": replace(PLANS["strings"], packed=True),
+    "packed-case": replace(_query("SELECT upper(s) AS r FROM t", r=["A", "B", "A", "C"]), packed=True),
 }
 
 _DAYS = pd.DataFrame({"day": pd.to_datetime(["2020-01-01", "2020-01-03", "2020-01-04"]), "y": [4, -6, 8]})
