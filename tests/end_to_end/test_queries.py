@@ -52,3 +52,12 @@ def test_witness_tables_are_compact_and_not_shown(project):
     assert [line.status for line in project.log(len(witnesses) + 3)] == ["proven", "committed", "committed"]
     shown = [verdict, receipt.disclosed, project.log(), receipt_facts(receipt)]
     assert "witness" not in str(shown)
+
+
+@pytest.mark.parametrize("offset", range(6))
+def test_the_circuit_does_not_depend_on_the_order_of_dataset_ids(project, offset):
+    rows = pd.DataFrame({"n": pd.array([None] + [10**8 + offset] * 7, dtype="Int64"), "y": range(8)})
+    query = "SELECT n, y / (y + 2) AS h FROM t WHERE n IS NOT NULL AND y IN (2, 3, 6)"
+    project.commit(rows, "t")
+    result = pd.DataFrame({"n": rows.n[[2, 3, 6]].reset_index(drop=True), "h": [0.5, 0.6, 0.75]})
+    assert project.prove(result, [zkp.query(query)]).verify().ok

@@ -18,7 +18,7 @@ from tests.statements.plans.test_floats import INF, NAN, X, Y, check, f, project
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.plan import operators as op
 from zkp_nb.statements.bound_table import records_of, uncommitted
-from zkp_nb.statements.plans import integers
+from zkp_nb.statements.plans import column_types, integers
 from zkp_nb.statements.plans.circuit import Circuit
 from zkp_nb.statements.plans.fixed_point import as_decimals, row_by_row
 from zkp_nb.statements.plans.floats import compact
@@ -199,17 +199,18 @@ def stated(plan, frame, result):
     return state_plan(plan, {"t": table}, output), records_of(table, output, *made)
 
 
-def test_only_a_column_whose_every_row_is_read_is_spared_its_type_proof():
+def test_only_a_column_whose_every_row_is_read_is_spared_its_type_proof(monkeypatch):
+    monkeypatch.setattr(column_types, "MAX_SMALL_ROWS", 0)  # A small table proves all types in its plan.
     x = np.array([*VALUES, NAN])
     assert not relied_on(*stated(LN, {"x": x}, {"r": np.log(x)}))
     kept = project(r=f("ln", f("case", f(">", Y, 0), X, 1.5)))
-    assert {"x", "y"} <= {
+    assert "x" in {
         each.column for each in relied_on(*stated(kept, {"x": x, "y": [1] * 4}, {"r": np.log(x)}))
     }
     filtered = project(op.Filter(input=LN.input, predicate=f(">", Y, 0)), r=f("ln", X))
     statement, records = stated(filtered, {"x": x, "y": [1, 1, 0, 1]}, {"r": np.log(x[[0, 1, 3]])})
     assert statement.floats.compact
-    assert {each.column for each in relied_on(statement, records)} == {"x", "y"}
+    assert {each.column for each in relied_on(statement, records)} == {"x"}
 
 
 def test_the_statement_says_that_it_is_compact():

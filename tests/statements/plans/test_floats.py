@@ -311,7 +311,8 @@ def test_calculated_floats_as_keys():
         groups = op.Aggregate(input=SCAN, keys=(op.Named(name="k", expr=key),), measures=count)
         plan = op.Sort(input=groups, keys=(op.SortKey(expr=Column(name="k"), descending=True),))
         result = values.value_counts().sort_index(ascending=False).rename_axis("k").reset_index(name="n")
-        assert "key" in check(plan, frame, result).margins
+        # The window of the divisor keeps different quotients apart.
+        assert ("key" in check(plan, frame, result).margins) is (key.function == "ln")
 
 
 def test_infinities_are_values():

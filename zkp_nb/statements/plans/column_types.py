@@ -93,9 +93,9 @@ class ColumnTypes:
         for wire in (it for constraint in circuit.constraints for it in wires_of(constraint) if it.dataset):
             parts.setdefault((wire.dataset, wire.column), set()).add(wire.part)
         circuit.untyped -= self._windows.keys()
-        for key in sorted(
-            (parts.keys() | self._windows.keys()) - circuit.untyped - circuit.proven_types.keys()
-        ):
+        typed = (parts.keys() | self._windows.keys()) - circuit.untyped - circuit.proven_types.keys()
+        # Not by dataset id: the witness is computed before the output has one.
+        for key in sorted(typed, key=lambda key: ([*self._sources].index(key[0]), key[1])):
             column = self._sources[key[0]].columns[key[1]]
             self._prove(column, only_nulls=parts.get(key) == {"null"} and key not in self._windows)
 

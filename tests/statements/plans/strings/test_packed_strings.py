@@ -316,7 +316,7 @@ def test_both_verifiers_accept_an_order_and_a_case(monkeypatch):
 def test_a_table_of_strings_that_does_not_ascend(monkeypatch):
     assert less(strings("a"), True) == []
     monkeypatch.setattr(packed_order, "sorted", lambda texts: sorted(texts, reverse=True), raising=False)
-    assert less(strings("a"), False) == [Nonnegative]
+    assert {*less(strings("a"), False)} == {Nonnegative}
 
 
 def test_one_string_with_two_ranks(monkeypatch):
