@@ -101,7 +101,9 @@ def cells(rows: Any, value: Any) -> pd.Series:
 
 def result_of(case: Case, inputs: dict[str, BoundTable], width: int) -> pd.DataFrame:
     """The result as the lowering computes it. A pin needs a true statement; other tests check the semantics."""
-    circuit = Circuit(width, tables={table.dataset_id: table.table for table in inputs.values()}, version=LATEST)
+    circuit = Circuit(
+        width, tables={table.dataset_id: table.table for table in inputs.values()}, version=LATEST
+    )
     leeway_of(circuit).follow("numpy" if case.floating else None)
     builder = Builder({table.dataset_id: table.record for table in inputs.values()})
     sources = {name: builder.table(table.dataset_id, may_be_empty=True) for name, table in inputs.items()}

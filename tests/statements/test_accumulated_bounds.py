@@ -61,7 +61,9 @@ def test_a_sum_multiplies_the_error_and_a_named_source_cuts_it(steps):
     totals, logs = trace.table("totals").id, trace.table("logs").id
     own = trace.bounds(totals, logs).get("total", Bound(0))
     assert trace.bounds(totals).keys() == {"total"}
-    assert trace.bounds(totals)["total"].worst == pytest.approx(6000 * steps.error.worst + own.worst, rel=1e-12)
+    assert trace.bounds(totals)["total"].worst == pytest.approx(
+        6000 * steps.error.worst + own.worst, rel=1e-12
+    )
     assert trace.came_from("totals", "logs").bounds == trace.bounds(totals, logs)
     assert trace.bounds(logs, logs) == {}
     assert trace.bounds(logs, totals) == dict.fromkeys(LOGS, UNLIMITED)

@@ -116,12 +116,12 @@ def test_the_strategy_of_a_join_is_listed(disclosed):
     assert "pairs of rows with equal keys in a join is at most 64" in listed([1, 1, 2])
 
 
-@pytest.mark.parametrize(("largest", "clause"), [(2**20, "are below 2^32"), (2**40, "reaches 2^32")])
-def test_narrow_range_checks_are_listed(disclosed, largest, clause):
+@pytest.mark.parametrize(("largest", "clause"), [(2**20, "at least 2,048"), (2**40, "at least 8.5e9")])
+def test_the_widths_of_range_checks_are_listed(disclosed, largest, clause):
     table = pd.DataFrame({"a": [largest, *range(299)], "b": 7})
     result = table.assign(c=table.a > table.b)[["c"]]
-    (line,) = disclosed("SELECT a > b AS c FROM t", result, t=table).properties
-    assert line.endswith(clause)
+    lines = disclosed("SELECT a > b AS c FROM t", result, t=table).properties
+    assert any("some range check" in line and clause in line for line in lines), lines
 
 
 def test_many_choices_make_few_lines(disclosed):

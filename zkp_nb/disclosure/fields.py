@@ -49,7 +49,7 @@ _FIELDS: Final = {
         FillAlong.forward Flagged.unknown Folds.count GroupTable.empty Join.reduced KeyFlagged.anti
         KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
-        PlanStatement.version PlanStatement.max_proof
+        PlanStatement.version PlanStatement.max_proof PlanStatement.hides_magnitudes Parsing.packed
         Proof.checksums Proof.claim Proof.sides Proof.totals Quotient.digits Rank.descending
         Replace.keep_others Root.digits RowsChecksum.copied RowsChecksum.factors RowsChecksum.types Rule.nullable
         Rule.type RunningExtreme.greatest RunningSum.whole Sample.size Scaled.digits SemiJoin.anti Shift.difference

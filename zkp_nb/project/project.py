@@ -632,8 +632,8 @@ class Project:
 
     def _log_line(self, logged: LoggedEntry) -> LogLine | None:
         entry, named = logged.entry, logged.entry.named()
-        if isinstance(entry, DatasetEntry) and entry.record.is_witness_table:
-            return None
+        if isinstance(entry, DatasetEntry) and entry.record.version == 5:
+            return None  # A witness table. Those of earlier releases keep their lines.
         ids = () if isinstance(entry, DatasetEntry) else {each for role in named.values() for each in role}
         records = {each: self._ledger.dataset(each) for each in ids}
         exact = isinstance(entry, ProofEntry) and not weaknesses([entry], records)

@@ -204,9 +204,7 @@ def test_only_a_column_whose_every_row_is_read_is_spared_its_type_proof(monkeypa
     x = np.array([*VALUES, NAN])
     assert not relied_on(*stated(LN, {"x": x}, {"r": np.log(x)}))
     kept = project(r=f("ln", f("case", f(">", Y, 0), X, 1.5)))
-    assert "x" in {
-        each.column for each in relied_on(*stated(kept, {"x": x, "y": [1] * 4}, {"r": np.log(x)}))
-    }
+    assert "x" in {each.column for each in relied_on(*stated(kept, {"x": x, "y": [1] * 4}, {"r": np.log(x)}))}
     filtered = project(op.Filter(input=LN.input, predicate=f(">", Y, 0)), r=f("ln", X))
     statement, records = stated(filtered, {"x": x, "y": [1, 1, 0, 1]}, {"r": np.log(x[[0, 1, 3]])})
     assert statement.floats.compact

@@ -71,7 +71,6 @@ class ColumnTypes:
                 (moved if is_plain else read).add(_key(own))
         circuit.untyped |= moved - read
         self._windows: dict[tuple[str, int], tuple[Window | None, Term]] = {}
-        self._has_a_window = False
 
     def value(self, column: SourceColumn) -> Value:
         """An input column, with the interval and the unit of its window if the plan computes with it."""
@@ -165,12 +164,9 @@ class ColumnTypes:
             )
 
         def reveals(at: int) -> Leak | None:
-            # If no column has a window, the user may have turned them off.
-            return _leak(column, options, at) if self._has_a_window else None
+            return None if self._circuit.hides_magnitudes else _leak(column, options, at)
 
-        window = options[self._circuit.choose(len(options), first_that_fits, reveals)]
-        self._has_a_window |= window is not None
-        return window
+        return options[self._circuit.choose(len(options), first_that_fits, reveals)]
 
 
 def _key(column: SourceColumn) -> tuple[str, int]:

@@ -125,7 +125,7 @@ class Rows:
                     else max(int(values.max()).bit_length() - 1, 0) // bits
                 )
 
-            count = 1 + self.circuit.choose(count, needed, partial(_width_leak, self.count, bits, most))
+            count = 1 + self.circuit.choose(count, needed, partial(self._width_leak, bits, most))
         width, part, rest = count * bits, MAX_WIDTH // bits * bits, term
         for start in range(part, width, part):
             chunk = self.space.wire(0, 2**part - 1, partial(self._chunk, term, start, part))
@@ -271,6 +271,11 @@ class Rows:
         counts = accumulate((each != ZERO for each in differences[:-1]), initial=0)
         return [*(bits[count] for count in counts), bits[-1]] if differences else bits[-1:]
 
+    def _width_leak(self, bits: int, most: int, chosen: int) -> Leak | None:
+        text = f"in tables of {self.count:,} rows, the largest number of some range check is {{range}}"
+        low, high = chosen * bits if chosen else None, (chosen + 1) * bits if chosen < most else None
+        return None if self.circuit.hides_magnitudes else binary_range(text, low, high)
+
     def not_below(self, differences: Sequence[Term]) -> None:
         """Like `ordered`, for a caller that does not ask whether all are 0."""
         steps = [each for each in differences if each != ZERO]
@@ -284,13 +289,6 @@ class Rows:
         bit = self.space.bit(cells, proven=False)
         self.circuit.add(Zero(self.count, ONE, (bit * (bit - self.live),)))
         return Rows(self.space, bit, self)
-
-
-def _width_leak(rows: int, bits: int, most: int, chosen: int) -> Leak | None:
-    text = f"in tables of {rows:,} rows, the largest number of some range check is {{range}}"
-    return (
-        binary_range(text, chosen * bits if chosen else None, (chosen + 1) * bits) if chosen < most else None
-    )
 
 
 def _fits(term: Term) -> bool:

@@ -9,7 +9,7 @@ from zkp_nb.statements.programs.program import MAX_LARGE_PROOF, MAX_PROOF
 
 
 def hides_magnitudes() -> bool:
-    """Whether windows are turned off, so that a proof does not tell how large the numbers of a column are."""
+    """Whether windows are turned off, so that a proof does not tell how large the exact numbers of a column are."""
     setting = os.environ.get("ZKP_NB_WINDOWS") or "on"
     if setting not in ("on", "off"):
         raise ZkpError("The environment variable ZKP_NB_WINDOWS cannot be used.", todo="Set it to on or off.")

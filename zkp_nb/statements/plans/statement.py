@@ -67,6 +67,7 @@ class PlanStatement(Statement):
         ties: the operators whose ties are proven not to matter, by their numbers in `plan.ties.numbered`.
         total_order: no two rows of the output are tied in the keys that it is ordered by.
         max_proof: the most bytes of each proof, from version 2 on.
+        hides_magnitudes: windows and widths were turned off, so taking none tells nothing. No constraint reads it.
     """
 
     kind: ClassVar[str] = "plan"
@@ -91,6 +92,7 @@ class PlanStatement(Statement):
         le=MAX_LARGE_PROOF,
         exclude_if=lambda most: most == MAX_LARGE_PROOF,
     )
+    hides_magnitudes: bool = Field(default=False, exclude_if=lambda hides: not hides)
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -98,7 +100,7 @@ class PlanStatement(Statement):
             len(self.inputs) != len(tables_of(self.plan))
             or len(self.outputs) != 1
             or self.width not in WIDTHS
-            or (self.version == 1 and self.max_proof != MAX_LARGE_PROOF)
+            or (self.version == 1 and (self.max_proof != MAX_LARGE_PROOF or self.hides_magnitudes))
         ):
             raise StatementError(
                 "A statement of kind 'plan' names the wrong number of datasets, or a wrong width."
@@ -213,6 +215,7 @@ class PlanStatement(Statement):
             StatementError: the plan does not fit the records, or the other fields do not fit the plan.
         """
         circuit = Circuit(self.width, self.choices, version=self.version)
+        circuit.hides_magnitudes = self.hides_magnitudes
         output = builder.table(self.outputs[0], may_be_empty=True)
         inputs = (builder.table(each, may_be_empty=True) for each in self.inputs)
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
@@ -300,7 +303,7 @@ def evaluated(
     def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
         nonlocal circuit
         circuit = Circuit(width, tables=data, version=version)
-        circuit.hides_magnitudes = settings.hides_magnitudes()
+        circuit.hides_magnitudes = version > 1 and settings.hides_magnitudes()
         leeway = leeway_of(circuit)
         leeway.follow(arithmetic)
         leeway.allows_compact = allows_compact
@@ -361,6 +364,7 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
             "version": circuit.version, "width": circuit.width, "narrow": circuit.narrowable(),
             "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
             "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
+            "hides_magnitudes": circuit.hides_magnitudes,
         }  # fmt: skip
         found = Evaluation(circuit.witness_tables(), fields)
         known = _EVALUATED[output.table] = asked, found
