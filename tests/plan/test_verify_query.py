@@ -139,9 +139,9 @@ def substituted(request, project):
         total, [zkp.query("SELECT sum(price) AS total FROM sales")], parents=few, name="total"
     )
     a, b = (project.receipt(each.file.inclusion.index).file for each in (first, last))
-    datasets = {each.inclusion.index: each for each in (*a.datasets, *b.datasets)}
+    datasets = {each.record.id: each for each in (*a.datasets, *b.datasets)}
     steps = (ProvenStep(entry=a.entry, inclusion=a.inclusion),)
-    changes = {"steps": steps, "datasets": tuple(datasets[at] for at in sorted(datasets))}
+    changes = {"steps": steps, "datasets": tuple(datasets.values())}
     both = b.model_copy(update={**changes, "version": max(a.version, b.version)})
     return both.to_bytes(), sales.id, project.dataset(few).id
 
