@@ -26,7 +26,7 @@ SMALL = Bound(absolute=1e-9, relative=1e-5)
 """The loosest bound of an exact step, from the specification."""
 
 FEW = 27
-"""Up to this many combinations of choices are all tried."""
+"""Up to this many combinations of decisions are all tried."""
 
 
 class Effort(NamedTuple):
@@ -116,16 +116,17 @@ class Exploration:
     def _deviations(self, circuit, strategy):
         """Other strategies, each with whether it only changes a magnitude."""
         options, most = circuit.options, self._effort.options
-        if prod(options) <= FEW:
-            for choices in product(*map(range, options)):
-                if [*choices] != circuit.choices:
-                    yield False, replace(strategy, choices=(*enumerate(choices),))
-            return
+        # Windows and exponents have many options. The decisions are combined, so that those do not crowd them out.
+        combined = [at for at, count in enumerate(options) if count <= 3]
+        combined = combined if prod(options[at] for at in combined) <= FEW else []
+        for choices in product(*(range(options[at]) for at in combined)):
+            if [*choices] != [circuit.choices[at] for at in combined]:
+                yield False, replace(strategy, choices=(*zip(combined, choices, strict=True),))
         yield True, replace(strategy, width=WIDTHS[-1])
         for at, (count, chosen) in enumerate(zip(options, circuit.choices, strict=True)):
             near = range(max(chosen - most // 2, 0), min(chosen + most // 2 + 1, count))
             for option in range(count) if count <= most else sorted({0, *near, count - 1}):
-                if option != chosen:
+                if option != chosen and at not in combined:
                     yield count > 3, replace(strategy, choices=((at, option),))
 
     def _try(self, result, strategy):
