@@ -1,11 +1,13 @@
 """Everyday code in many spellings is proven exactly.
 
 Each file of `corpus/` has a first cell that commits frames, and then cells that each make `out` from them.
+Where the data lie on a boundary or are tied, a comment `# weak:` quotes the weakness.
 """
 
 from __future__ import annotations
 
 import os
+import re
 import zlib
 from pathlib import Path
 
@@ -47,5 +49,9 @@ def test_a_cell_is_proven_exactly(notebook, setup, cell):
         if isinstance(entry, AssertedEntry)
         else [*receipt.weaknesses, *receipt.disclosed.withheld]
     )
-    assert receipt.exact, f"{cell}\n{' '.join(why)}"
+    if weak := re.search("# weak: (.*)", cell):
+        assert not receipt.exact
+        assert weak[1] in " ".join(receipt.weaknesses)
+    else:
+        assert receipt.exact, f"{cell}\n{' '.join(why)}"
     assert entry.statement["outputs"]

@@ -149,10 +149,8 @@ class Step:
             if fit and (receipt := self._proven_by(planning, fit, subject)):
                 return receipt
         found = self._searched(subject, chosen, made_from=bool(origins))
-        left_out = {*origins} - {it for step in found.steps for it in step.inputs}
-        # A published model stands for the table that it was fitted on.
-        if planning and planning.why and left_out and not predictions(self._workspace.models, subject):
-            found.steps = []  # unknown code read a table that the search left out, so its match may be chance
+        if planning and planning.why and self._may_be_chance(found.steps, subject, origins):
+            found.steps = []
         if planning and (not found.steps or found.withheld):
             fit = planning.fit(subject.table, "" if found.steps else subject.name, partial=not found.steps)
             if fit and (receipt := self._proven_by(planning, fit, subject)):
@@ -163,6 +161,15 @@ class Step:
         if why:
             found.why = why if found.why.startswith(NO_STATEMENT) else f"{why} {found.why}".strip()
         return found
+
+    def _may_be_chance(self, steps: Sequence[Statement], subject: BoundTable, origins: Sequence[str]) -> bool:
+        """Whether steps that the search found for unknown code leave out a table that it read.
+
+        `rows-of` names no operation, and a published model stands for the table that it was fitted on.
+        """
+        left_out = {*origins} - {dataset for step in steps for dataset in step.inputs}
+        is_guess = any(step.kind != "rows-of" for step in steps)
+        return bool(left_out and is_guess and not predictions(self._workspace.models, subject))
 
     def _asserted(self, subject: BoundTable, origins: Sequence[str], code: str, found: Found) -> Receipt:
         entry = self._gate.asserted(subject, origins, code, found, self._written, self._hints)
