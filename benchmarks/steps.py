@@ -1,0 +1,112 @@
+"""Measures whole steps as a notebook runs them: wall time, processor time, memory, and the bytes of all proofs.
+
+    python benchmarks/steps.py --rows 1000000 --runs 3 [--baseline CHECKOUT] [STEP ...]
+
+A step commits TPC-H's lineitem table and proves one result. Each run is a new process, and the run with the median
+processor time counts. CHECKOUT needs its native module built in place, and runs in turns with this one.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import resource
+import subprocess
+import sys
+import time
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Final
+
+import pandas as pd
+from performance import commit, machine
+
+import zkp_nb as zkp
+from zkp_nb.benchmark.end_to_end import WORKLOADS, table_file
+from zkp_nb.benchmark.workloads import NOTEBOOK, check, new_shell
+
+_QUERIES: Final = {name: WORKLOADS[f"tpch:{name}"].arguments[0] for name in ("q6", "q1")}
+_PROVE: Final = ("%zkp_commit lineitem", "%zkp_prove out")
+
+STEPS: Final[dict[str, tuple[str, tuple[str, ...]]]] = {
+    "filter": ("out = lineitem[lineitem.l_quantity < 24]", _PROVE),
+    **{name: (f'out = zkp.sql("""{text}""")', _PROVE) for name, text in _QUERIES.items()},
+    **{f"{name}:variable": (f"out = zkp.sql(queries['{name}'])", _PROVE) for name in _QUERIES},
+    "join": (
+        "import pandas as pd\nfees = pd.DataFrame({'l_linenumber': range(1, 8), 'fee': range(10, 80, 10)})\n"
+        "out = lineitem.merge(fees, on='l_linenumber')",
+        ("%zkp_commit fees", *_PROVE),
+    ),
+    "notebook": (
+        "load = lineitem.copy\ndel lineitem",
+        ("%zkp_track on", *NOTEBOOK, "%zkp_track wait", "%zkp_prove by_line"),
+    ),
+}
+"""For each step, a cell that is not timed, and those that are. The last one returns a receipt."""
+
+
+def measure(step: str, table: Path) -> dict[str, float]:
+    """Runs a step in this process."""
+    frame, (setup, cells) = pd.read_parquet(table), STEPS[step]
+    run = new_shell({"lineitem": frame, "queries": _QUERIES}, len(frame))
+    run(setup)
+    project = zkp.Project.open()
+    first, started, busy = project.ledger.size, time.perf_counter(), time.process_time()
+    results = [*map(run, cells)]
+    wall, cpu = time.perf_counter() - started, time.process_time() - busy
+    check(results[-1])
+    receipts = [project.receipt(line.index) for line in project.log(100_000) if line.index >= first]
+    proofs = {proof for receipt in receipts for proof in (*receipt.proofs, *receipt.file.type_proofs)}
+    memory = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
+    return {"wall": wall, "cpu": cpu, "memory": memory, "proofs": len(proofs), "bytes": sum(map(len, proofs))}
+
+
+def measured(step: str, table: Path, checkout: Path) -> dict[str, float]:
+    """Runs a step in a new process, with the package of a checkout."""
+    with TemporaryDirectory(prefix="zkp-bench-") as folder:
+        own = {"ZKP_NB_DATA": "data", "ZKP_NB_PROJECT": "project", "IPYTHONDIR": "ipython"}
+        environment = os.environ | {key: str(Path(folder, place)) for key, place in own.items()}
+        environment |= {"ZKP_NB_SERVER": "", "PYTHONPATH": str(checkout)}
+        command = [sys.executable, str(Path(__file__).resolve()), "--table", str(table), step]
+        output = subprocess.run(
+            command, stdout=subprocess.PIPE, check=True, env=environment, cwd=folder
+        ).stdout
+    figures: dict[str, float] = json.loads(output.splitlines()[-1])
+    return figures
+
+
+def row(name: str, runs: list[dict[str, float]]) -> str:
+    """The line of the median run."""
+    it = sorted(runs, key=lambda run: run["cpu"])[len(runs) // 2]
+    return f"| {name} | {it['wall']:.1f} | {it['cpu']:.1f} | {it['memory']:,.0f} | {it['proofs']} | {it['bytes']:,} |"
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("steps", nargs="*", help=f"default: {' '.join(STEPS)}")
+    parser.add_argument("--baseline", type=Path, help="the root of another checkout")
+    parser.add_argument("--rows", type=int, default=1_000_000)
+    parser.add_argument("--runs", type=int, default=3)
+    parser.add_argument("--table", type=Path, help=argparse.SUPPRESS)
+    given = parser.parse_args()
+    if unknown := {*given.steps} - STEPS.keys():
+        parser.error(f"There is no step {min(unknown)}. Choose from: {', '.join(STEPS)}.")
+    if given.table:
+        print(json.dumps(measure(given.steps[0], given.table)))
+        return
+    checkouts = {"": Path(__file__).resolve().parents[1]}
+    checkouts |= {", baseline": given.baseline.resolve()} if given.baseline else {}
+    print(f"- Commit: {commit()}\n- Machine: {machine()}\n")
+    print(
+        "| Step | Wall (s) | CPU (s) | Peak memory (MiB) | Proofs | Proof bytes |\n|---|---:|---:|---:|---:|---:|"
+    )
+    with table_file("notebook", given.rows) as table:
+        for step in given.steps or STEPS:
+            runs = [[measured(step, table, it) for it in checkouts.values()] for _ in range(given.runs)]
+            for at, suffix in enumerate(checkouts):
+                print(row(f"`{step}`{suffix}", [turn[at] for turn in runs]), flush=True)
+
+
+if __name__ == "__main__":
+    main()
