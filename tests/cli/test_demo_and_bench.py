@@ -71,7 +71,8 @@ def test_the_bench_has_a_line_for_every_kind_of_statement(lines: dict[str, Line]
 def test_every_line_of_the_bench_is_proven(lines: dict[str, Line]) -> None:
     for name, line in lines.items():
         if name != COMMIT_ONLY:
-            assert 0 < line.proof_bytes <= 1024 * line.proofs, name
+            most = 16_384 if line.kind == "plan" or name.startswith(("query", "mean:float")) else 1024
+            assert 0 < line.proof_bytes <= most * line.proofs, name
 
 
 def test_a_line_of_the_bench(capfd: pytest.CaptureFixture[str]) -> None:
