@@ -46,7 +46,7 @@ def test_witness_tables_are_compact_and_not_shown(project):
     claim = zkp.query("SELECT COUNT(*) AS n FROM people WHERE age > 18")
     receipt = project.prove(pd.DataFrame({"n": [2]}), [claim], name="adults", parents=people)
     witnesses = json.loads(receipt.to_bytes())["datasets"][2:]
-    assert {(type(it["record"]["columns"]), it["inclusion"]) for it in witnesses} == {(str, None)}
+    assert {type(it["record"]["columns"]) for it in witnesses} == {str}
     verdict = zkp.verify(receipt.to_bytes(), verifier="both")
     assert verdict.ok
     assert [line.status for line in project.log(len(witnesses) + 3)] == ["proven", "committed", "committed"]

@@ -316,11 +316,8 @@ class Ledger:
                 named = [_Submission.of(each).datasets() for each in (*steps.values(), entry)]
                 for dataset in dict.fromkeys(each for ids in named for each in ids):
                     place, record = self._record(reader, dataset)
-                    if record.version == 5:  # the entry binds a witness table by its id, and nobody signs one
-                        datasets.append(NamedDataset(record=record))
-                    else:
-                        inclusion = Inclusion.of(place, self._inclusion(reader, place, head))
-                        datasets.append(NamedDataset(record=record, inclusion=inclusion))
+                    inclusion = Inclusion.of(place, self._inclusion(reader, place, head))
+                    datasets.append(NamedDataset(record=record, inclusion=inclusion))
             setup = None if verification_key is None else base64.b64encode(verification_key).decode()
             records = (
                 [entry.record] if isinstance(entry, DatasetEntry) else [each.record for each in datasets]
