@@ -84,7 +84,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
     run_all(page)
     done(page, 15)
     made = ["january", "late", "levels", "test", "train"]
-    page.get_by_role("button", name="zkp: 3 proven, 1 asserted").wait_for()
+    page.get_by_role("button", name="zkp: 1 proven, 2 weak, 1 asserted").wait_for()
     assert names(page) == made
     # It grew while the cells ran, frame by frame.
     seen = page.evaluate("window.seen")
@@ -100,7 +100,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
 
     page.evaluate("jupyterapp.commands.execute('docmanager:save')")
     page.reload()
-    page.get_by_role("button", name="zkp: 3 proven, 1 asserted").wait_for()
+    page.get_by_role("button", name="zkp: 1 proven, 2 weak, 1 asserted").wait_for()
     show_panel(page)
     page.locator(".zkp-side .zkp-node").first.wait_for()
     assert names(page) == made
