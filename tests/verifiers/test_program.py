@@ -133,7 +133,7 @@ REFUSED: dict[str, Change] = {
     "no column": lambda d: d.update(
         operands=[], aux=[], helpers=[], nodes=[["c", "0"]], constraints=[], sums=[]
     ),
-    "more columns than a proof may have": lambda d: d["aux"].extend([d["aux"][0]] * (MAX_PROOF // 32)),
+    "more columns than a proof may have": lambda d: d["aux"].extend([d["aux"][0]] * (MAX_PROOF[1] // 32)),
 }
 
 BYTES = {
