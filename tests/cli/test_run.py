@@ -238,7 +238,8 @@ def test_it_can_be_stopped(here: Path) -> None:
         "import pathlib, time, pandas as pd\n"
         "people = pd.read_csv('people.csv')\n"
         "pathlib.Path('ready').touch()\n"
-        "time.sleep(600)\n"
+        # Python does not wake from a sleep for a signal that arrived just before it began.
+        "for _ in range(6000): time.sleep(0.1)\n"
     )
     process = subprocess.Popen([*_COMMAND, "waits.py"], stderr=subprocess.PIPE, text=True)
     while not (here / "ready").exists():
