@@ -75,28 +75,23 @@ def check_claim(
         if subject and name in subject.sources
     }
     edges = [*trace.order.facts, *(step for step in trace.order.changes if parents.isdisjoint(step.outputs))]
-    fitting = [found for each in edges if each.proven and (found := _match(rule, tables, each, trace))]
-    # The prover picks how coarse a copy is, so the policy has to say what it accepts.
-    coarse = list[Decimal]()
-    for copy, unit in _copies(tables[0], trace):
-        about = [copy, *tables[1:]]
-        facts = [
-            found for each in trace.order.facts if each.proven and (found := _match(rule, about, each, trace))
-        ]
-        if rule.rounding is not None and unit <= rule.rounding:
-            fitting += facts
-        elif facts:
-            coarse.append(unit)
+    # The prover picks how coarse a copy or a rounded sum is, so the policy has to say what it accepts.
+    fitting, coarse, hint = list[_Match](), Decimal(0), ""
+    copies = ((copy, unit, trace.order.facts) for copy, unit in _copies(tables[0], trace))
+    for table, copy_unit, candidates in ((tables[0], Decimal(0), edges), *copies):
+        for edge in candidates:
+            if edge.proven and edge.statement and (found := _match(rule, [table, *tables[1:]], edge, trace)):
+                unit = max(copy_unit, edge.statement.rounding or copy_unit)
+                if unit <= (rule.rounding or 0):
+                    fitting.append(found)
+                elif unit > coarse:
+                    what = "of a copy whose floats are" if copy_unit else "with a sum that is"
+                    coarse, hint = unit, f" A receipt states such a fact {what} rounded to {unit:e}. "
     matches = [match for match in fitting if policy.allow.accepts(match.edge.freedoms)]
     if fitting and not matches:
         return [Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")], []
     if missing := _missing(rule, matches):
-        hint = (
-            f" A receipt states such a fact of a copy whose floats are rounded to {max(coarse):e}. "
-            f"To accept that, set rounding = {max(coarse):e}."
-            if coarse
-            else _only_parts(rule, matches)
-        )
+        hint += f"To accept that, set rounding = {coarse:e}." if coarse else _only_parts(rule, matches)
         wanted = _wanted(rule, missing, tables, trace)
         return [Finding("claim", False, f"{title}No receipt proves {wanted}.{hint}")], []
     if not rule.results:

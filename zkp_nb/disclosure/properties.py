@@ -49,6 +49,14 @@ def _margins(margins: Sequence[tuple[str, int]]) -> Iterator[str]:
         yield f"the margin of a float {decision} is 1e{exponent}, which follows from the largest operand"
 
 
+def _float_sums(columns: Sequence[str]) -> Iterator[str]:
+    for name in columns:
+        yield (
+            f"the digits of the sum of {quoted(name)} follow from its largest magnitude, "
+            "and its values that are not 0 lie within 64 binary orders of magnitude"
+        )
+
+
 def _if_set(clause: str) -> Callable[[object], list[str]]:
     return lambda value: [clause] if value else []
 
@@ -69,6 +77,7 @@ DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
     "PlanStatement.total_order": _if_set("the sort keys of the output are distinct"),
     "PlanStatement.width": _width,
     "Quotient.narrow": _if_set("all divisors and quotients fit 32 bits"),
+    "_Summed.floats": _float_sums,
 }
 """The clauses for each field with the role `CHOICE`. Those for `choices` and `narrow` come from the circuit."""
 

@@ -22,8 +22,8 @@ checks are the exception, and add up."""
 
 
 def is_row_local(statement: Statement) -> bool:
-    """Whether all of its claims are."""
-    return all(part.kind in ROW_LOCAL for part in statement.parts)
+    """Whether all of its claims are. A rounded sum is not."""
+    return all(part.kind in ROW_LOCAL and part.rounding is None for part in statement.parts)
 
 
 def of_all_rows(statements: Sequence[Statement]) -> Statement | None:

@@ -9,6 +9,7 @@ The names of `decimals` and `wording` are re-exported because released programs 
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
+from decimal import Decimal
 from functools import cached_property
 from importlib import import_module
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self, TypeVar
@@ -253,6 +254,11 @@ class Statement(DocumentModel):
     def rounds(self) -> frozenset[str]:
         """The output columns that it states to be rounded."""
         return frozenset()
+
+    @property
+    def rounding(self) -> Decimal | None:
+        """The largest unit to which the prover has rounded one of its results; None if they are exact."""
+        return None
 
     def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterable[Freedom]:
         """The choices of rows or values that it leaves to the prover, given its inputs and their row order.

@@ -28,7 +28,7 @@ from zkp_nb.statements.facts import (
     weighted,
 )
 from zkp_nb.statements.facts import profile as profiles
-from zkp_nb.statements.plans.fixed_point import float_spreads
+from zkp_nb.statements.plans.fixed_point import float_spreads, float_sums
 from zkp_nb.statements.rows import filters, subsets
 from zkp_nb.statements.statement import Statement
 
@@ -41,7 +41,9 @@ def sum(*columns: str) -> Claim:
         >>> print(df.zkp.prove(zkp.sum("price")))
         The sum of price in `df` is 90. [proven]
     """
-    return Claim(call("sum", *columns), lambda subject: sums.state_sums(subject, columns))
+    return Claim(
+        call("sum", *columns), lambda subject: sums.state_sums(subject, columns, float_sums(subject, columns))
+    )
 
 
 def mean(*columns: str) -> Claim:
@@ -52,7 +54,10 @@ def mean(*columns: str) -> Claim:
         >>> print(df.zkp.prove(zkp.mean("price")))
         The mean of price in `df` is 30 (sum 90 over 3 values). [proven]
     """
-    return Claim(call("mean", *columns), lambda subject: sums.state_means(subject, columns))
+    return Claim(
+        call("mean", *columns),
+        lambda subject: sums.state_means(subject, columns, float_sums(subject, columns)),
+    )
 
 
 def variance(*columns: str, ddof: int = 1) -> Claim:

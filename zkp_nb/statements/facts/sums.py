@@ -7,15 +7,18 @@ the results are fixed: 448 bytes. Nulls count as nothing: their cells are 0.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
 from fractions import Fraction
 from functools import partial
-from typing import Annotated, ClassVar
+from types import MappingProxyType
+from typing import Annotated, ClassVar, Final, Self
 from typing import Literal as OneOf
 
-from pydantic import Field
+from pydantic import Field, model_validator
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements.bound_table import BoundTable, source_of
+from zkp_nb.statements.decimals import decimal_text
 from zkp_nb.statements.expressions.columns import (
     Fact,
     Name,
@@ -28,15 +31,20 @@ from zkp_nb.statements.expressions.columns import (
 from zkp_nb.statements.expressions.literals import number_cell, number_text
 from zkp_nb.statements.expressions.number_format import grouped, root, shown, unit_of
 from zkp_nb.statements.expressions.range_analysis import Found, TableBounds
+from zkp_nb.statements.facts.float_sums import require_sum, scale_of
 from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.program import MAX_LARGE_PROOF, MAX_PROOF
+from zkp_nb.statements.programs.size_classes import SizedTask
 from zkp_nb.statements.programs.sources import Cell, Source, SourceColumn
 from zkp_nb.statements.programs.witness import integer_sum, power_sums
-from zkp_nb.statements.statement import ColumnSum, DocumentModel, register
+from zkp_nb.statements.statement import ColumnSum, DocumentModel, FormatVersion, register
 from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 
 Number = Annotated[str, Field(pattern=r"^-?[0-9]{1,120}(\.[0-9]{1,80})?( s)?$")]
 """A decimal number as text, durations with their unit."""
+
+_NO_FLOATS: Final[Mapping[str, str]] = MappingProxyType({})
 
 
 class Total(DocumentModel):
@@ -77,8 +85,93 @@ class NullCount(DocumentModel):
     nulls: Annotated[int, Field(ge=0)]
 
 
+class _Summed(Fact):
+    """A fact with a sum for each column.
+
+    Attributes:
+        floats: the float64 columns. Their sums are rounded to the digits that they are written with.
+    """
+
+    columns: tuple[Total, ...] | tuple[Average, ...]
+    floats: tuple[Name, ...] = Field(default=(), exclude_if=lambda floats: not floats)
+
+    @model_validator(mode="after")
+    def _floats_are_columns(self) -> Self:
+        if self.floats and self.floats != tuple(it.column for it in self._of_floats):
+            raise StatementError("The floats of the statement are not among its columns, in order.")
+        return self
+
+    @property
+    def _of_floats(self) -> list[Total | Average]:
+        floats = {*self.floats}
+        return [it for it in self.columns if it.column in floats]
+
+    @property
+    def _exact(self) -> list[Total | Average]:
+        floats = {*self.floats}
+        return [it for it in self.columns if it.column not in floats]
+
+    @property
+    def format_version(self) -> FormatVersion:
+        return 5 if self.floats else 1
+
+    @property
+    def has_size_classes(self) -> bool:
+        return bool(self.floats)
+
+    @property
+    def proof_limit(self) -> int:
+        return MAX_LARGE_PROOF if self.floats else MAX_PROOF
+
+    @property
+    def rounding(self) -> Decimal | None:
+        return max((Decimal(1).scaleb(-scale_of(it.sum)) for it in self._of_floats), default=None)
+
+    def _rounding_notes(self) -> str:
+        return "".join(
+            f" The sum of {quoted(it.column)} is rounded, "
+            f"and proven to within {decimal_text(51, scale_of(it.sum) + 2)}."
+            for it in self._of_floats
+        )
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        return (
+            ColumnSum((it.column,), it.sum, it.count if isinstance(it, Average) else None)
+            for it in self._exact
+        )
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        table = tables[self.inputs[0]]
+        return {it.column: table.total(it.column, result=it.sum) for it in self._exact}
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        if not self.floats:
+            return (self.compile,)
+        rows = builder.table(self.inputs[0]).extent.rows
+        return [SizedTask(rows, partial(self._float_sum, it)) for it in self._of_floats]
+
+    def _float_sum(self, result: Total | Average, builder: Builder) -> None:
+        require_sum(builder, builder.table(self.inputs[0]).column(result.column), result.sum)
+        if result.column == self.floats[0]:  # By itself it may have no constraint, and so no program.
+            self.compile(builder)
+
+    def compile(self, builder: Builder) -> None:
+        """The exact sums, and the numbers of values."""
+        source, columns = self.columns_of(builder, [it.column for it in self.columns])
+        cells, totals = list[Cell](), list[int]()
+        for at, column in enumerate(columns):
+            result = self.columns[at]
+            if column.name not in self.floats:
+                cells.append(column.cell())
+                totals.append(number_cell(result.sum, column.type))
+            if isinstance(result, Average):
+                counted(source, column, result.count, cells, totals)
+        if cells:
+            combined_sum(builder, source, cells, totals)
+
+
 @register
-class Sums(Fact):
+class Sums(_Summed):
     """Sums of columns."""
 
     kind: ClassVar[str] = "sum"
@@ -86,31 +179,16 @@ class Sums(Fact):
     columns: tuple[Total, ...]
 
     def sentence(self, names: Mapping[str, str]) -> str:
-        table = name_of(names, self.inputs[0])
+        table, notes = name_of(names, self.inputs[0]), self._rounding_notes()
         if len(self.columns) == 1:
-            return (
-                f"The sum of {quoted(self.columns[0].column)} in {table} is {grouped(self.columns[0].sum)}."
-            )
+            (total,) = self.columns
+            return f"The sum of {quoted(total.column)} in {table} is {grouped(total.sum)}.{notes}"
         parts = (f"{quoted(each.column)} {grouped(each.sum)}" for each in self.columns)
-        return f"The sums of columns of {table} are: {listed(parts)}."
-
-    def column_sums(self) -> Iterator[ColumnSum]:
-        return (ColumnSum((each.column,), each.sum) for each in self.columns)
-
-    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
-        table = tables[self.inputs[0]]
-        return {each.column: table.total(each.column, result=each.sum) for each in self.columns}
-
-    def compile(self, builder: Builder) -> None:
-        source, columns = self.columns_of(builder, [each.column for each in self.columns])
-        totals = [
-            number_cell(each.sum, column.type) for each, column in zip(self.columns, columns, strict=True)
-        ]
-        combined_sum(builder, source, [column.cell() for column in columns], totals)
+        return f"The sums of columns of {table} are: {listed(parts)}.{notes}"
 
 
 @register
-class Means(Fact):
+class Means(_Summed):
     """Means of columns, as sums and numbers of values."""
 
     kind: ClassVar[str] = "mean"
@@ -118,7 +196,7 @@ class Means(Fact):
     columns: tuple[Average, ...]
 
     def sentence(self, names: Mapping[str, str]) -> str:
-        table = name_of(names, self.inputs[0])
+        table, notes = name_of(names, self.inputs[0]), self._rounding_notes()
         parts = [
             f"{quoted(each.column)} {shown(each.mean)}{unit_of(each.sum)} (sum {grouped(each.sum)} over "
             f"{count_of(each.count, 'value')})"
@@ -126,24 +204,8 @@ class Means(Fact):
         ]
         if len(parts) == 1:
             first = quoted(self.columns[0].column)
-            return f"The mean of {first} in {table} is {parts[0].removeprefix(f'{first} ')}."
-        return f"The means of columns of {table} are: {listed(parts)}."
-
-    def column_sums(self) -> Iterator[ColumnSum]:
-        return (ColumnSum((each.column,), each.sum, each.count) for each in self.columns)
-
-    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
-        table = tables[self.inputs[0]]
-        return {each.column: table.total(each.column, result=each.sum) for each in self.columns}
-
-    def compile(self, builder: Builder) -> None:
-        source, columns = self.columns_of(builder, [each.column for each in self.columns])
-        cells, totals = [], []
-        for each, column in zip(self.columns, columns, strict=True):
-            cells.append(column.cell())
-            totals.append(number_cell(each.sum, column.type))
-            counted(source, column, each.count, cells, totals)
-        combined_sum(builder, source, cells, totals)
+            return f"The mean of {first} in {table} is {parts[0].removeprefix(f'{first} ')}.{notes}"
+        return f"The means of columns of {table} are: {listed(parts)}.{notes}"
 
 
 @register
@@ -275,29 +337,30 @@ def counted(source: Source, column: SourceColumn, count: int, cells: list[Cell],
 # -- results from the data ------------------------------------------------------------------------
 
 
-def state_sums(subject: BoundTable, names: Sequence[str]) -> Sums:
-    """Computes and states sums. Raises StatementError for columns without one."""
+def state_sums(subject: BoundTable, names: Sequence[str], floats: Mapping[str, str] = _NO_FLOATS) -> Sums:
+    """Computes and states sums. Raises StatementError for columns without one.
+
+    Args:
+        floats: the rounded sums of float64 columns, by name.
+    """
+    columns = distinct(source_of(subject), names)
     return Sums(
         inputs=(subject.dataset_id,),
-        columns=tuple(
-            Total(column=column.name, sum=number_text(_sum(subject, column), column.type))
-            for column in _numeric(subject, names)
-        ),
+        columns=tuple(Total(column=it.name, sum=floats.get(it.name) or _sum(subject, it)) for it in columns),
+        floats=tuple(name for name in names if name in floats),
     )
 
 
-def state_means(subject: BoundTable, names: Sequence[str]) -> Means:
-    """Computes and states means. Raises StatementError for columns without one."""
+def state_means(subject: BoundTable, names: Sequence[str], floats: Mapping[str, str] = _NO_FLOATS) -> Means:
+    """As `state_sums`, for means."""
+    sums, source = state_sums(subject, names, floats), source_of(subject)
     return Means(
-        inputs=(subject.dataset_id,),
+        inputs=sums.inputs,
         columns=tuple(
-            Average(
-                column=column.name,
-                sum=number_text(_sum(subject, column), column.type),
-                count=_values(subject, column, least=1),
-            )
-            for column in _numeric(subject, names)
+            Average(column=it.column, sum=it.sum, count=_values(subject, source.column(it.column), least=1))
+            for it in sums.columns
         ),
+        floats=sums.floats,
     )
 
 
@@ -342,8 +405,9 @@ def _numeric(subject: BoundTable, names: Sequence[str]) -> list[SourceColumn]:
     return columns
 
 
-def _sum(subject: BoundTable, column: SourceColumn) -> int:
-    return integer_sum(subject.table.columns[column.number].data[0])
+def _sum(subject: BoundTable, column: SourceColumn) -> str:
+    check_numeric(column)
+    return number_text(integer_sum(subject.table.columns[column.number].data[0]), column.type)
 
 
 def _values(subject: BoundTable, column: SourceColumn, least: int) -> int:

@@ -116,7 +116,7 @@ class Aggregated:
         self.keys: list[SourceColumn] = []
         self._totals: list[Total] = []
         rows: op.Plan = op.Scan(table=TABLE)
-        if isinstance(fact, _Columns):
+        if isinstance(fact, _Columns) and fact.rounding is None:
             columns = distinct(source, [each.column for each in fact.columns])
             self._totals = [Total(it, each) for each in columns for it in _FIELDS[fact.kind].values()]
         elif isinstance(fact, NotNull):

@@ -1,4 +1,7 @@
-"""Facts that add up floats. They are stated of a proven copy of the table, in which those columns are decimals."""
+"""Facts that add up floats. They are stated of a proven copy of the table, in which those columns are decimals.
+
+Only the sums and means of a large table are stated of the table itself.
+"""
 
 from __future__ import annotations
 
@@ -17,8 +20,12 @@ from zkp_nb.plan.expressions import Expr
 from zkp_nb.plan.operators import Named, Project, Scan, Sort, SortKey
 from zkp_nb.statements.bound_table import BoundTable, uncommitted
 from zkp_nb.statements.conjunctions import conjunction
+from zkp_nb.statements.decimals import decimal_text
 from zkp_nb.statements.expressions.values import present_of
+from zkp_nb.statements.facts.float_sums import rounded_sum
 from zkp_nb.statements.facts.sums import state_variances
+from zkp_nb.statements.plans import settings
+from zkp_nb.statements.programs.program import MAX_LARGE_PROOF
 from zkp_nb.statements.programs.sources import FloatColumn, SourceColumn
 from zkp_nb.statements.statement import Statement
 from zkp_nb.table import Column, ColumnType, Table
@@ -30,6 +37,9 @@ DIGITS: Final = 12
 """Digits that the largest number of a column keeps, of which a fact may lose three to cancellation."""
 
 _LEAST_DIGITS: Final = 9
+
+DIRECT_ROWS: Final = 2**14
+"""Rows from which on a sum takes no copy. Below, a copy costs little, and other facts share it."""
 
 SUFFIX: Final = " as decimals"
 """Of the name of a copy."""
@@ -76,11 +86,33 @@ def float_spreads(subject: BoundTable, columns: Sequence[SourceColumn]) -> Seque
     return with_floats(subject, lambda table: state_variances(table, names, 1, "standard deviation")).parts
 
 
-def as_decimals(column: Column) -> Column:
-    """A column of floats, rounded to `DIGITS` digits of its largest number."""
+def float_sums(subject: BoundTable, names: Collection[str]) -> dict[str, str]:
+    """The rounded sums of those columns that hold floats; none unless each can be proven without a copy."""
+    table = subject.table
+    # Without `commit` it may be a range of a table's rows, and rounded sums of those do not add up.
+    if table.n_rows < DIRECT_ROWS or table.is_remote or subject.commit is None:
+        return {}
+    if settings.max_proof() < MAX_LARGE_PROOF:
+        return {}
+    found = {}
+    for column in (it for it in table.columns if it.name in names and it.type.kind == "float64"):
+        scale = _scale(column)
+        if not 0 <= scale <= MAX_SCALE or (total := rounded_sum(column, scale)) is None:
+            return {}
+        found[column.name] = decimal_text(total, scale)
+    return found
+
+
+def _scale(column: Column) -> int:
+    """The decimal places that keep `DIGITS` digits of its largest float."""
     values = np.abs(float_values(column.data[0]))
     largest = float(values[np.isfinite(values)].max(initial=0)) or 1.0
-    scale = DIGITS - 1 - int(np.floor(np.log10(largest)))
+    return DIGITS - 1 - int(np.floor(np.log10(largest)))
+
+
+def as_decimals(column: Column) -> Column:
+    """A column of floats, rounded to `DIGITS` digits of its largest number."""
+    scale = _scale(column)
     if scale - MAX_SCALE > DIGITS - _LEAST_DIGITS:
         raise StatementError(
             f"The numbers of column {column.name!r} are too small to be added up in a fact.",
@@ -89,7 +121,7 @@ def as_decimals(column: Column) -> Column:
     try:
         return cast(column, ColumnType.rounded_to(min(max(scale, 0), MAX_SCALE)))
     except TableError:
-        if np.isinf(values).any():
+        if np.isinf(float_values(column.data[0])).any():
             raise StatementError(
                 f"Column {column.name!r} has infinite values, which have no sum.",
                 todo="Replace them by null, or filter them out first.",

@@ -265,7 +265,7 @@ class Builder(Draft):
             self._confined[column] = source.extent
         return column
 
-    def bit(self, source: Source, label: str, cells: Callable[[], Cells]) -> Expr:
+    def bit(self, source: Placed, label: str, cells: Callable[[], Cells]) -> Expr:
         """An auxiliary column, proven to be 0 or 1 on every row."""
         bit = self.aux(source, label, cells)
         self.require(source, bit * (bit - 1))
@@ -341,14 +341,14 @@ class Builder(Draft):
 
     # -- what is claimed ------------------------------------------------------------------------
 
-    def require(self, source: Source, expr: Expr) -> None:
+    def require(self, source: Placed, expr: Expr) -> None:
         """Constrains `expr` to be 0 on every row of the table. A repeated constraint is added once."""
         self.check_home(source, expr)
         if expr.kind == "c" and expr.value == 0:
             return
         self._constraints[self.masked(source, expr)] = None
 
-    def sum(self, source: Source, expr: Expr, value: Expr) -> None:
+    def sum(self, source: Placed, expr: Expr, value: Expr) -> None:
         """Constrains the sum of `expr` over the rows of the table to equal `value`, a scalar."""
         self.check_home(source, expr)
         assert value.scalar
@@ -386,7 +386,7 @@ class Builder(Draft):
         self._families.append(family)
         return family
 
-    def weighted_totals(self, sides: Sequence[tuple[Source, Expr, Expr, Expr]]) -> None:
+    def weighted_totals(self, sides: Sequence[tuple[Placed, Expr, Expr, Expr]]) -> None:
         """Constrains the amounts of each key to add up to 0, like `Family.tally`, for few distinct keys.
 
         Each side commits only `weight / (gamma + key)`, which then has few values and needs no full MSM.
@@ -404,7 +404,7 @@ class Builder(Draft):
 
     def range(
         self,
-        source: Source,
+        source: Placed,
         expr: Expr,
         width: int,
         weight: Expr | int = 1,

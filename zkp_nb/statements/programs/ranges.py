@@ -16,7 +16,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.helpers import Fraction
 from zkp_nb.statements.programs.program import Aux, Extent, Program
-from zkp_nb.statements.programs.sources import Source
+from zkp_nb.statements.programs.sources import Placed
 from zkp_nb.statements.programs.witness import LIMB_BITS, MAX_LIMB_BITS, Limb, Words, limbs, multiplicities
 from zkp_nb.table.cells import Cells
 
@@ -42,7 +42,7 @@ class Values(NamedTuple):
         cells: the values modulo 2^64, if they cannot be computed from the expression.
     """
 
-    source: Source
+    source: Placed
     expr: Expr
     weight: Expr
     cells: Callable[[], Words] | None = None
@@ -94,7 +94,7 @@ class Ranges:
     def number(
         self,
         builder: Builder,
-        source: Source,
+        source: Placed,
         weight: Expr,
         cells: Callable[[], Words],
         width: int,
@@ -177,7 +177,7 @@ class Ranges:
         shifted = [(high[-1] if high else low) * (1 << spare)] if spare else []
         self._add(builder, source, weight, [low, *high, *shifted])
 
-    def _add(self, builder: Builder, source: Source, weight: Expr, limbs: Iterable[Expr]) -> None:
+    def _add(self, builder: Builder, source: Placed, weight: Expr, limbs: Iterable[Expr]) -> None:
         """Looks up limbs on the rows of weight 1."""
         gamma, numerator = builder.challenge("range/gamma"), builder.weighted(source, weight)
         self.lookups += [(numerator, gamma + limb) for limb in limbs]
@@ -198,7 +198,7 @@ class Ranges:
     def _pieces(
         self,
         builder: Builder,
-        source: Source,
+        source: Placed,
         weight: Expr,
         cells: Callable[[], Words | np.uint64],
         width: int,
