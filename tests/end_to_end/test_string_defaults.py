@@ -135,3 +135,13 @@ def test_wide_strings_are_filled_within_groups(project):
     project.commit(raw, "raw")
     filled = raw.assign(s=raw.groupby("g").s.ffill())
     assert verify(project.prove(filled, [claims.ffill("s", within="g")], parents=[raw])).ok
+
+
+@pytest.mark.parametrize("comparison", ["short < long", "upper(long) > short"])
+def test_the_length_that_a_comparison_discloses_is_not_that_of_one_side(project, comparison):
+    words = pd.DataFrame({"short": ["A", "z"], "long": [LONG, "b"]})
+    project.commit(words, "words")
+    claim = claims.query(f"SELECT {comparison} AS less FROM words")
+    report = str(project.prove(pd.DataFrame({"less": [True, False]}), [claim], parents=[words]).disclosed)
+    assert "the greatest length in a comparison with short in `words" in report
+    assert "the greatest length of short" not in report

@@ -10,6 +10,7 @@ import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.statements import BoundTable, Claim, claims
+from zkp_nb.table.packed import pack_scalar
 
 from ..forging import claimed, forged
 from ..frames import Case, committed
@@ -125,6 +126,20 @@ def test_what_cannot_be_read() -> None:
 
 
 # -- cheating ---------------------------------------------------------------------------------------
+
+
+def test_every_cell_of_a_packed_string_is_looked_up() -> None:
+    raw = committed(pd.DataFrame({"s": ["7", "", None]}), widths={"s": 62})
+    child = committed(pd.DataFrame({"s": pd.array([7, None, None])}), "child", [raw], aligned=False)
+    case = Case(claims.parsed("s", formats="{}", low=5, high=9, missing=["", "x" * 63]), child)
+    assert case.holds()
+    head, word = pack_scalar(b"7", 1)
+    for edit in (("head", 0, head + 1), ("word0", 0, word + 256**2), ("word1", 0, 1), ("null", 0, 1)):
+        assert forged(case, (raw, "s", *edit)), edit
+    for edit in (("value", 0, 8), ("null", 1, 0), ("null", 2, 0)):
+        assert forged(case, (child, "s", *edit)), edit
+    with pytest.raises(StatementError, match="whether its strings are packed"):
+        claimed(case, packed=False)
 
 
 def test_the_list_is_that_of_the_rule() -> None:

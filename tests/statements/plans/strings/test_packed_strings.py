@@ -7,6 +7,7 @@ from functools import partial
 
 import numpy as np
 import pandas as pd
+import polars as pl
 import pyarrow as pa
 import pytest
 from hypothesis import given, settings
@@ -371,3 +372,63 @@ def test_ascii_claimed_of_other_letters(monkeypatch):
     monkeypatch.setattr(ascii_case, "_mapped", lambda _, cells: cells)
     monkeypatch.setattr(np, "bincount", partial(clipped_counts, np.bincount))
     assert lowered("É", "É") == [Balance]
+
+
+@pytest.mark.parametrize(
+    "cells",
+    [
+        (head_of(98) + 1, 98, 0),
+        (head_of(98), 98, 1),
+        (head_of(98), 98 + 256**8, 0),
+        (head_of(98), 98 + 2**248, 0),
+    ],
+    ids=["another head", "a further word", "beyond the width", "beyond the word"],
+)
+def test_cells_that_an_order_or_a_case_leaves_out(cells, monkeypatch):
+    def forged_lower(rows):
+        return Forger(LOWER, {"t": rows}, strings("a"), (), (0, 0, 1), version=2).violated()
+
+    monkeypatch.setattr(
+        symbols, "texts_of", lambda _, value: ([b"b" if value.literal else b"a"], np.array([0]))
+    )
+    honest, forged = with_cells(head_of(98), 98, 0), with_cells(*cells)
+    assert less(honest, True) == forged_lower(honest) == []
+    assert less(forged, True) == forged_lower(forged) == [Balance]
+
+
+def test_a_symbol_after_the_end_has_one_rank_and_never_becomes_a_string(monkeypatch):
+    rows = with_cells(head_of(99, 0, 66), 99 + 66 * 256**2, 0)  # "b", the end, and "A"
+    assert less(rows, False) == []
+    assert less(rows, True) != []
+    monkeypatch.setattr(ascii_case, "_mapped", lambda _, cells: cells * (np.arange(cells.shape[1]) == 0))
+    assert Forger(LOWER, {"t": rows}, strings("b"), (), (0, 0, 1), version=2).violated() == [Balance]
+
+
+def test_a_copy_of_the_next_row_that_hides_a_descent(monkeypatch):
+    def just_above(pieces, source, target, _):
+        return [target.wire(0, 2**56, partial(source.values, piece + 1)) for piece in pieces]
+
+    monkeypatch.setattr(packed_order, "sorted", lambda texts: sorted(texts, reverse=True), raising=False)
+    monkeypatch.setattr(packed_order, "copied", just_above)
+    assert less(strings("a"), False) == [Balance]
+
+
+@pytest.mark.parametrize("library", ["pandas", "polars"])
+def test_order_and_case_agree_with_dataframe_libraries(library, monkeypatch):
+    # The neighbours of the letters, and strings that differ only around the end of a piece or a word.
+    ascii_texts = [
+        "@AZ[`az{\x7f",
+        "",
+        *("x" * count + end for count in (6, 7, 30, 31) for end in ("", "\x01", "Y")),
+    ]
+    texts = [*ascii_texts, "\uffff", "😀", "é"]
+    monkeypatch.setitem(FRAMES, "t", pd.DataFrame({"s": texts, "k": range(len(texts))}))
+    if library == "pandas":
+        ordered, column = pd.Series(texts).sort_values(), pd.Series(ascii_texts)
+        lower, upper = column.str.lower(), column.str.upper()
+    else:
+        ordered, column = pl.Series(texts).sort(), pl.Series(ascii_texts)
+        lower, upper = column.str.to_lowercase(), column.str.to_uppercase()
+    checked("SELECT s FROM t ORDER BY s LIMIT 99", pd.DataFrame({"s": [*ordered]}))
+    cases = pd.DataFrame({"s": [*lower], "r": [*upper]})
+    checked(f"SELECT lower(s) AS s, upper(s) AS r FROM t WHERE k < {len(ascii_texts)}", cases)

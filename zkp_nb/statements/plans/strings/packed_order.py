@@ -30,7 +30,9 @@ def packed_ranks(rows: Rows, values: Sequence[Value]) -> list[Term]:
     present = [rows.where(value.present) for value in values]
     found = cache(lambda: [symbols.texts_of(*pair) for pair in zip(present, values, strict=True)])
     texts = cache(lambda: sorted({text for own, _ in found() for text in own}))
-    width = symbols.chosen_width(circuit, texts, values[0].number)
+    # The report of disclosures can name only a committed column.
+    subject = next((it for it in values if it.number.wire and it.number.wire.dataset), values[0])
+    width = symbols.chosen_width(circuit, texts, subject.number, compared=len(values) > 1)
     most = symbols.MAX_SYMBOLS // width
     count = rounded_size(circuit, 8, most, lambda: len(texts()), "distinct strings that are ordered")
     table = Rows(circuit.space(count))

@@ -39,8 +39,13 @@ def texts_of(rows: Rows, value: Value) -> tuple[list[bytes], Places]:
     return [*map(packed.unpack_scalar, numbers)], places
 
 
-def chosen_width(circuit: Circuit, texts: Texts, term: Term | None = None) -> int:
-    """A public number of bytes that no string exceeds."""
+def chosen_width(circuit: Circuit, texts: Texts, term: Term | None = None, *, compared: bool = False) -> int:
+    """A public number of bytes that no string exceeds.
+
+    Args:
+        term: the head of the value that has the strings, for the report of what the number discloses.
+        compared: the strings also include those that the value is compared with.
+    """
 
     def pick() -> int:
         longest = max(map(len, texts()), default=0)
@@ -51,7 +56,8 @@ def chosen_width(circuit: Circuit, texts: Texts, term: Term | None = None) -> in
             )
         return next(at for at, width in enumerate(_WIDTHS) if width >= longest)
 
-    reveals = rounded_up("the greatest length of {subject} is {range} bytes", _WIDTHS, term)
+    measure = "the greatest length in a comparison with" if compared else "the greatest length of"
+    reveals = rounded_up(measure + " {subject} is {range} bytes", _WIDTHS, term)
     return _WIDTHS[circuit.choose(len(_WIDTHS), pick, reveals)]
 
 
