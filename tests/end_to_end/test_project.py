@@ -251,7 +251,7 @@ def test_false_claims_are_refused_without_a_trace(project: Project, people: pd.D
         project.prove(people, [claims.between("age", 0, 50)])
     with pytest.raises(StatementFalse):
         project.prove(people, [claims.same_rows()], parents=[people.iloc[1:]])
-    assert all(line.status == "committed" for line in project.log(project.ledger.size - size))
+    assert all(line.status == "committed" for line in project.log() if line.index >= size)
 
 
 def test_interrupted_proving_writes_nothing(project: Project, people: pd.DataFrame) -> None:

@@ -613,7 +613,7 @@ class Project:
         """Returns the latest entries of the ledger, newest first.
 
         An entry that this version cannot read has the status "unreadable". The witness tables of plans
-        count towards `limit`, and are left out.
+        are left out, and do not count towards `limit`.
 
         Examples:
             >>> project = zkp.Project("audit")
@@ -621,14 +621,17 @@ class Project:
             >>> [(line.index, line.status) for line in project.log()]
             [(0, 'committed')]
         """
-        lines = listing(self._ledger, max(0, self._ledger.size - limit), limit, self._log_line)
-        return [
-            LogLine(each.index, each.logged_at, "unreadable", each.reason)
-            if isinstance(each, Unreadable)
-            else each
-            for each in reversed(lines)
-            if each is not None
-        ]
+        lines, end = list[LogLine](), self._ledger.size
+        while (count := min(limit - len(lines), end)) > 0:
+            end -= count
+            lines += [
+                LogLine(line.index, line.logged_at, "unreadable", line.reason)
+                if isinstance(line, Unreadable)
+                else line
+                for line in reversed(listing(self._ledger, end, count, self._log_line))
+                if line is not None
+            ]
+        return lines
 
     def _log_line(self, logged: LoggedEntry) -> LogLine | None:
         entry, named = logged.entry, logged.entry.named()
