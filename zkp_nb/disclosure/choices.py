@@ -51,7 +51,7 @@ def circuit_clauses(
         return []
     try:
         if isinstance(statement, PlanStatement):
-            circuit = statement.circuit(Builder(records))
+            circuit = statement.cached_circuit(Builder(records))
             narrow = statement.narrow
         else:
             circuit = Circuit(statement.width, statement.choices)

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any, Final
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.ledger.records import DatasetRecord
 from zkp_nb.statements.expressions.number_format import unit_text
-from zkp_nb.statements.freedom import Cause
 from zkp_nb.statements.programs.sources import FloatColumn
 from zkp_nb.statements.statement import Records, Statement
 from zkp_nb.statements.wording import listed, name_of, names_of, quoted
@@ -71,13 +70,7 @@ def sentence_with_notes(
             notes.append(f"{name_of(names, dataset)} was committed with {_listed(columns)}.")
         if nullable := {column.name for column in records[dataset].columns if column.nullable}:
             notes += _null_notes(about, dataset, nullable)
-    sentence = statement.sentence(names)
-    for plan in (claim for claim in claims if claim.kind == "plan"):
-        # Only the records tell whether ties can decide a plan's result.
-        if any(freedom.cause is Cause.TIES for freedom in plan.freedoms(records, names)):
-            output = name_of(names, plan.outputs[0])
-            sentence = sentence.replace(f"{output} is exactly the result", f"{output} is a possible result")
-    return " ".join([sentence, *dict.fromkeys(notes)])
+    return " ".join([*(claim.sentence_for(records, names) for claim in claims), *dict.fromkeys(notes)])
 
 
 def _null_notes(claims: Sequence[Statement], dataset: str, nullable: Set[str]) -> Iterator[str]:

@@ -245,6 +245,10 @@ class Statement(DocumentModel):
         """The claim in plain English, its results included; `names` gives the datasets' names by id."""
         raise NotImplementedError
 
+    def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
+        """`sentence`, for a reader who has the records of its datasets, which may qualify it."""
+        return self.sentence(names)
+
     @property
     def grows(self) -> bool:
         """Whether its output may have rows whose origin it does not state."""

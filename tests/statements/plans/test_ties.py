@@ -23,6 +23,7 @@ from zkp_nb.statements.freedom import Cause
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.plans.statement import evaluated, state_plan
 from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.sentences import sentence_with_notes
 
 T = pd.DataFrame(
     {
@@ -127,6 +128,18 @@ def test_what_the_data_tell(query, cause):
 def test_the_order_of_the_output_is_total_only_without_ties(keys, is_total):
     statement, records = stated(f"SELECT id FROM t ORDER BY {keys}")
     assert (statement.positions(records)[1] is not None, [*statement.freedoms(records, {})]) == (is_total, [])
+
+
+@pytest.mark.parametrize(
+    ("query", "words"),
+    [
+        ("SELECT id FROM t ORDER BY id LIMIT 4", "is exactly the result of"),
+        ("SELECT id FROM t ORDER BY k LIMIT 4", "is a possible result of"),
+        ("SELECT id, ln(x) AS r FROM t ORDER BY k LIMIT 4", "is a possible result (r to within"),
+    ],
+)
+def test_the_sentence_says_when_ties_decide_the_result(query, words):
+    assert words in sentence_with_notes(*stated(query))
 
 
 def test_a_statement_cannot_overstate_what_it_proves_of_ties():

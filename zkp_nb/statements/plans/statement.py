@@ -20,7 +20,7 @@ from zkp_nb.plan.ties import numbered, ties_in_order
 from zkp_nb.statements.bound_table import BoundTable, records_of
 from zkp_nb.statements.compilation import Source as StatementSource
 from zkp_nb.statements.decimals import decimal_text
-from zkp_nb.statements.freedom import Bound, Freedom
+from zkp_nb.statements.freedom import Bound, Cause, Freedom
 from zkp_nb.statements.plans import settings
 from zkp_nb.statements.plans.circuit import LATEST, NARROW, WIDTHS, Circuit, TooNarrow, Version
 from zkp_nb.statements.plans.constraints import (
@@ -157,7 +157,12 @@ class PlanStatement(Statement):
         tables = zip(tables_of(self.plan), self.inputs, strict=True)
         return {name: [column.name for column in records[table].columns] for name, table in tables}
 
-    def sentence(self, names: Mapping[str, str]) -> str:
+    def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
+        has_ties = any(freedom.cause is Cause.TIES for freedom in self.freedoms(records, names))
+        return self.sentence(names, has_ties=has_ties)
+
+    def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
+        """`has_ties`: tied rows can decide the result, which only the records of the inputs show."""
         tables = {
             table: names.get(each, each[:12])
             for table, each in zip(tables_of(self.plan), self.inputs, strict=True)
@@ -177,16 +182,13 @@ class PlanStatement(Statement):
             notes.append(f"{quoted(name)} to within {reach}")
         inexact = [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]
         notes += inexact
-        exactly = "" if inexact else "exactly "
+        result = "a possible result" if has_ties else "the result" if inexact else "exactly the result"
         remark = f" ({'; '.join(notes)})" if notes else ""
         query = describe(self.plan, tables, has_rowid=self.has_rowid)
-        return f"{name_of(names, self.outputs[0])} is {exactly}the result{remark} of {query}."
+        return f"{name_of(names, self.outputs[0])} is {result}{remark} of {query}."
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        named = [builder.table(each, may_be_empty=True) for each in (*self.inputs, *self.outputs)]
-        # Its layouts are found before the witness tables are committed, and the circuit does not name those.
-        bare = self.model_validate({**dict(self), "witnesses": ()})
-        circuit = _circuit_of(StatementSource(bare, {table.dataset: table.record for table in named}))
+        named, circuit = self._named_tables(builder), self.cached_circuit(builder)
         sources = [builder.table(each) for each in self.witnesses]
         shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
         if shapes != [
@@ -207,6 +209,16 @@ class PlanStatement(Statement):
             Compiler(builder, witnesses, tables).add(constraint)
 
         return [partial(task, each) for each in sorted(circuit.constraints, key=packing_order)]
+
+    def _named_tables(self, builder: Builder) -> list[Source]:
+        return [builder.table(dataset, may_be_empty=True) for dataset in (*self.inputs, *self.outputs)]
+
+    def cached_circuit(self, builder: Builder) -> Circuit:
+        """`circuit`, shared between callers, which must not change it."""
+        # Its layouts are found before the witness tables are committed, and the circuit does not name those.
+        bare = self.model_validate({**dict(self), "witnesses": ()})
+        records = {table.dataset: table.record for table in self._named_tables(builder)}
+        return _circuit_of(StatementSource(bare, records))
 
     def circuit(self, builder: Builder) -> Circuit:
         """Its constraints.
