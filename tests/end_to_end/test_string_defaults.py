@@ -145,3 +145,10 @@ def test_the_length_that_a_comparison_discloses_is_not_that_of_one_side(project,
     report = str(project.prove(pd.DataFrame({"less": [True, False]}), [claim], parents=[words]).disclosed)
     assert "the greatest length in a comparison with short in `words" in report
     assert "the greatest length of short" not in report
+
+
+def test_the_longest_packed_strings_are_ordered(project):
+    longest = pd.DataFrame({"s": ["y" * 247 + "b", "y" * 247 + "a", None]})
+    assert lengths(project.commit(longest, "longest").record) == {"s": 248}
+    claim = claims.query("SELECT min(s) AS s FROM longest")
+    assert verify(project.prove(longest.iloc[1:2], [claim], parents=[longest]), verifier="both").ok

@@ -49,6 +49,9 @@ from zkp_nb.statements.wording import count_of, listed, name_of, quoted
 from zkp_nb.table import Table
 from zkp_nb.table.types import MAX_SCALE
 
+_MAX_PLAIN: Final = 128
+"""Plain columns that one constraint reads as operands of their own. With many more it would fit no proof."""
+
 
 @register
 class PlanStatement(Statement):
@@ -260,7 +263,9 @@ def _sized_tasks(
     """The constraints of version 2, the largest size class first."""
 
     def task(constraint: Constraint, plain: frozenset[Wire], builder: Builder) -> None:
-        keys = {(wire.dataset, wire.column) for wire in wires_of(constraint)} & circuit.untyped
+        wires = {*wires_of(constraint)}
+        keys = {(wire.dataset, wire.column) for wire in wires} & circuit.untyped
+        plain = plain if len(wires & plain) <= _MAX_PLAIN else frozenset()
         with builder.copying([builder.table(dataset).columns[number] for dataset, number in keys]):
             Compiler(builder, witnesses, tables, plain).add(constraint)
 
