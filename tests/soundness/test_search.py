@@ -31,7 +31,7 @@ from zkp_nb.statements.kinds import MODULE_OF
 from zkp_nb.statements.plans import column_types, constraints, lowering
 from zkp_nb.statements.plans import rows as row_gadgets
 from zkp_nb.statements.plans.statement import _circuit_of
-from zkp_nb.statements.programs import builder
+from zkp_nb.statements.programs import builder, ranges
 from zkp_nb.table import Table, from_frame
 
 DEEP = os.environ.get("ZKP_NB_SEARCH") == "deep"
@@ -92,13 +92,22 @@ def test_no_statement_about_packed_strings_is_forged(name: str) -> None:
     assert_no_forgery(Target(frames), f"{name}/packed")
 
 
+@pytest.fixture(params=["pooled", "unpooled"])
+def either_limbs(
+    request: pytest.FixtureRequest, compiled_anew: None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Tiny tables pool their limbs. Larger ones have a column for each, which the search repairs in one step."""
+    if request.param == "unpooled":
+        monkeypatch.setattr(ranges, "POOLED_ROWS", 0)
+
+
 @pytest.mark.parametrize("name", PLANS)
-def test_no_plan_is_forged(name: str) -> None:
+def test_no_plan_is_forged(name: str, either_limbs: None) -> None:
     assert_no_forgery(Target(PLANS[name]), f"plan/{name}")
 
 
 @pytest.mark.parametrize("name", WINDOWED)
-def test_no_plan_with_windows_is_forged(name: str) -> None:
+def test_no_plan_with_windows_is_forged(name: str, either_limbs: None) -> None:
     assert_no_forgery(Target(WINDOWED[name]), f"windows/{name}")
 
 
@@ -110,6 +119,7 @@ def as_large_tables(compiled_anew: None, monkeypatch: pytest.MonkeyPatch) -> Ite
     for module in (column_types, lowering, row_gadgets):
         monkeypatch.setattr(module, "SMALL", 1)
     monkeypatch.setattr(constraints, "_FEW", 2)
+    monkeypatch.setattr(ranges, "POOLED_ROWS", 1)
     _circuit_of.cache_clear()
     yield
     _circuit_of.cache_clear()

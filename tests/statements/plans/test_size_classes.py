@@ -89,7 +89,7 @@ def proven(*case):
 @pytest.fixture(scope="module")
 def long_proof():
     """Its program has more than 64 columns, so a set of them takes more than one word."""
-    *common, (claim,) = proven(*wide(13))
+    *common, (claim,) = proven(*wide(28))
     assert len(claim.proof) > 1024
     assert claim.program.columns > 64
     assert claim.program.document()["version"] == 2

@@ -256,10 +256,11 @@ class Compiler:
                 builder.require(source, weight * self._folded(terms, builder.challenge("plan/delta")))
             case Nonnegative(term=term, width=width, exact=exact):
                 builder.certified(weight, lambda: self._values(constraint.weight, rows))
-                expr = self._term(term)
-                (builder.range if exact else builder.nonnegative)(
-                    source, expr, width, weight, lambda: self._words(term, rows)
-                )
+                arguments = source, self._term(term), width, weight, lambda: self._words(term, rows)
+                if self._plain is not None:
+                    builder.shared_range(*arguments, exact=exact)
+                else:
+                    (builder.range if exact else builder.nonnegative)(*arguments)
             case IsZero(term=term, result=result):
 
                 def live() -> Integers:
@@ -273,7 +274,9 @@ class Compiler:
     def _balance(self, balance: Balance) -> None:
         if self._plain is not None and not balance.split[1] and self._balance_without_family(balance):
             return
-        family, (tallied, entries) = self._builder.family(), balance.split
+        # With one challenge for all keys, a key that several balances have is one operand.
+        family = self._builder.family(None if self._plain is None else "plan/alpha")
+        tallied, entries = balance.split
         family.distinct = balance.distinct
         for side, left in tallied:
             key = self._folded(side.key, family.alpha)

@@ -380,9 +380,9 @@ class Builder(Draft):
         self._constraints[helper * denominator - numerator] = None
         return helper
 
-    def family(self) -> Family:
+    def family(self, alpha: str | None = None) -> Family:
         """A new equation between two multisets."""
-        family = Family(self, len(self._families))
+        family = Family(self, len(self._families), alpha)
         self._families.append(family)
         return family
 
@@ -436,6 +436,12 @@ class Builder(Draft):
         limb width.
         """
         self._ranges.nonnegative(self, Values(source, expr, self._graph.lift(weight), cells), width)
+
+    def shared_range(
+        self, source: Source, expr: Expr, width: int, weight: Expr, cells: Callable[[], Words], *, exact: bool
+    ) -> None:
+        """`range` if `exact`, and otherwise `nonnegative`, but the limbs of all tiny tables share one column."""
+        self._ranges.shared(self, Values(source, expr, weight, cells), width, exact=exact)
 
     def number(
         self,
@@ -574,7 +580,7 @@ class Builder(Draft):
         assert self.proving
         return [
             *self._aux_cells,
-            *([self._ranges.counts()] if self.has_ranges else []),
+            *(self._ranges.witness() if self.has_ranges else []),
         ]
 
     def known(self, expr: Expr, cells: Callable[[], Words]) -> None:

@@ -185,7 +185,7 @@ class Draft:
     @property
     def has_ranges(self) -> bool:
         """Whether anything is looked up in the range table."""
-        return bool(self._ranges.lookups)
+        return bool(self._ranges.lookups or self._ranges.pooled)
 
     def with_limbs(self, bits: int) -> Self | None:
         """A copy of this draft with another limb width; None if it already depends on the limb width."""
@@ -209,8 +209,11 @@ class Draft:
     def most_elements(self) -> int:
         """An upper bound on the proof elements that its columns take with four fractions in each helper."""
         fractions = len(self._ranges.lookups) + sum(len(family.fractions) for family in self._families)
+        has_pool = bool(self._ranges.pooled)
+        # The fraction of a check of one row has a scalar denominator, so it fits any helper.
+        fractions += 2 * has_pool + sum(check.rows > 1 for check in self._ranges.pooled.values())
         helpers = -(-(fractions + self.has_ranges) // 4) + sum(map(len, self._weighted))
-        return 2 * (len(self._operands) + len(self._aux)) + self.has_ranges + helpers
+        return 2 * (len(self._operands) + len(self._aux) + has_pool) + self.has_ranges + helpers
 
     def least_elements_with(self, other: Draft) -> int:
         """A lower bound on the proof elements that its columns take once another draft's tasks are added to it."""
@@ -237,14 +240,21 @@ class Draft:
             if family.distinct:
                 few.append((range(len(fractions), len(fractions) + len(family.fractions)), family.distinct))
             fractions += family.fractions
+        lookups = [*self._ranges.lookups]
+        if pool := self._ranges.pool():
+            extent, column = Extent(self.depth, pool.rows), self._graph.leaf("aux", len(self._aux))
+            draft._aux.append(Aux("range/pool", extent))
+            index = draft._publish("index", extent)
+            fractions += pool.fractions(draft, self.depth, column, index, self.limb_bits)
+            lookups.append((draft.mask(extent), draft.challenge("range/gamma") + column))
         if self.has_ranges:
             table = self._ranges.table(self.depth)
-            extent, count = table.extent, self._graph.leaf("aux", len(self._aux))
+            extent, count = table.extent, self._graph.leaf("aux", len(draft._aux))
             draft._aux.append(table)
             index = draft._publish("index", extent)
             last = (0 - draft.mask(extent) * count, draft.challenge("range/gamma") + index)
-            fractions += [*self._ranges.lookups, last]
-        return draft, Fractions(fractions, len(self._ranges.lookups), 1 << self.limb_bits, few)
+            fractions += [*lookups, last]
+        return draft, Fractions(fractions, len(lookups), 1 << self.limb_bits, few)
 
     def _arranged(self, fractions: Fractions) -> Arrangement:
         weights = self._in_place.weights

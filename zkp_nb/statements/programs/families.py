@@ -20,11 +20,15 @@ class Family:
     """One equation between two multisets of values, each with 0/1 weights (logUp).
 
     Has its own challenges `family/<i>/alpha`, for fingerprints, and `family/<i>/gamma`.
+
+    Args:
+        alpha: the label of a challenge for fingerprints that it shares with other families.
     """
 
-    def __init__(self, builder: Builder, number: int) -> None:
+    def __init__(self, builder: Builder, number: int, alpha: str | None = None) -> None:
         self._builder = builder
         self._number = number
+        self._alpha = alpha or f"family/{number}/alpha"
         self.fractions: list[tuple[Expr, Expr]] = []
         self.public = builder.constant(0)
         self.distinct: int | None = None
@@ -33,7 +37,7 @@ class Family:
     @property
     def alpha(self) -> Expr:
         """The challenge whose powers combine a row into one value."""
-        return self._builder.challenge(f"family/{self._number}/alpha")
+        return self._builder.challenge(self._alpha)
 
     def left(self, source: Placed, value: Expr, weight: Expr | int = 1) -> None:
         """Puts the values of the rows of weight 1 on the left."""

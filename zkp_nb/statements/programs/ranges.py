@@ -15,6 +15,7 @@ import numpy as np
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.helpers import Fraction
+from zkp_nb.statements.programs.pool import POOLED_ROWS, Check, Pool
 from zkp_nb.statements.programs.program import Aux, Extent, Program
 from zkp_nb.statements.programs.sources import Placed
 from zkp_nb.statements.programs.witness import LIMB_BITS, MAX_LIMB_BITS, Limb, Words, limbs, multiplicities
@@ -59,6 +60,8 @@ class Ranges:
         self.limb_bits = limb_bits
         self.lookups: list[Fraction] = []
         """One for each limb, in order: the table's side is not among them."""
+        self.pooled: dict[tuple[Expr, int], Check] = {}
+        """The checks whose limbs are in the pool, by their amount and their number of limbs."""
         self._said: dict[tuple[Extent, Expr, int, Expr], None] = {}
         self._spans: dict[tuple[Extent, Expr, int, Expr], None] = {}
         self._numbers = 0
@@ -68,7 +71,7 @@ class Ranges:
     def copy(self) -> Ranges:
         """A copy that can be extended independently."""
         twin = Ranges(self.limb_bits)
-        twin.lookups = [*self.lookups]
+        twin.lookups, twin.pooled = [*self.lookups], {**self.pooled}
         twin._said, twin._spans = {**self._said}, {**self._spans}
         twin._numbers = self._numbers
         twin._looked_up, twin._passed_over = [*self._looked_up], self._passed_over
@@ -77,7 +80,7 @@ class Ranges:
     @property
     def untouched(self) -> bool:
         """Whether nothing depends on the limb width yet."""
-        return not (self.lookups or self._spans)
+        return not (self.lookups or self.pooled or self._spans)
 
     def range(self, builder: Builder, of: Values, width: int) -> None:
         """See `Builder.range`."""
@@ -90,6 +93,34 @@ class Ranges:
         if width > MAX_WIDTH:
             raise _too_wide()
         self._look_up(builder, of, self._whole(width))
+
+    def shared(self, builder: Builder, of: Values, width: int, *, exact: bool) -> None:
+        """See `Builder.shared_range`."""
+        source, expr, weight, cells = of
+        rows, whole = source.extent.rows, self._whole(width)
+        if rows > POOLED_ROWS or not self.limb_bits < width <= MAX_WIDTH:
+            (self.range if exact else self.nonnegative)(builder, of, width)
+            return
+        count, masked = whole // self.limb_bits, builder.weighted(source, weight)
+        builder.check_home(source, expr)
+        index = builder.index(source) if rows > 1 else builder.constant(0)
+        pieces = []
+        if builder.proving:
+            values = (cells() if cells else builder.evaluate(expr)) * builder.evaluate(weight)
+            pieces = limbs(np.array(np.broadcast_to(values, rows)), whole, self.limb_bits, 0)
+        self.pooled.setdefault((masked * expr, count), Check(rows, masked * expr, index, count, pieces))
+        if exact and width < whole:
+            # The value stays below 2^whole when the gap is added. The gap has bits only in the highest limb.
+            gap = (1 << whole) - (1 << width)
+            if pieces:
+                top = builder.evaluate(weight) * np.uint64(gap >> whole - self.limb_bits)
+                pieces = [*pieces[:-1], (pieces[-1] + top).astype(pieces[-1].dtype)]
+            amount = masked * (expr + gap)
+            self.pooled.setdefault((amount, count), Check(rows, amount, index, count, pieces))
+
+    def pool(self) -> Pool | None:
+        """The column of the pooled checks: the aux column before `table`."""
+        return Pool([*self.pooled.values()]) if self.pooled else None
 
     def number(
         self,
@@ -151,9 +182,12 @@ class Ranges:
         """The multiplicity of each limb value: the last aux column of a program of that depth."""
         return Aux(_MULTIPLICITY, Extent(depth, 1 << self.limb_bits))
 
-    def counts(self) -> Cells:
-        """The cells of `table`."""
-        return multiplicities(self._looked_up, self.limb_bits, self._passed_over)
+    def witness(self) -> list[Cells]:
+        """The cells of `pool`, if there is one, and of `table`."""
+        pooled = [pool.cells()] if (pool := self.pool()) else []
+        # For a false claim the excess bits are truncated; no valid proof results.
+        looked_up = [*self._looked_up, *(cells & ((1 << self.limb_bits) - 1) for cells in pooled)]
+        return [*pooled, multiplicities(looked_up, self.limb_bits, self._passed_over)]
 
     def _look_up(self, builder: Builder, of: Values, width: int) -> None:
         source, expr, weight, cells = of
