@@ -53,7 +53,7 @@ class _Model:
             for c in program["commitments"]
         ]
         self.aux = [
-            self._placed(extent, cells, _large(extent))
+            self._placed(extent, cells, _large(extent) and extent["label"] != "range/pool")
             for extent, cells in zip(program["aux"], aux, strict=True)
         ]
         self.places = sorted(self._places())

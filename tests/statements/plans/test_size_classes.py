@@ -132,6 +132,13 @@ def test_small_tables_share_one_proof():
     assert len(programs_of(*GROUPED)) == 1
 
 
+def test_a_filtered_sum_of_a_small_table_has_one_short_proof():
+    plan = grouped(where(T, ">", K, number(17)), (), measure("sum", X))
+    *common, (claim,) = proven(plan, {"t": table(k=range(120), x=[2**40] * 120)}, table(m=[102 * 2**40]))
+    assert len(claim.proof) <= 1024
+    verify_all(*common, [claim], verifier="both")
+
+
 def test_each_size_class_has_one_proof():
     rows, small = 5000, grouped(where(U, ">", Y, number(1)), (J,), measure("max", Y, name="y"))
     plan = grouped(select(joined(T, small, call("=", K, J)), Y), (), measure("sum", Y))
@@ -141,7 +148,7 @@ def test_each_size_class_has_one_proof():
 
 
 @pytest.mark.parametrize("case", [GROUPED, wide(20)], ids=["grouped", "wide"])
-@pytest.mark.parametrize("cap", [1024, 1500])
+@pytest.mark.parametrize("cap", [1024, 1280])
 def test_the_cap_bounds_every_proof(case, cap, monkeypatch):
     assert max(each.proof_bytes for each in programs_of(*case)) > cap
     monkeypatch.setenv("ZKP_NB_MAX_PROOF_BYTES", str(cap))

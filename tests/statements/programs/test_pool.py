@@ -11,7 +11,7 @@ from tests.statements.frames import committed
 from tests.statements.model import check
 from zkp_nb.statements.bound_table import records_of
 from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.pool import POOLED_ROWS
+from zkp_nb.statements.programs.pool import POOL_CELLS, POOLED_ROWS
 from zkp_nb.table import to_ints
 from zkp_nb.table.cells import FIELD_MODULUS
 
@@ -63,6 +63,14 @@ def test_a_larger_table_has_columns_of_its_own_beside_the_pool():
 def test_exactly_the_values_in_range_pass(others, width, exact, end):
     passed = [x for x in (-1, 0, end - 1, end) if holds(([*others, x], width, exact), ([9], 33, False))]
     assert passed == [0, end - 1]
+
+
+def test_a_check_that_the_pool_has_no_room_for_has_columns_of_its_own():
+    case = compiled(*[([at] * POOLED_ROWS, 64, False) for at in range(6)], ([5], 64, False))
+    *limbs, pool, _ = case[0].aux
+    assert len(limbs) == 5
+    assert pool.extent.rows == 6 * (5 * POOLED_ROWS + 1) <= POOL_CELLS
+    assert not check(*case)
 
 
 def test_rows_of_weight_0_are_free():

@@ -19,7 +19,10 @@ if TYPE_CHECKING:
     from zkp_nb.statements.programs.draft import Draft
 
 POOLED_ROWS: Final = 128
-"""The most rows of a table whose range checks are pooled. With more, the pool would add many lanes to a program."""
+"""The most rows of a table whose range checks are pooled. A larger one would soon fill the pool."""
+
+POOL_CELLS: Final = 61 * 64
+"""The most cells of the pool: those of the lanes that the smallest range table takes anyway."""
 
 
 class Check(NamedTuple):

@@ -15,7 +15,7 @@ import numpy as np
 from zkp_nb.errors import StatementError
 from zkp_nb.statements.programs.expr import Expr
 from zkp_nb.statements.programs.helpers import Fraction
-from zkp_nb.statements.programs.pool import POOLED_ROWS, Check, Pool
+from zkp_nb.statements.programs.pool import POOL_CELLS, POOLED_ROWS, Check, Pool
 from zkp_nb.statements.programs.program import Aux, Extent, Program
 from zkp_nb.statements.programs.sources import Placed
 from zkp_nb.statements.programs.witness import LIMB_BITS, MAX_LIMB_BITS, Limb, Words, limbs, multiplicities
@@ -98,10 +98,12 @@ class Ranges:
         """See `Builder.shared_range`."""
         source, expr, weight, cells = of
         rows, whole = source.extent.rows, self._whole(width)
-        if rows > POOLED_ROWS or not self.limb_bits < width <= MAX_WIDTH:
+        count, has_gap = whole // self.limb_bits, exact and width < whole
+        size = sum(check.rows * check.count for check in self.pooled.values()) + rows * count * (1 + has_gap)
+        if rows > POOLED_ROWS or size > POOL_CELLS or not self.limb_bits < width <= MAX_WIDTH:
             (self.range if exact else self.nonnegative)(builder, of, width)
             return
-        count, masked = whole // self.limb_bits, builder.weighted(source, weight)
+        masked = builder.weighted(source, weight)
         builder.check_home(source, expr)
         index = builder.index(source) if rows > 1 else builder.constant(0)
         pieces = []
@@ -109,7 +111,7 @@ class Ranges:
             values = (cells() if cells else builder.evaluate(expr)) * builder.evaluate(weight)
             pieces = limbs(np.array(np.broadcast_to(values, rows)), whole, self.limb_bits, 0)
         self.pooled.setdefault((masked * expr, count), Check(rows, masked * expr, index, count, pieces))
-        if exact and width < whole:
+        if has_gap:
             # The value stays below 2^whole when the gap is added. The gap has bits only in the highest limb.
             gap = (1 << whole) - (1 << width)
             if pieces:
