@@ -90,9 +90,12 @@ def test_the_choices_of_the_parts_are_disclosed(shared):
     with project.dry_run() as dry:
         receipt = dry.prove(result_of(sql), [zkp.query(sql, sales=sales, shops=SHOPS)], name="n")
     assert receipt.file.entry.parts
-    (line,) = receipt.disclosed.properties
-    assert line.startswith("`n`: in the join of")
-    assert "the second key is unique" in line
+    join, *windows = receipt.disclosed.properties
+    assert join.startswith("`n`: in the join of")
+    assert "the second key is unique" in join
+    (window,) = windows
+    assert window.startswith("`n`: id in ")
+    assert window.endswith("is not negative, and its largest value is at most 4.2e6")
 
 
 def test_a_filter_discloses_only_the_size_of_its_result(shared, tmp_path):

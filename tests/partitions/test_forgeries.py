@@ -9,16 +9,21 @@ import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
+from tests.partitions.conftest import in_partitions
+from tests.partitions.test_claims import result_of
 from zkp_nb.errors import LedgerError, ProofRejected, StatementError, StatementFalse
 from zkp_nb.ledger.records import DatasetRecord, ProofEntry
-from zkp_nb.project.partitions import proofs
+from zkp_nb.project.partitions import proofs, work
 from zkp_nb.project.partitions.totals import Extreme, Totals, merged
 from zkp_nb.proving import LocalProver
+from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.statements import Statement, parse
 from zkp_nb.statements.conjunctions import Conjunction
+from zkp_nb.statements.plans import column_types
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.programs.usage import Property
 from zkp_nb.table.cells import FIELD_MODULUS
-from zkp_nb.verification.entries import verify_entry
+from zkp_nb.verification.entries import entry_version, verify_entry
 
 UNSATISFIED = "does not hold for these cells"
 """What the engine says of a witness that breaks a constraint."""
@@ -31,7 +36,9 @@ def receipts(shared):
 
 
 def check(receipt, verifier="native", **changes):
-    entry = ProofEntry(**{**dict(receipt.file.entry), **changes})
+    fields = {**dict(receipt.file.entry), **changes}
+    version = changes.get("version") or entry_version(parse(fields["statement"]), (), (), fields["parts"])
+    entry = ProofEntry(**{**fields, "version": version})
     return verify_entry(
         entry, receipt.file.records(), LocalProver().verification_key(), receipt.ledger_id, verifier
     )
@@ -62,10 +69,45 @@ def test_a_part_of_another_claim_is_refused(receipts):
         check(receipts[0], parts=(ours[0], theirs[1], *ours[2:]))
 
 
-def test_a_part_needs_its_type_proofs(receipts):
-    first, *others = receipts[0].file.entry.parts
+@pytest.mark.parametrize("claim", [zkp.sum("shop"), zkp.between("shop", -32768, 32767)], ids=str)
+def test_a_large_partition_without_a_window_needs_its_type_proof(shared, claim):
+    """The type decides the bounds, so no constraint of the second claim reads the column."""
+    project, rows = shared[0], MAX_SMALL_ROWS + 1
+    table = pa.table({"shop": np.arange(rows + 1, dtype=np.int16)})
+    receipt = project.prove(project.commit(in_partitions(table, rows), "large"), [claim])
+    first, *others = receipt.file.entry.parts
     with pytest.raises(ProofRejected, match="lacks a type proof"):
-        check(receipts[0], parts=(first.model_copy(update={"type_proofs": ()}), *others))
+        check(receipt, parts=(first.model_copy(update={"type_proofs": ()}), *others))
+
+
+@pytest.mark.parametrize("claim", [zkp.sum("shop"), zkp.between("shop", -32768, 32767)], ids=str)
+def test_a_small_partition_proves_its_types_itself(shared, claim):
+    project, sales = shared
+    receipt = project.prove(sales, [claim])
+    for part, partition in zip(receipt.file.entry.parts, sales.record.partitions, strict=False):
+        records = receipt.file.records() | {each.id: each for each in (partition, *part.records)}
+        usage = parse(part.statement).type_usage(records, part.layouts)
+        assert usage.proven.of(partition.id, "shop") == Property.IN_RANGE
+        assert not part.type_proofs
+
+
+@pytest.mark.parametrize("fields", [{"version": 1}, {"max_proof": 2048}], ids=str)
+def test_all_parts_have_one_version_and_one_proof_limit(receipts, fields):
+    first, second, *others = receipts[0].file.entry.parts
+    other = second.model_copy(
+        update={"statement": parse(second.statement).model_copy(update=fields).document()}
+    )
+    with pytest.raises(StatementError, match="not those of its claim"):
+        check(receipts[0], parts=(first, other, *others))
+
+
+def test_parts_of_version_2_need_format_version_5(shared):
+    project, sales = shared
+    sql = "SELECT units FROM sales"
+    receipt = project.prove(result_of(sql), [zkp.query(sql)], parents=sales)
+    assert not any(part.records for part in receipt.file.entry.parts)
+    with pytest.raises(ProofRejected, match="format version"):
+        check(receipt, version=4)
 
 
 def test_another_result_is_refused(receipts):
@@ -97,20 +139,20 @@ def test_a_record_has_exactly_its_partitions(shared):
             )
 
 
+def unchecked(method):
+    def call(rows, *arguments):
+        before, rows.circuit.proving = rows.circuit.proving, False
+        try:
+            return method(rows, *arguments)
+        finally:
+            rows.circuit.proving = before
+
+    return call
+
+
 @pytest.fixture
 def lying(monkeypatch):
     """Makes the prover change its totals, and skip its own checks, so that only the constraints are in its way."""
-
-    def unchecked(method):
-        def call(rows, term):
-            before, rows.circuit.proving = rows.circuit.proving, False
-            try:
-                return method(rows, term)
-            finally:
-                rows.circuit.proving = before
-
-        return call
-
     monkeypatch.setattr(Rows, "zero", unchecked(Rows.zero))
     monkeypatch.setattr(Rows, "nonnegative", unchecked(Rows.nonnegative))
     return lambda lie: monkeypatch.setattr(proofs, "merged", lie)
@@ -132,6 +174,25 @@ def plus(totals, number):
 def test_a_wrong_sum_has_no_proof(shared, lying, lie):
     project, sales = shared
     lying(lie)
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        project.prove(sales, [zkp.sum("bonus")])
+
+
+@pytest.mark.parametrize("keys", ["", "shop"])
+def test_a_wrong_sum_of_products_has_no_proof(shared, lying, keys):
+    """No column stores the products. The partials are wrong, and their sum is right."""
+    project, sales = shared
+    sql = f"SELECT SUM(units * units) AS s FROM sales {keys and 'GROUP BY shop'}"
+    lying(lambda partials: merged([plus(partials[0], 1), plus(partials[1], -1), partials[2]]))
+    with pytest.raises(StatementFalse, match=UNSATISFIED):
+        project.prove(result_of(sql), [zkp.query(sql)], parents=sales)
+
+
+def test_a_window_that_misses_a_cell_has_no_proof(shared, monkeypatch):
+    """The first bonus is negative. The sum is right, so only the window is in the way."""
+    project, sales = shared
+    monkeypatch.setattr(work._Circuit, "window_range", lambda circuit, column, cells: (0, 0))
+    monkeypatch.setattr(column_types, "ranged", unchecked(column_types.ranged))
     with pytest.raises(StatementFalse, match=UNSATISFIED):
         project.prove(sales, [zkp.sum("bonus")])
 
@@ -182,8 +243,7 @@ def test_no_witness_reaches_a_denominator_outside_the_live_rows(shared):
     records = receipt.file.records() | {each.id: each for each in (*sales.record.partitions, *part.records)}
     (below,) = (
         denominator
-        for program in parse(part.statement).programs(records, part.layouts)
-        for helper in program.helpers
+        for helper in parse(part.statement).programs(records, part.layouts)[-1].helpers
         for _, denominator in helper.fractions
         if denominator.committed
     )
@@ -223,11 +283,3 @@ def test_a_checksum_of_witnesses_shares_no_program_with_their_lookups(shared):
     joined = first.model_copy(update={"layouts": packed, "proofs": first.proofs[: len(packed)]})
     with pytest.raises(StatementError, match="a program of its own"):
         check(receipt, parts=(joined, *others))
-
-
-def test_a_bound_that_the_type_decides_needs_the_type_proof(shared):
-    project, sales = shared
-    receipt = project.prove(sales, [zkp.between("shop", -32768, 32767)])
-    first, *others = receipt.file.entry.parts
-    with pytest.raises(ProofRejected, match="lacks a type proof"):
-        check(receipt, parts=(first.model_copy(update={"type_proofs": ()}), *others))

@@ -54,7 +54,7 @@ def circuit_clauses(
             circuit = statement.cached_circuit(Builder(records))
             narrow = statement.narrow
         else:
-            circuit = Circuit(statement.width, statement.choices)
+            circuit = statement.empty_circuit()
             statement.lower(circuit, Builder(records))
             narrow = circuit.narrowable() if statement.narrow else ()
     except ZkpError:

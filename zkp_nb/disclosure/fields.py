@@ -48,6 +48,7 @@ _FIELDS: Final = {
         Codes.unknown Concat.ordered Conjunction.claims Covariances.ddof Cut.right ExtremeInGroups.greatest
         FillAlong.forward Flagged.unknown Folds.count GroupTable.empty Join.reduced KeyFlagged.anti
         KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
+        Part.version Part.max_proof Part.hides_magnitudes
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
         PlanStatement.version PlanStatement.max_proof PlanStatement.hides_magnitudes Parsing.packed
         Proof.checksums Proof.claim Proof.sides Proof.totals Quotient.digits Rank.descending

@@ -129,11 +129,17 @@ def _statements(
     for part in entry.parts:
         # Partitions of one size with the same choices reveal the same.
         parameters = {**part.statement["parameters"], "row": 0}  # type: ignore[dict-item]
-        key = repr((parameters, [record.n_rows for record in part.records]))
+        own = parse(part.statement)
+        key = repr(
+            (parameters, [record.n_rows for record in (*map(known.__getitem__, own.inputs), *part.records)])
+        )
         if key not in seen:
             seen.add(key)
-            own = known | {record.id: record for record in part.records}
-            yield (statement.outputs or statement.inputs)[0], parse(part.statement), own
+            yield (
+                (statement.outputs or statement.inputs)[0],
+                own,
+                known | {record.id: record for record in part.records},
+            )
 
 
 def _clauses(

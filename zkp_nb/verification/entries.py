@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterable, Mapping, Sized
+from collections.abc import Mapping, Sequence, Sized
 from typing import Final, Literal
 
 from zkp_nb.errors import ProofRejected, SetupError, StatementError
@@ -66,10 +66,14 @@ def verify_entry(
 
 
 def entry_version(
-    statement: Statement, type_proofs: Sized, unordered: Sized, parts: Iterable[PartProof] = ()
+    statement: Statement, type_proofs: Sized, unordered: Sized, parts: Sequence[PartProof] = ()
 ) -> Literal[1, 2, 4, 5]:
     """The lowest format version of an entry that can hold these."""
-    if unordered or has_compact_records(parts):
+    if (
+        unordered
+        or has_compact_records(parts)
+        or any(parse(part.statement).format_version == 5 for part in parts)
+    ):
         return 5
     return 2 if type_proofs and statement.format_version == 1 else statement.format_version
 

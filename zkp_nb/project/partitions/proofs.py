@@ -33,10 +33,11 @@ from zkp_nb.statements.bound_table import uncommitted
 from zkp_nb.statements.facts.distribution import MAX_LISTED
 from zkp_nb.statements.partitions.checksums import Challenges, checksum
 from zkp_nb.statements.partitions.facts import CLAIMS, TABLE, Aggregated, unsupported_claim
-from zkp_nb.statements.partitions.parts import Part
+from zkp_nb.statements.partitions.parts import Part, TotalsChecksum
 from zkp_nb.statements.partitions.splitting import totals_names
 from zkp_nb.statements.partitions.statement import Outline, Partitioned, Proof, partitions_of, plan_claim
-from zkp_nb.statements.plans.circuit import WIDTHS, Circuit
+from zkp_nb.statements.plans import settings
+from zkp_nb.statements.plans.circuit import LATEST, WIDTHS, Circuit
 from zkp_nb.statements.plans.statement import state_plan
 from zkp_nb.statements.programs.sources import Source
 from zkp_nb.statements.type_safety import type_statement
@@ -193,18 +194,20 @@ class PartitionedProof:
         if seed != (seed := outline.seed(None, measured[0].factors)):
             measured = self._measured(outline, types, seed)
         sums = [each.result for each in measured if isinstance(each.result, int)]
+        needs = [Choices()]
         for at, each in enumerate(shown):
             self._report("read the result", at, len(shown))
             own = measure(
                 op.Scan(table=TABLE), [self._table(each.id)], each.id, types, measured[0].factors, seed
             )
+            needs.append(own.choices)
             sums += [own.result] if isinstance(own.result, int) else []
         if (sum(sums[: len(measured)]) - sum(sums[len(measured) :])) % FIELD_MODULUS:
             raise StatementFalse(
                 f"`{output.name}` does not have exactly the rows that the claim gives.",
                 why="Rows are compared in any order, with their multiplicities, and values exactly.",
             )
-        self._add(outline, measured, sums, None, None)
+        self._add(outline, measured, sums, None, None, Choices.covering(needs))
 
     def _measured(
         self, outline: Outline, types: Sequence[ColumnType] | None = None, seed: str = ""
@@ -264,6 +267,7 @@ class PartitionedProof:
             [checksum(it.rows, it.key, it.amounts, challenges) for it in sides],
             logged,
             rest,
+            Choices(),
         )
 
     def _add(
@@ -273,6 +277,7 @@ class PartitionedProof:
         sums: Sequence[int],
         totals: str | None,
         rest: tuple[Statement, Sequence[CommittedTable]] | None,
+        of_result: Choices,
     ) -> None:
         circuit = Circuit(WIDTHS[0], tables={})
         # On the partitions' own grid it lets the engine use its fast path for sums.
@@ -289,13 +294,18 @@ class PartitionedProof:
             totals=totals,
         )
         copied = tuple(at for at in measured[0].copied if all(at in each.copied for each in measured))
-        parts = outline.checksum_parts(proof, measured[0].factors, copied)
+        fields, hides = {"version": LATEST, "max_proof": settings.max_proof()}, settings.hides_magnitudes()
+        parts = [
+            # Windows would save little on the totals, and tell the size of those that the result leaves out.
+            part.model_copy(update={**fields, "hides_magnitudes": hides or isinstance(part, TotalsChecksum)})
+            for part in outline.checksum_parts(proof, measured[0].factors, copied)
+        ]
         shared, ids = (
             Choices.covering([each.choices for each in measured]),
             [it.id for it in outline.partitions],
         )
         own = [(part, each, shared) for part, each in zip(parts, ids, strict=False)]
-        own += [(part, part.inputs[0], Choices(narrow=False)) for part in parts[len(ids) :]]
+        own += [(part, part.inputs[0], of_result) for part in parts[len(ids) :]]
         self._prepared.append(_Prepared(proof, own, rest))
 
     def _logged(self, table: Table, subject: str, name: str) -> str:
@@ -324,6 +334,8 @@ class PartitionedProof:
             if isinstance(logged.entry, ProofEntry) and logged.entry.statement == document:
                 return recorder.receipt(logged.index)
         workspace.gate.clear_claims([statement])
+        named = (*statement.inputs, *statement.outputs, *statement.witnesses)
+        workspace.tables.check_receipt_size(named)
         parts, count = list[PartProof](), sum(len(each.parts) + bool(each.rest) for each in self._prepared)
         for each in self._prepared:
             for part, large, choices in each.parts:
@@ -352,6 +364,7 @@ class PartitionedProof:
             prover=PROVER,
             parts=tuple(parts),
         )
+        workspace.tables.check_receipt_size(named, entry)
         index = recorder.append(entry)
         return recorder.receipt(index, prove=proven - self._started, verify=time.perf_counter() - proven)
 

@@ -6,7 +6,7 @@ Both functions depend only on their arguments, which can be pickled apart from t
 from __future__ import annotations
 
 import base64
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple, TypeAlias, TypeVar
 
@@ -34,14 +34,16 @@ from zkp_nb.statements.partitions.columns import (
 )
 from zkp_nb.statements.partitions.parts import Part, check_exact, check_width
 from zkp_nb.statements.partitions.splitting import EXTREMES
-from zkp_nb.statements.plans import floats, integers
-from zkp_nb.statements.plans.circuit import NARROW, SMALL, WIDTHS, Circuit, TooNarrow
-from zkp_nb.statements.plans.constraints import Nonnegative
+from zkp_nb.statements.plans import column_types, floats, integers
+from zkp_nb.statements.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.joins import Strategy
 from zkp_nb.statements.plans.leaks import Reveals
+from zkp_nb.statements.plans.strings import ascii_case
 from zkp_nb.statements.plans.terms import ZERO, Term, Wire, evaluate
+from zkp_nb.statements.plans.values import Value
 from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.statements.programs.sources import SourceColumn
 from zkp_nb.table import ColumnType, Table
 
 T = TypeVar("T")
@@ -53,13 +55,14 @@ class Choices(NamedTuple):
 
     Attributes:
         all_matched: every row has a partner in every join.
-        sizes: the least value of each choice that is not a join's strategy.
+        sizes: the least value of each choice that is not a join's strategy or a window.
+        ranges: by column number, powers of two that bound the cells of the partitions.
     """
 
     width: int = WIDTHS[0]
-    narrow: bool = True
     all_matched: bool = True
     sizes: tuple[int, ...] = ()
+    ranges: tuple[tuple[int, int, int], ...] = ()
 
     @classmethod
     def covering(cls, some: Sequence[Choices]) -> Choices:
@@ -68,11 +71,12 @@ class Choices(NamedTuple):
             max(it.sizes[at] for it in some if at < len(it.sizes))
             for at in range(max(len(it.sizes) for it in some))
         )
+        ranges: dict[int, tuple[int, int, int]] = {}
+        for number, low, high in (bounds for choices in some for bounds in choices.ranges):
+            _, least, most = ranges.get(number, (number, low, high))
+            ranges[number] = number, min(low, least), max(high, most)
         return cls(
-            max(it.width for it in some),
-            all(it.narrow for it in some),
-            all(it.all_matched for it in some),
-            sizes,
+            max(it.width for it in some), all(it.all_matched for it in some), sizes, (*ranges.values(),)
         )
 
 
@@ -80,11 +84,14 @@ class _Circuit(Circuit):
     """A prover's circuit whose choices are at least the given ones.
 
     Args:
+        large: the id of the partition.
         small: the row counts of the tables that are the same for all partitions.
     """
 
-    def __init__(self, least: Choices, tables: Mapping[str, Table], small: set[int]) -> None:
-        super().__init__(least.width, tables=tables)
+    def __init__(self, least: Choices, tables: Mapping[str, Table], large: str, small: set[int]) -> None:
+        super().__init__(least.width, tables=tables, version=LATEST)
+        self.is_part = True
+        self._ranges = {(large, number): (low, high) for number, low, high in least.ranges}
         self._least, self._small, self._is_join = least, small, False
         self._sizes, self._all_matched = list[int](), least.all_matched
 
@@ -96,6 +103,9 @@ class _Circuit(Circuit):
         self._all_matched &= strategy != Strategy.MATCH
         return strategy if self._least.all_matched else min(strategy, Strategy.MATCH)
 
+    def window_range(self, column: tuple[str, int], cells: Integers) -> tuple[int, int]:
+        return self._ranges.get(column) or super().window_range(column, cells)
+
     def choose(self, options: int, pick: Callable[[], int], reveals: Reveals) -> int:
         if pick.__module__.startswith(
             floats.__name__
@@ -104,6 +114,11 @@ class _Circuit(Circuit):
                 "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
                 todo=ROUND_FLOATS,
             )
+
+        if pick.__module__ == column_types.__name__:
+            return super().choose(options, pick, reveals)
+        if pick.__module__ == ascii_case.__name__:  # Other partitions may have other characters.
+            return super().choose(options, lambda: 0, reveals)
 
         def covering() -> int:
             self._is_join = False
@@ -115,11 +130,16 @@ class _Circuit(Circuit):
 
         return super().choose(options, covering, reveals)
 
-    def needs(self) -> Choices:
-        """The choices that its data need."""
-        checks = (each for each in self.constraints if isinstance(each, Nonnegative))
-        wide = {each.rows for each in checks if each.width > NARROW and each.rows > SMALL}
-        return Choices(self.width, wide == {*self.narrowable()}, self._all_matched, tuple(self._sizes))
+    def needs(self, columns: Iterable[tuple[Value, SourceColumn]]) -> Choices:
+        """The choices that its data need, given the scanned columns of the partition."""
+        ranges = []
+        for value, column in columns:
+            if column.type.kind in column_types.WINDOWED:
+                cells = self.space(column.source.extent.rows).values(value.number)
+                low, high = int(cells.min()), max(int(cells.max()), 0)
+                least = -(1 << (~low).bit_length()) if low < 0 else 0
+                ranges.append((column.number, least, (1 << high.bit_length()) - 1))
+        return Choices(self.width, self._all_matched, tuple(self._sizes), tuple(ranges))
 
     def at(self, term: Term, rows: Places) -> Integers:
         """A term on some rows. Only their cells are converted, which for strings is slow."""
@@ -140,7 +160,7 @@ def _lowered(
     data, records = ({it.record.id: getattr(it, name) for it in tables} for name in ("table", "record"))
     small = {1, *(each.record.n_rows for each in tables)} - {records[large].n_rows}
     for width in WIDTHS[WIDTHS.index(least.width) :]:
-        circuit = _Circuit(least._replace(width=width), data, small)
+        circuit = _Circuit(least._replace(width=width), data, large, small)
         try:
             return circuit, lower(circuit, Builder(records))
         except TooNarrow:
@@ -190,9 +210,9 @@ def measure(
 
     def lower(circuit: _Circuit, builder: Builder) -> Measured:
         sources = [builder.table(each.record.id, may_be_empty=True) for each in held]
-        rows, columns = PartitionLowering(
-            circuit, plan, dict(zip(op.tables_of(plan), sources, strict=True))
-        ).computed()
+        # Without windows, which are not known yet, and on which the types of the totals must not depend.
+        lowering = PartitionLowering(circuit, plan, dict(zip(op.tables_of(plan), sources, strict=True)))
+        rows, columns = lowering.computed()
         check_width(columns, types or columns)
         typed = [*zip(columns, types or totals_types(columns), strict=True)]
         scaled = factors or [least_factor(*each, sources[0], rows) for each in typed]
@@ -201,7 +221,8 @@ def measure(
         ]
         circuit.finish({each.extent.rows for each in sources})
         check_exact(circuit)
-        choices, live, strings = circuit.needs(), np.flatnonzero(rows.mask), {}
+        choices = circuit.needs(pair for pair in lowering.scanned if pair[1].source.dataset == large)
+        live, strings = np.flatnonzero(rows.mask), {}
         result: Totals | int
         if isinstance(plan, op.Aggregate):
             result = _totals(circuit, live, slots, [each.function for each in columns])
@@ -241,10 +262,8 @@ def _totals(circuit: _Circuit, live: Places, slots: Sequence[Slots], functions: 
 def _for_extremes(choices: Choices, totals: Totals) -> Choices:
     """Every value will be compared with an extreme of all partitions, which may be anywhere in its type."""
     extremes = [each.value for each in totals.measures if isinstance(each, Extreme)]
-    if not extremes:
-        return choices
     is_wide = any(each.dtype == object for each in extremes)
-    return choices._replace(narrow=False, width=max(choices.width, WIDTHS[1]) if is_wide else choices.width)
+    return choices._replace(width=max(choices.width, WIDTHS[1])) if is_wide else choices
 
 
 def _strings(circuit: Circuit, totals: Totals, types: Sequence[ColumnType]) -> dict[int, str]:
@@ -296,7 +315,7 @@ def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: 
     """
     held = [*map(loaded, tables)]
     circuit = _lowered(least, held, large, part.lower)[0]
-    chosen = {"width": circuit.width, "narrow": least.narrow, "choices": tuple(circuit.choices)}
+    chosen = {"width": circuit.width, "choices": tuple(circuit.choices)}
     witnesses = [
         committed(each, "witness", proving.prover, proving.progress, is_witness=True)
         for each in circuit.witness_tables()

@@ -36,10 +36,9 @@ class Challenges(NamedTuple):
 
 
 def folded(terms: Sequence[Term], challenge: int, constant: int = 0) -> Form:
-    """`constant` plus the sum of challenge^k terms[k], modulo r. The terms are linear."""
+    """`constant` plus the sum of challenge^k times the linear part of terms[k], modulo r."""
     wires: dict[Wire, int] = {}
     for at, term in enumerate(terms):
-        assert not term.products
         power = pow(challenge, at, FIELD_MODULUS)
         constant += power * term.linear[1]
         for wire, factor in term.linear[0]:

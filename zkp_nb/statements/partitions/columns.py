@@ -13,6 +13,7 @@ from zkp_nb.plan.expressions import Column, Expr, Unsupported, columns_of
 from zkp_nb.statements.partitions.splitting import EXTREMES
 from zkp_nb.statements.plans.aggregates import summable
 from zkp_nb.statements.plans.circuit import Circuit
+from zkp_nb.statements.plans.column_types import ColumnTypes
 from zkp_nb.statements.plans.lowering import Lowering
 from zkp_nb.statements.plans.output import about_column
 from zkp_nb.statements.plans.rows import Rows
@@ -42,14 +43,14 @@ class Computed(NamedTuple):
 
 
 class Slots(NamedTuple):
-    """A value as linear terms. The first two are 0 where it is null."""
+    """A value as terms, which are linear unless it is an amount. The first two are 0 where it is null."""
 
     number: Term
     tail: Term
     null: Term
 
     @classmethod
-    def of(cls, value: Value) -> Slots:
+    def of(cls, value: Value, *, is_amount: bool = False) -> Slots:
         """The terms of a value whose divisor is 1."""
         value = value.cleaned()
         if value.words:
@@ -57,15 +58,29 @@ class Slots(NamedTuple):
                 "Packed strings cannot be part of a result over partitions.",
                 todo="Commit them without a width.",
             )
-        return cls(value.number.flat(), (value.tail or ZERO).flat(), value.null.flat())
+        return cls(
+            value.number if is_amount else value.number.flat(), (value.tail or ZERO).flat(), value.null.flat()
+        )
 
 
 class PartitionLowering(Lowering):
-    """Lowers a plan up to the aggregate at its top, or all of it, and leaves the rows where they are."""
+    """Lowers a plan up to the aggregate at its top, or all of it, and leaves the rows where they are.
 
-    def __init__(self, circuit: Circuit, plan: op.Plan, sources: Mapping[str, Source]) -> None:
+    Args:
+        types: gives the scanned columns their windows.
+    """
+
+    def __init__(
+        self, circuit: Circuit, plan: op.Plan, sources: Mapping[str, Source], types: ColumnTypes | None = None
+    ) -> None:
         # Nothing below reads the output: only the top aggregate and limits do.
         super().__init__(circuit, plan, sources, next(iter(sources.values())))
+        self._types = types
+
+    @property
+    def scanned(self) -> Sequence[tuple[Value, SourceColumn]]:
+        """The input columns that it has read."""
+        return self._scanned
 
     def computed(self) -> tuple[Rows, list[Computed]]:
         """The live rows, and the plan's columns on them."""
@@ -117,7 +132,8 @@ def as_cells(column: Computed, type_: ColumnType, factor: int, like: Source, row
         ratio = column.value.unit * factor / _unit(column, type_, like, rows)
     if ratio.denominator != 1:
         raise StatementFalse(f"Column {column.name!r} has fewer digits than the plan gives.")
-    slots = Slots.of(replace(column.value, number=column.value.number * ratio.numerator))
+    is_amount = column.function == "sum" and rows.circuit.version > 1
+    slots = Slots.of(replace(column.value, number=column.value.number * ratio.numerator), is_amount=is_amount)
     if slots.number.size >= LIMIT:
         raise too_large()
     return slots

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence, Sized
 from dataclasses import replace
 from functools import cache, partial
-from typing import Annotated, ClassVar, Final, Literal, NamedTuple, Self
+from typing import Annotated, ClassVar, Final, NamedTuple, Self
 
 import numpy as np
 from pydantic import Field, JsonValue, model_validator
@@ -17,7 +17,8 @@ from zkp_nb.plan.expressions import Column, Unsupported, columns_of
 from zkp_nb.statements.partitions.checksums import Challenges, folded
 from zkp_nb.statements.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
 from zkp_nb.statements.partitions.splitting import EXTREMES
-from zkp_nb.statements.plans.circuit import NARROW, SMALL, WIDTHS, Circuit
+from zkp_nb.statements.plans.circuit import NARROW, SMALL, WIDTHS, Circuit, Version
+from zkp_nb.statements.plans.column_types import ColumnTypes
 from zkp_nb.statements.plans.constraints import (
     Balance,
     Compiler,
@@ -25,18 +26,23 @@ from zkp_nb.statements.plans.constraints import (
     Nonnegative,
     Side,
     packing_order,
+    rows_of,
+    wires_of,
 )
 from zkp_nb.statements.plans.floats.leeway import leeway_of
 from zkp_nb.statements.plans.integers import Places
 from zkp_nb.statements.plans.keys import Key, chain, key_ranks, look_up
 from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.statements.plans.statement import sized_tasks
 from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, lift, too_large
 from zkp_nb.statements.plans.values import of_column
 from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.packing import Task, joined, packed
-from zkp_nb.statements.programs.program import Program
+from zkp_nb.statements.programs.expr import Expr
+from zkp_nb.statements.programs.packing import Task
+from zkp_nb.statements.programs.program import MAX_LARGE_PROOF, MAX_PROOF, Program, elements_of
+from zkp_nb.statements.programs.size_classes import SizedTask, by_size_class
 from zkp_nb.statements.programs.sources import Source, SourceColumn
-from zkp_nb.statements.statement import BigInt, DatasetId, Records, Statement, register
+from zkp_nb.statements.statement import BigInt, DatasetId, FormatVersion, Records, Statement, register
 from zkp_nb.statements.wording import name_of
 from zkp_nb.table import ColumnType
 from zkp_nb.table.cells import FIELD_MODULUS
@@ -66,8 +72,8 @@ class Part(Statement):
     Attributes:
         seed: of the challenges.
         row: of that cell.
-        width, choices: as in a plan.
-        narrow: the range checks of all spaces of more than 256 rows have at most 32 bits.
+        version, width, choices, max_proof, hides_magnitudes: as in a plan.
+        narrow: in version 1, the range checks of all spaces of more than 256 rows have at most 32 bits.
     """
 
     shape: ClassVar[tuple[int, int, int] | None] = None
@@ -77,36 +83,71 @@ class Part(Statement):
     width: int = WIDTHS[0]
     narrow: bool = False
     choices: tuple[int, ...] = ()
+    version: Version = Field(default=1, exclude_if=lambda version: version == 1)
+    max_proof: int = Field(
+        default=MAX_LARGE_PROOF,
+        ge=MAX_PROOF,
+        le=MAX_LARGE_PROOF,
+        exclude_if=lambda most: most == MAX_LARGE_PROOF,
+    )
+    hides_magnitudes: bool = Field(default=False, exclude_if=lambda hides: not hides)
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
         if not self.inputs or self.outputs or not self.witnesses or self.width not in WIDTHS:
             raise StatementError(f"A statement of kind {self.kind!r} names wrong datasets, or a wrong width.")
+        if self.narrow if self.version > 1 else self.max_proof != MAX_LARGE_PROOF or self.hides_magnitudes:
+            raise StatementError(f"A statement of kind {self.kind!r} has a field that its version lacks.")
         return self
 
     @property
-    def format_version(self) -> Literal[1, 4]:
-        return 4
+    def format_version(self) -> FormatVersion:
+        return 5 if self.version > 1 else 4
+
+    @property
+    def has_size_classes(self) -> bool:
+        return self.version > 1
+
+    @property
+    def proof_limit(self) -> int:
+        return self.max_proof if self.version > 1 else MAX_PROOF
 
     def sentence(self, names: Mapping[str, str]) -> str:
         return f"Row {self.row} of {name_of(names, self.witnesses[0])} is a checksum for a larger proof."
 
-    def summed(self, circuit: Circuit, sources: Sequence[Source]) -> Summed:
-        """Adds all other constraints, given the inputs."""
+    def scans(self, sources: Sequence[Source]) -> tuple[op.Plan, dict[str, Source]]:
+        """The plan that reads the inputs, and all inputs by name."""
         raise NotImplementedError
+
+    def summed(self, circuit: Circuit, sources: Sequence[Source], column_types: ColumnTypes | None) -> Summed:
+        """Adds all other constraints but those on types, given the inputs."""
+        raise NotImplementedError
+
+    def empty_circuit(self) -> Circuit:
+        """The circuit into which a verifier lowers it."""
+        return Circuit(self.width, self.choices, version=self.version)
 
     def lower(self, circuit: Circuit, builder: Builder) -> tuple[Balance, Sequence[SourceColumn]]:
         """Adds all constraints. Returns the one-sided balance that stands for the checksum, and its copies."""
+        circuit.is_part, circuit.hides_magnitudes = True, self.hides_magnitudes
         sources = [builder.table(each, may_be_empty=True) for each in self.inputs]
-        rows, key, amounts, copied = self.summed(circuit, sources)
-        summed = Balance((rows.side([it.flat() for it in key], [it.flat() for it in amounts]),), ())
+        types = ColumnTypes(circuit, *self.scans(sources), None) if self.version > 1 else None
+        rows, key, amounts, copied = self.summed(circuit, sources, types)
+        key = [term.flat() for term in key]
+        summed = Balance((rows.side(key, amounts if types else [term.flat() for term in amounts]),), ())
         circuit.add(summed)
+        if types:
+            circuit.add_deferred()
+            others = (constraint for constraint in circuit.constraints if constraint is not summed)
+            read = {(wire.dataset, wire.column) for constraint in others for wire in wires_of(constraint)}
+            circuit.untyped = {(column.source.dataset, column.number) for column in copied} - read
+            types.close()
         circuit.finish({each.extent.rows for each in sources})
         check_exact(circuit)
         return summed, copied
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        circuit = Circuit(self.width, self.choices)
+        circuit = self.empty_circuit()
         summed, copied = self.lower(circuit, builder)
         checksums, *sources = (builder.table(each) for each in self.witnesses)
         shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
@@ -127,8 +168,13 @@ class Part(Statement):
             else:
                 compiler.add(constraint)
 
-        others = sorted((each for each in circuit.constraints if each is not summed), key=packing_order)
-        return [partial(task, each) for each in (*others, summed)]
+        del circuit.constraints[summed]
+        if self.version == 1:
+            return [partial(task, each) for each in (*sorted(circuit.constraints, key=packing_order), summed)]
+        for (dataset, number), proven in circuit.proven_types.items():
+            builder.table(dataset).columns[number].proven(proven)
+        others = sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
+        return [*others, SizedTask(rows_of(summed), partial(task, summed))]
 
     def _is_apart(self, records: Records) -> bool:
         """Whether the checksum, which is the last task, needs a program of its own.
@@ -136,21 +182,21 @@ class Part(Statement):
         Lookups must fix the witnesses in its key before its denominators are known not to be 0. In one program
         with them, a helper of 0/0 could absorb a failed lookup.
         """
-        summed, _ = self.lower(Circuit(self.width, self.choices), Builder(records))
+        summed, _ = self.lower(self.empty_circuit(), Builder(records))
         return not all(wire.dataset for term in summed.left[0].key for wire in term.wires())
 
     def layouts(self, records: Records) -> tuple[Layout, ...]:
         if not self._is_apart(records):
             return super().layouts(records)
-        empty, widths = Builder(records), self._source(records).limb_widths
+        empty = Builder(records, elements=elements_of(self.proof_limit))
         *others, last = self.tasks(empty)
-        alone = packed(empty, [last], widths)[0].layout().model_copy(update={"tasks": (len(others),)})
-        return (*(each.layout() for each in joined(packed(empty, others, widths), others)), alone)
+        (alone,) = by_size_class(empty, [last])
+        return (*by_size_class(empty, others), Layout.of([len(others)], alone.limb_bits, alone.helpers))
 
     def programs(self, records: Records, layouts: Sequence[Layout] = ()) -> tuple[Program, ...]:
         layouts = layouts or self.layouts(records)
-        programs, last = super().programs(records, layouts), sum(len(each.tasks) for each in layouts) - 1
-        if self._is_apart(records) and all(each.tasks != (last,) for each in layouts):
+        programs, last = super().programs(records, layouts), sum(len(each.numbers) for each in layouts) - 1
+        if self._is_apart(records) and all([*each.numbers] != [last] for each in layouts):
             raise StatementError("A checksum whose key reads a witness must have a program of its own.")
         return programs
 
@@ -173,14 +219,12 @@ class _Compiler(Compiler):
     def checksum(self, side: Side, challenges: Challenges, table: str, row: int) -> None:
         """Requires the checksum of a side to be the cell in that row of a table."""
         builder, source = self._builder, self._source(side.rows)
-        above = folded(side.amounts, challenges.delta)
         below = wires, constant = folded(side.key, challenges.alpha, challenges.gamma)
         weight = builder.masked(source, self._term(side.weight))
         cell = builder.cell_in_row(builder.table(table).columns[0], row)
         if not wires:
             inverse = pow(constant, -1, FIELD_MODULUS)
-            scaled = tuple((wire, factor * inverse % FIELD_MODULUS) for wire, factor in above[0])
-            builder.cancel(weight * self._form((scaled, above[1] * inverse % FIELD_MODULUS)) - cell)
+            builder.cancel(weight * self._amount(side, challenges.delta, inverse) - cell)
             return
         if all(wire.dataset for wire, _ in wires):
             denominator = self._form(below)
@@ -188,9 +232,20 @@ class _Compiler(Compiler):
             # Witnesses are chosen after the challenges, and are free on other rows. There 0/0 would be any number.
             denominator = weight * self._form((wires, 0)) + constant
         builder.family().fractions += [
-            (weight * self._form(above), denominator),
+            (weight * self._amount(side, challenges.delta), denominator),
             (0 - cell, builder.constant(1)),
         ]
+
+    def _amount(self, side: Side, delta: int, scale: int = 1) -> Expr:
+        """The folded amounts of a side, times a number."""
+        wires, constant = folded(side.amounts, delta)
+        scaled = tuple((wire, factor * scale % FIELD_MODULUS) for wire, factor in wires)
+        total = self._form((scaled, constant * scale % FIELD_MODULUS))
+        for at, term in enumerate(side.amounts):
+            if term.products:
+                power = pow(delta, at, FIELD_MODULUS) * scale % FIELD_MODULUS
+                total = total + self._with_products(self._builder.constant(0), term) * power
+        return total
 
 
 @register
@@ -212,13 +267,17 @@ class RowsChecksum(Part):
     factors: tuple[Annotated[BigInt, Field(ge=1, lt=2**128)], ...]
     copied: tuple[Natural, ...]
 
-    def summed(self, circuit: Circuit, sources: Sequence[Source]) -> Summed:
-        names = op.tables_of(self.plan)
-        if len(sources) != len(names) + reads_totals(self.plan):
+    def scans(self, sources: Sequence[Source]) -> tuple[op.Plan, dict[str, Source]]:
+        names = [*op.tables_of(self.plan)]
+        if reads_totals(self.plan):
+            names.append("".join(names) + " totals")  # Longer than any name in the plan.
+        if len(sources) != len(names):
             raise StatementError("The statement does not name the tables of its plan.")
-        rows, columns = PartitionLowering(
-            circuit, self.plan, dict(zip(names, sources, strict=False))
-        ).computed()
+        return self.plan, dict(zip(names, sources, strict=True))
+
+    def summed(self, circuit: Circuit, sources: Sequence[Source], column_types: ColumnTypes | None) -> Summed:
+        names = op.tables_of(self.plan)
+        rows, columns = PartitionLowering(circuit, *self.scans(sources), column_types).computed()
         for column in (it for each in sources[: len(names)] for it in each.columns):
             if column.name in _operands(self.plan):
                 column.rely()  # Its type may decide a comparison, which then reads no cell.
@@ -323,7 +382,10 @@ class TotalsChecksum(Part):
     extremes: Annotated[tuple[bool, ...], Field(min_length=1)]
     listed: tuple[tuple[BigInt, ...], ...] | None
 
-    def summed(self, circuit: Circuit, sources: Sequence[Source]) -> Summed:
+    def scans(self, sources: Sequence[Source]) -> tuple[op.Plan, dict[str, Source]]:
+        return op.Scan(table="totals"), {"totals": sources[0]}
+
+    def summed(self, circuit: Circuit, sources: Sequence[Source], column_types: ColumnTypes | None) -> Summed:
         source, end = sources[0], self.keys + len(self.extremes)
         added = [at for at, is_extreme in enumerate(self.extremes, self.keys) if not is_extreme]
         added += range(end, len(source.columns))

@@ -169,7 +169,10 @@ class Outline:
             found = next(given, None)
             if not isinstance(found, Part):
                 raise _wrong_parts()
-            chosen = {name: getattr(found, name) for name in ("width", "narrow", "choices")}
+            chosen = {
+                name: getattr(found, name) for name in ("width", "narrow", "choices", "hides_magnitudes")
+            }
+            chosen |= {name: getattr(first, name) for name in ("version", "max_proof")}
             _require_same(found, part, witnesses=(proof.checksums, *found.witnesses[1:]), **chosen)
         if isinstance(self.claim, PlanStatement):
             self._check_plan(self.claim, proof, parts)

@@ -93,6 +93,8 @@ class Circuit:
         """The intervals that comparisons on all rows prove of committed columns."""
         self.hides_magnitudes = False
         """The prover takes no windows, and the full width of every range check."""
+        self.is_part = False
+        """It is about one partition. All choose alike, so widths are not chosen, and windows have no unit or slack."""
         self.settled_ties: tuple[int, ...] = ()
         """The numbers of the operators whose ties it proves not to matter."""
         self.has_total_order = False
@@ -179,6 +181,10 @@ class Circuit:
     def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:
         """The strategy that the prover takes for a join with a right space of that size."""
         return cheapest()
+
+    def window_range(self, column: tuple[str, int], cells: Integers) -> tuple[int, int]:
+        """The least and the greatest number that the prover's window of a committed column must hold."""
+        return int(cells.min()), int(cells.max())
 
     def add(self, constraint: Constraint) -> None:
         """Adds a constraint; a repeated one is added once."""

@@ -29,6 +29,9 @@ from zkp_nb.statements.programs.size_classes import limb_bits
 from zkp_nb.statements.programs.sources import Source, SourceColumn
 from zkp_nb.statements.programs.usage import FLOAT_CODES, Property, required
 
+WINDOWED: Final = ("int", "decimal", "date", "timestamp", "duration")
+"""The kinds of column that can have a window."""
+
 _UNITS: Final = {86_400: "days", 1: "seconds"}
 """The units that a column of times may have, in seconds."""
 
@@ -54,15 +57,19 @@ class Window(NamedTuple):
 class ColumnTypes:
     """The committed columns of one plan, and how the type of each is established."""
 
-    def __init__(self, circuit: Circuit, plan: Plan, sources: Mapping[str, Source], output: Source) -> None:
+    def __init__(
+        self, circuit: Circuit, plan: Plan, sources: Mapping[str, Source], output: Source | None
+    ) -> None:
         self._circuit = circuit
-        self._sources = {source.dataset: source for source in (output, *sources.values())}
-        self._is_output_an_input = any(source.dataset == output.dataset for source in sources.values())
+        self._sources = {source.dataset: source for source in (output, *sources.values()) if source}
+        self._is_output_an_input = any(
+            output and source.dataset == output.dataset for source in sources.values()
+        )
         uses = uses_of(plan, {name: source.names for name, source in sources.items()})
         self._operands = {_key(sources[table].column(name)) for table, name in uses.operands}
         read = self._operands | {_key(sources[table].column(name)) for table, name in uses.null_tested}
         moved = set[tuple[str, int]]()
-        for origin, shown in zip(uses.copies, output.columns, strict=False):
+        for origin, shown in zip(uses.copies, output.columns if output else (), strict=False):
             if origin:
                 own = sources[origin[0]].column(origin[1])
                 # A rounded output is only near its value, which would turn a fraction into a cell of the type.
@@ -79,7 +86,7 @@ class ColumnTypes:
         if _key(column) not in self._operands:
             return value
         if _key(column) not in self._windows:
-            window = self._choose(rows, column, with_units=True)
+            window = self._choose(rows, column, with_units=not self._circuit.is_part)
             self._windows[_key(column)] = window, self._term(rows, column, window) if window else value.number
         window, number = self._windows[_key(column)]
         return replace(value, number=number, unit=value.unit * window.step) if window else value
@@ -138,7 +145,7 @@ class ColumnTypes:
     def _term(self, rows: Rows, column: SourceColumn, window: Window) -> Term:
         wire = Wire(column.source.dataset, rows.count, column.number, step=window.step)
         low, high = window.low, window.high
-        if rows.count > MAX_SMALL_ROWS:
+        if rows.count > MAX_SMALL_ROWS and not self._circuit.is_part:
             least, most = _steps_of(column, window.step)
             low, high = max(-(1 << window.bits + _SLACK), least), min(1 << window.bits + _SLACK, most)
         else:
@@ -155,7 +162,7 @@ class ColumnTypes:
             if self._circuit.hides_magnitudes:
                 return len(options) - 1
             cells = rows.values(number)
-            low, high = int(cells.min()), int(cells.max())
+            low, high = self._circuit.window_range(_key(column), cells)
             steps = {it.step for it in options if it and (it.step == 1 or not (cells % it.step).any())}
             return next(
                 at
@@ -181,7 +188,7 @@ def _steps_of(column: SourceColumn, step: int) -> tuple[int, int]:
 
 def _windows(column: SourceColumn, rows: int, *, with_units: bool) -> Iterator[Window]:
     """The windows that lie inside the column's type, the cheapest first."""
-    if column.type.kind not in ("int", "decimal", "date", "timestamp", "duration"):
+    if column.type.kind not in WINDOWED:
         return
     steps = [seconds * column.unit for seconds in _UNITS] if column.type.unit and with_units else []
     grain = limb_bits(rows) * (2 if rows <= SMALL else 1)

@@ -114,7 +114,7 @@ class Rows:
         if term.constant is not None:
             self.zero(lift(int(term.constant >> count * bits != 0)))
             return count * bits
-        if self.count > SMALL and count > 1:
+        if self.count > SMALL and count > 1 and not self.circuit.is_part:
             most = count - 1
 
             def needed() -> int:

@@ -204,7 +204,7 @@ class PlanStatement(Statement):
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
         if self.version > 1:
-            return _sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
+            return sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
 
         def task(constraint: Constraint, builder: Builder) -> None:
             if isinstance(constraint, Nonnegative) and constraint.rows in self.narrow:
@@ -257,7 +257,7 @@ def _circuit_of(source: StatementSource) -> Circuit:
     return source.statement.circuit(Builder(source.records))
 
 
-def _sized_tasks(
+def sized_tasks(
     circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping[int, str], *, is_capped: bool
 ) -> list[Task]:
     """The constraints of version 2, the largest size class first."""
