@@ -34,7 +34,7 @@ from zkp_nb.plan.expressions import Literal, call
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.statements.plans import statement as plan_statement
 from zkp_nb.statements.plans.circuit import SMALL
-from zkp_nb.statements.plans.constraints import Nonnegative, Zero, cells_of
+from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero, cells_of
 from zkp_nb.statements.programs.usage import Property
 from zkp_nb.statements.type_safety import relied_on
 from zkp_nb.table import Column, ColumnType, Table, from_frame
@@ -236,6 +236,61 @@ def test_no_window_admits_a_cell_outside_the_type(type_, outside):
     assert tried
 
 
+# -- comparisons --------------------------------------------------------------------------------------
+
+
+def between(low, high):
+    return counted("and", call(">=", X, number(low)), call("<", X, number(high)))
+
+
+def weight_of_count(circuit):
+    (balance,) = (it for it in circuit.constraints if isinstance(it, Balance))
+    return balance.left[0].weight
+
+
+def test_the_range_check_of_a_comparison_is_linear():
+    forger = FieldForger(counted(">=", X, number(1)), {"t": numbers(LARGE)}, table(m=[LARGE - 1]))
+    assert [check.term.products for check in range_checks(forger, LARGE)] == [()]
+
+
+@pytest.mark.parametrize(("low", "high"), [(2, 5), (3, 4), (3, 3), (4, 3), (5, 2)])
+def test_no_bits_give_a_false_count_of_an_interval(low, high):
+    for cell in range(1, 7):
+        accepted = set()
+        for above, below, count in product((0, 1, 2), (0, 1, -1), (-1, 0, 1, 2)):
+            lies = {"is_nonnegative 0": [above]} | ({"is_nonnegative 1": [below]} if low != high else {})
+            if not FieldForger(between(low, high), {"t": table(x=[cell])}, table(m=[count]), lies).violated():
+                accepted.add(count)
+        assert accepted == {int(low <= cell < high)}
+
+
+@pytest.mark.parametrize(
+    ("plan", "count", "is_merged"),
+    [
+        (between(2, 5), 2, True),
+        (between(3, 4), 1, True),
+        (between(4, 3), 0, False),
+        (counted("and", call(">", X, number(1)), call("<=", X, number(3))), 2, True),
+        (counted("and", call(">=", X, number(2)), call(">=", X, number(3))), 1, False),
+        (counted("and", call(">=", X, number(2)), call("<", Y, number(5))), 1, False),
+    ],
+    ids=["interval", "one value", "crossed", "other ends", "one side", "two columns"],
+)
+def test_only_the_two_ends_of_an_interval_need_no_product(plan, count, is_merged):
+    forger = FieldForger(plan, {"t": table(x=[1, 2, 3], y=[9, 0, 9])}, table(m=[count]))
+    assert forger.violated() == []
+    assert len([*weight_of_count(forger).wires()]) == (2 if is_merged else 1)
+
+
+def test_the_ends_of_an_interval_that_hold_on_some_rows_stay_a_product():
+    """The bits are free on the other rows, where their sum less 1 could be a weight of -1."""
+    inner = where(where(T, "=", Y, number(0)), "and", call(">=", X, number(2)), call("<", X, number(5)))
+    plan, inputs = grouped(inner, (), measure("count")), {"t": table(x=[3, 3], y=[0, 9])}
+    for above, below, count in product((0, 1), (0, 1), (0, 1, 2)):
+        lies = {"is_nonnegative 0": {1: above}, "is_nonnegative 1": {1: below}}
+        assert FieldForger(plan, inputs, table(m=[count]), lies).violated() or count == 1
+
+
 # -- weighted totals and sums without a key -----------------------------------------------------------
 
 
@@ -253,6 +308,16 @@ def test_weighted_totals(keys, totals, holds, monkeypatch):
     )
     assert any(helper.label.startswith("weight/") for it in stated.programs for helper in it.helpers)
     assert [fault.split()[0] for fault in stated.violations()] == ([] if holds else ["sum"])
+
+
+@pytest.mark.parametrize(("size", "violated"), [(0, [Nonnegative]), (1, [Balance])])
+def test_a_group_that_has_no_rows_is_refused(size, violated):
+    plan, inputs = grouped(T, (X,), measure("count")), {"t": numbers(SMALL + 1)}
+    honest = FieldForger(plan, inputs, table(x=[0, 1], m=[1, SMALL]))
+    assert honest.violated() == []
+    assert not any(name.startswith("uses") for name in honest.columns_by_name)
+    lies = {"copied 0": [0, 1, 2], "chain 0": [1, 2, 3], "_beyond 0": [3], "total 0": [1, SMALL, size]}
+    assert FieldForger(plan, inputs, table(x=[0, 1, 2], m=[1, SMALL, size]), lies).violated() == violated
 
 
 @pytest.mark.parametrize(("count", "total", "holds"), [(2, 5, True), (2, 6, False), (3, 4, False)])
@@ -312,7 +377,7 @@ def test_a_fraction_in_a_rounded_column_does_not_become_a_number():
     choices = honest_choices(JOINED, honest, Table(2, (rounded(5, 6),)))[:3]  # No relative tolerance.
     assert FieldForger(JOINED, honest, Table(2, (rounded(5, 6),)), choices=choices).violated() == []
     inputs = honest | {"u": changed(honest["u"], "y", 5 + HALF)}
-    high_limbs = {"within_limbs 0": [0, 0], "within_limbs 1": [0, 0]}
+    high_limbs = {"_require_limbs 0": [0, 0], "_require_limbs 1": [0, 0]}
     for cell in (5, 6):
         forger = FieldForger(JOINED, inputs, Table(2, (rounded(cell, 6),)), high_limbs, choices)
         assert forger.violated() == [Nonnegative]

@@ -29,6 +29,10 @@ _ESTIMATED: Final = 2**108
 def of_cells(cells: Cells) -> Integers:
     """Committed cells as integers, for `sum_of_products`: they may be of the type uint64."""
     if cells.ndim == 2:
+        elements = np.ascontiguousarray(cells).view("<i8")
+        lowest = np.ascontiguousarray(elements[:, 0])
+        if np.count_nonzero(elements) == np.count_nonzero(lowest) and lowest.min(initial=0) >= 0:
+            return lowest
         narrow = words(cells).view(np.int64)
         if np.array_equal(vectors.scaled(narrow, 1), cells):
             return narrow

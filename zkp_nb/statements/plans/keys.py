@@ -12,7 +12,7 @@ import numpy as np
 from zkp_nb.errors import StatementFalse
 from zkp_nb.statements.plans import integers
 from zkp_nb.statements.plans.circuit import Circuit, Space
-from zkp_nb.statements.plans.constraints import Balance, PublicRows
+from zkp_nb.statements.plans.constraints import Balance, Nonnegative, PublicRows
 from zkp_nb.statements.plans.integers import Integers, Places
 from zkp_nb.statements.plans.rows import Rows
 from zkp_nb.statements.plans.terms import ONE, ZERO, Term, lift
@@ -276,6 +276,7 @@ class Groups:
         self._totals: dict[Term, Term] = {}
         self._proven = 0
         self._members: Lookup | None = None
+        self._copies: dict[Term, Term] = {}
         self._row_key = self.head_key = key.parts if key else (ZERO,)
         if key is None:
             self.heads = Rows(rows.circuit.space(1))
@@ -284,10 +285,17 @@ class Groups:
                 self.heads = rows.subset(lambda: self.places() == np.arange(rows.count))
             else:
                 self.heads = Rows(rows.circuit.space(count))
-                self._members = Lookup(self.heads, [], rows, [], lambda: np.resize(self._firsts[0], count))
+                if rows.circuit.version == 1:
+                    self._members = Lookup(self.heads, [], rows, [], self._first_rows)
+                else:
+                    copies = copied(key.parts, rows.space, self.heads.space, self._first_rows)
+                    self._copies = dict(zip(key.parts, copies, strict=True))
             own = Key(tuple(self.on_heads(key.order)), tuple(self.on_heads(key.rest)))
             self.head_key, self.chain = own.parts, chain(self.heads, own, *probes)
         self.size = self.total(ONE).within(int(key is not None), rows.count)
+        if self._copies:
+            # A group that is not empty has the key of some row, so the keys need no lookup in all the rows.
+            rows.circuit.add(Nonnegative(self.heads.count, ONE, self.size - 1, rows.count.bit_length()))
 
     @classmethod
     def of(cls, rows: Rows, key: Key | None, count: int | None = None) -> Groups:
@@ -306,6 +314,9 @@ class Groups:
             raise StatementFalse(f"The plan gives {len(firsts):,} rows, and the table has {self._count:,}.")
         return firsts, ranks
 
+    def _first_rows(self) -> Places:
+        return np.resize(self._firsts[0], self.heads.count)
+
     def _places(self) -> Places:
         """The representative of each row, or -1."""
         if self.key is None:
@@ -319,7 +330,16 @@ class Groups:
 
     def on_heads(self, terms: Sequence[Term]) -> list[Term]:
         """Terms of one row of each group, on its representative."""
-        return self._members.get([each.flat() for each in terms]) if self._members else [*terms]
+        if self.key is None or self._count is None:
+            return [*terms]
+        terms = [term.flat() for term in terms]
+        found = self._copies.copy()
+        if others := [term for term in terms if term.constant is None and term not in found]:
+            self._members = self._members or Lookup(
+                self.heads, self.head_key, self.rows, self._row_key, self._first_rows
+            )
+            found.update(zip(others, self._members.get(others), strict=True))
+        return [found.get(term, term).within(term.low, term.high) for term in terms]
 
     def total(self, term: Term) -> Term:
         """The sum of a term over each group."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import ChainMap
 from collections.abc import Callable, Collection, Hashable, Sequence
 from functools import cached_property, partial
-from itertools import accumulate
+from itertools import accumulate, combinations
 from typing import Any, Final, TypeVar, cast
 
 import numpy as np
@@ -16,7 +16,7 @@ from zkp_nb.statements.plans.circuit import SMALL, Space, TooNarrow
 from zkp_nb.statements.plans.constraints import IsZero, Nonnegative, Side, Zero
 from zkp_nb.statements.plans.integers import Integers
 from zkp_nb.statements.plans.leaks import Leak, binary_range
-from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, lift, too_large
+from zkp_nb.statements.plans.terms import LIMIT, ONE, ZERO, Form, Term, all_bits, lift, too_large
 from zkp_nb.statements.programs.compare import Mask
 from zkp_nb.statements.programs.ranges import MAX_WIDTH
 from zkp_nb.statements.programs.size_classes import limb_bits
@@ -46,7 +46,26 @@ class Rows:
 
     def where(self, bit: Term) -> Rows:
         """The live rows on which the bit is 1."""
-        return self if bit == ONE else Rows(self.space, all_bits([self.live, bit]), self)
+        return self if bit == ONE else Rows(self.space, self._merged(all_bits([self.live, bit])), self)
+
+    @property
+    def _signs(self) -> dict[Form, Term]:
+        """Bits that are proven on all rows of the space to be `term >= 0`, each with its term."""
+        return self.circuit.once(("signs", self.count), dict[Form, Term])
+
+    def _merged(self, bit: Term) -> Term:
+        """A conjunction in which the two ends of an interval are one factor, which lowers its degree."""
+        if bit.linear != ZERO.linear or len(bit.products) != 1 or bit.products[0][0] != 1:
+            return bit
+        signs, factors = self._signs, [*bit.products[0][1]]
+        for a, b in combinations([form for form in factors if form in signs], 2):
+            total = (signs[a] + signs[b]).constant
+            # The terms cannot both be negative, so one of the bits is 1, and a b = a + b - 1.
+            if total is not None and total >= -1 and a in factors and b in factors:
+                factors[factors.index(a)] = (Term(a, 0, 1) + Term(b, 0, 1) - 1).linear
+                factors.remove(b)
+        is_same = len(factors) == len(bit.products[0][1])
+        return bit if is_same else all_bits(Term(form, 0, 1, self.space) for form in factors)
 
     def once(self, key: Hashable, make: Callable[[], T]) -> T:
         """Terms that are made only if they are not known of these rows, or of rows that include them."""
@@ -106,15 +125,17 @@ class Rows:
         """Requires the term to lie in [0, 2^w) for whole limbs, and returns w. That covers `width` bits, or fewer if
         the prover of a large table chooses so.
         """
+        width = self._chosen_width(term, width)
+        self._require_limbs(term, width)
+        return width
+
+    def _chosen_width(self, term: Term, width: int) -> int:
         bits = limb_bits(self.count)
         count = -(-width // bits)
         if max(term.size, 1 << count * bits) >= LIMIT:
             raise too_large()
         values = self._check_range(term, count * bits)
-        if term.constant is not None:
-            self.zero(lift(int(term.constant >> count * bits != 0)))
-            return count * bits
-        if self.count > SMALL and count > 1 and not self.circuit.is_part:
+        if term.constant is None and self.count > SMALL and count > 1 and not self.circuit.is_part:
             most = count - 1
 
             def needed() -> int:
@@ -126,13 +147,18 @@ class Rows:
                 )
 
             count = 1 + self.circuit.choose(count, needed, partial(self._width_leak, bits, most))
-        width, part, rest = count * bits, MAX_WIDTH // bits * bits, term
+        return count * bits
+
+    def _require_limbs(self, term: Term, width: int) -> None:
+        if term.constant is not None:
+            self.zero(lift(int(term.constant >> width != 0)))
+            return
+        part, rest = MAX_WIDTH - MAX_WIDTH % limb_bits(self.count), term
         for start in range(part, width, part):
             chunk = self.space.wire(0, 2**part - 1, partial(self._chunk, term, start, part))
             self.circuit.add(Nonnegative(self.count, self.live, chunk, min(width - start, part), exact=True))
             rest = rest - chunk * (1 << start)
         self.circuit.add(Nonnegative(self.count, self.live, rest, min(width, part), exact=True))
-        return width
 
     def _check_range(self, term: Term, width: int) -> Integers | None:
         """The values of the term if they have that many bits, for the prover."""
@@ -166,9 +192,17 @@ class Rows:
             return lift(int(term.low >= 0))
         if ("sign", term) not in self._known:
             bit = self.space.bit(lambda: self.mask & (self.values(term) >= 0))
-            size = max(term.high, -term.low - 1)
-            bound = self.nonnegative(((2 * bit - 1) * term.flat() + bit - 1).within(-size - 1, size))
-            self._note_bound(term, bound)
+            size, flat = max(term.high, -term.low - 1), term.flat()
+            distance = ((2 * bit - 1) * flat + bit - 1).within(-size - 1, size)
+            if self.circuit.version == 1:
+                self.nonnegative(distance)
+            else:
+                width = self._chosen_width(distance, min(max(size, 1).bit_length(), self.circuit.width))
+                # Unlike the distance this is linear, so a helper column holds twice as many of its lookups.
+                self._require_limbs(flat + (1 - bit) * (1 << width), width)
+                self._note_bound(term, 1 << width)
+                if self.live == ONE:
+                    self._signs.update({bit.linear: flat, (1 - bit).linear: -1 - flat})
             self._known["sign", term] = bit
         return cast("Term", self._known["sign", term])
 
@@ -176,7 +210,7 @@ class Rows:
         """Records what a term in [-bound, bound) on all rows shows of its one column without a known interval."""
         circuit, (wires, low) = self.circuit, term.linear
         unknown = [(wire, factor) for wire, factor in wires if wire not in circuit.grounded]
-        if circuit.version == 1 or self.live != ONE or term.products or len(unknown) != 1:
+        if self.live != ONE or term.products or len(unknown) != 1:
             return
         ((column, sign),), high = unknown, low
         for wire, factor in wires:
