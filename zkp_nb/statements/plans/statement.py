@@ -219,7 +219,7 @@ class PlanStatement(Statement):
     def cached_circuit(self, builder: Builder) -> Circuit:
         """`circuit`, shared between callers, which must not change it."""
         # Its layouts are found before the witness tables are committed, and the circuit does not name those.
-        bare = self.model_validate({**dict(self), "witnesses": ()})
+        bare = self.model_construct(None, **dict(self) | {"witnesses": ()})
         records = {table.dataset: table.record for table in self._named_tables(builder)}
         return _circuit_of(StatementSource(bare, records))
 
