@@ -320,6 +320,16 @@ def test_a_group_that_has_no_rows_is_refused(size, violated):
     assert FieldForger(plan, inputs, table(x=[0, 1, 2], m=[1, SMALL, size]), lies).violated() == violated
 
 
+def test_a_value_that_is_not_part_of_its_key_comes_from_a_row_of_its_group():
+    """The key has 0 behind a null, where `x + 1` is 1, so the value itself is looked up."""
+    keys = (op.Named(name="k", expr=call("+", X, number(1))),)
+    plan = op.Aggregate(input=T, keys=keys, measures=(measure("count"),))
+    inputs = {"t": table(x=[None, 4, *[7] * SMALL])}
+    assert FieldForger(plan, inputs, table(k=[None, 5, 8], m=[1, 1, SMALL])).violated() == []
+    swapped = FieldForger(plan, inputs, table(k=[None, 8, 5], m=[1, 1, SMALL]), {"copied 2": [1, 8, 5]})
+    assert swapped.violated(with_output=False) == [Balance]
+
+
 @pytest.mark.parametrize(("count", "total", "holds"), [(2, 5, True), (2, 6, False), (3, 4, False)])
 def test_sums_without_a_key(count, total, holds, monkeypatch):
     plan = grouped(where(T, ">", X, number(1)), (), measure("count", name="n"), measure("sum", X))
