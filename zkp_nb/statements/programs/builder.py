@@ -309,7 +309,7 @@ class Builder(Draft):
 
     # -- places ---------------------------------------------------------------------------------
 
-    def index(self, source: Source) -> Expr:
+    def index(self, source: Placed) -> Expr:
         """The number of a row, from 0."""
         rows = source.extent.rows
         return self._placed(self._publish("index", source.extent), lambda: np.arange(rows, dtype=np.uint64))

@@ -6,7 +6,7 @@ A column for each limb takes two elements of a proof, however few rows it has.
 from __future__ import annotations
 
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 import numpy as np
 
@@ -26,18 +26,18 @@ POOL_CELLS: Final = 61 * 64
 
 
 class Check(NamedTuple):
-    """On each row of a table, `amount` is a number of `count` limbs.
+    """On each row of a table, `amount` is a number of `n_limbs` limbs.
 
     Attributes:
         amount: 0 beyond the rows.
-        index: the row number.
+        row: the row number.
         limbs: lowest first, for the prover.
     """
 
     rows: int
     amount: Expr
-    index: Expr
-    count: int
+    row: Expr
+    n_limbs: int
     limbs: list[Limb]
 
 
@@ -49,14 +49,17 @@ class Pool:
     """
 
     def __init__(self, checks: list[Check]) -> None:
-        self._checks = sorted(checks, key=lambda check: -check.count)
-        self._levels = [[it for it in self._checks if it.count > at] for at in range(self._checks[0].count)]
+        self._checks = sorted(checks, key=lambda check: -check.n_limbs)
+        self._levels = [
+            [it for it in self._checks if it.n_limbs > at] for at in range(self._checks[0].n_limbs)
+        ]
         self._ends = [*accumulate(sum(check.rows for check in level) for level in self._levels)]
         self.rows = self._ends[-1]
 
     def cells(self) -> Limb:
         """The column, for the prover."""
-        return np.concatenate([check.limbs[at] for at, level in enumerate(self._levels) for check in level])
+        limbs = [check.limbs[at] for at, level in enumerate(self._levels) for check in level]
+        return cast("Limb", np.concatenate(limbs))
 
     def fractions(
         self, draft: Draft, depth: int, column: Expr, index: Expr, limb_bits: int
@@ -64,7 +67,7 @@ class Pool:
         """They add up to 0 only if each value is the weighted sum of its limbs."""
         gamma, found, number = draft.challenge("pool/gamma"), list[Fraction](), 0
         for check in self._checks:
-            found.append((0 - check.amount, gamma + number + check.index))
+            found.append((0 - check.amount, gamma + number + check.row))
             number += check.rows
         power = start = before = draft.constant(0)
         for at, (first, end) in enumerate(zip([0, *self._ends], self._ends, strict=False)):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 import numpy as np
 
@@ -99,7 +99,9 @@ class Ranges:
         source, expr, weight, cells = of
         rows, whole = source.extent.rows, self._whole(width)
         count, has_gap = whole // self.limb_bits, exact and width < whole
-        size = sum(check.rows * check.count for check in self.pooled.values()) + rows * count * (1 + has_gap)
+        size = sum(check.rows * check.n_limbs for check in self.pooled.values()) + rows * count * (
+            1 + has_gap
+        )
         if rows > POOLED_ROWS or size > POOL_CELLS or not self.limb_bits < width <= MAX_WIDTH:
             (self.range if exact else self.nonnegative)(builder, of, width)
             return
@@ -116,7 +118,7 @@ class Ranges:
             gap = (1 << whole) - (1 << width)
             if pieces:
                 top = builder.evaluate(weight) * np.uint64(gap >> whole - self.limb_bits)
-                pieces = [*pieces[:-1], (pieces[-1] + top).astype(pieces[-1].dtype)]
+                pieces = [*pieces[:-1], cast("Limb", (pieces[-1] + top).astype(pieces[-1].dtype))]
             amount = masked * (expr + gap)
             self.pooled.setdefault((amount, count), Check(rows, amount, index, count, pieces))
 
@@ -188,7 +190,10 @@ class Ranges:
         """The cells of `pool`, if there is one, and of `table`."""
         pooled = [pool.cells()] if (pool := self.pool()) else []
         # For a false claim the excess bits are truncated; no valid proof results.
-        looked_up = [*self._looked_up, *(cells & ((1 << self.limb_bits) - 1) for cells in pooled)]
+        looked_up = [
+            *self._looked_up,
+            *(cast("Limb", cells & ((1 << self.limb_bits) - 1)) for cells in pooled),
+        ]
         return [*pooled, multiplicities(looked_up, self.limb_bits, self._passed_over)]
 
     def _look_up(self, builder: Builder, of: Values, width: int) -> None:
