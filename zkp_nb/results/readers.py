@@ -63,6 +63,9 @@ class _Subject:
     def where(self, condition: str) -> _Subject:
         return self._with(condition=condition)
 
+    def rounded(self, unit: Decimal | None) -> _Subject:
+        return self._with(rounding=unit)
+
     def at(self, dimension: str, key: Value) -> _Subject:
         return self._with(group=(*self.template.group, (dimension, key)))
 
@@ -119,14 +122,15 @@ def _population(is_population: bool, metric: str) -> str:
 @_reads("sum")
 def _sums(fact: sums.Sums, about: _Subject) -> Found:
     for each in fact.columns:
-        yield from about.of(each.column)(sum=total(each.sum))
+        yield from about.of(each.column).rounded(fact.rounding_of(each))(sum=total(each.sum))
 
 
 @_reads("mean")
 def _means(fact: sums.Means, about: _Subject) -> Found:
     for each in fact.columns:
-        mean = total(each.sum, over=each.count)
-        yield from about.of(each.column)(mean=mean, sum=total(each.sum), count=count(each.count))
+        column, mean = about.of(each.column), total(each.sum, over=each.count)
+        yield from column.rounded(fact.rounding_of(each))(mean=mean, sum=total(each.sum))
+        yield from column(count=count(each.count))
 
 
 @_reads("null-count")

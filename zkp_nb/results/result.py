@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, field
 from datetime import date, datetime, timedelta
+from decimal import Decimal
 from fractions import Fraction
 from typing import Any, TypeAlias
 
@@ -26,6 +27,8 @@ class Result:
         exact: the number without rounding, durations in seconds; None for roots, p-values and non-numbers.
         dataset: the id of the table.
         kind: the kind of the statement.
+        rounding: for a sum of floats or its mean, the unit that the prover rounded the sum to. `value` and `exact`
+            are then those of the rounded sum.
     """
 
     metric: str
@@ -37,6 +40,7 @@ class Result:
     exact: Fraction | None = field(default=None, repr=False)
     dataset: str = field(default="", repr=False)
     kind: str = field(default="", repr=False)
+    rounding: Decimal | None = field(default=None, repr=False)
 
     @property
     def name(self) -> str:
@@ -65,6 +69,7 @@ class Result:
             "group": {dimension: json_value(key) for dimension, key in self.group},
             "condition": self.condition,
             "kind": self.kind,
+            **({"rounding": f"{self.rounding:f}"} if self.rounding else {}),
         }
 
 

@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementError
+from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.statements import claims, parse
 from zkp_nb.statements.facts import float_sums
 from zkp_nb.statements.partitions.facts import Aggregated
@@ -186,3 +187,31 @@ def test_a_wide_range_or_a_cap_on_proofs_takes_the_copy(project, monkeypatch, va
     monkeypatch.setenv("ZKP_NB_MAX_PROOF_BYTES", most)
     with project.dry_run() as dry:
         assert "`t as decimals`" in dry.prove(pd.DataFrame({"x": values}), [zkp.mean("x")], name="t").sentence
+
+
+@pytest.fixture
+def coarse(project, monkeypatch):
+    """Proves claims about floats whose sum is 0.4 with a prover that rounds to whole numbers."""
+    monkeypatch.setattr(fixed_point, "_scale", lambda column: 0)
+    frame = pd.DataFrame({"x": [1 / 3, 1 / 15], "n": [1, 2]})
+    return lambda *claims: project.prove(frame, claims, name="t")
+
+
+def test_a_coarse_unit_is_shown_wherever_the_result_is(coarse):
+    receipt = coarse(zkp.mean("x", "n"))
+    verdict = zkp.verify(receipt)
+    assert "The sum of x is rounded, and proven to within 0.51." in verdict.sentence
+    rounded = {(it.kind, it.metric, *it.columns): it.to_json().get("rounding") for it in verdict.results}
+    assert {key: unit for key, unit in rounded.items() if unit} == dict.fromkeys(
+        [("mean", "mean", "x"), ("mean", "sum", "x")], "1"
+    )
+    assert coarse(zkp.sum("x")).results.one("sum").rounding == 1
+    assert "is rounded to a multiple of 1." in str(summary_of(verdict.results, verdict.sentence).body)
+
+
+def test_a_policy_refuses_a_coarse_unit_inside_a_conjunction(coarse):
+    receipt = coarse(zkp.sum("n"), zkp.sum("x"))
+    for rule in ({}, {"rounding": 0.1}):
+        claim = {"tables": "t", "columns": "x", "results": {"sum": {"max": 0}}, **rule}
+        audit = zkp.audit([receipt], {"allow": {"untrusted_setup": True}, "claims": [claim]})
+        assert "set rounding = 1e+0" in audit.failures[0].detail

@@ -74,7 +74,14 @@ def summarize(statements: Sequence[Statement], records: Records, names: Mapping[
     if not drawn:
         return Summary(element("span", prose(_count_headline(parts, names))), element("div", listing))
     results = Results(each for part in drawn for each in results_of(part, records, names))
-    notes = (sentence_with_notes(part, records, names).removeprefix(part.sentence(names)) for part in drawn)
+    notes = [sentence_with_notes(part, records, names).removeprefix(part.sentence(names)) for part in drawn]
+    # The prover picks the unit, and a figure replaces the sentence that names it.
+    notes += (
+        f"The sum of {quoted(it.columns[0])} in {name_of(names, it.dataset)} is rounded to a multiple of "
+        f"{it.rounding:f}."
+        for it in results
+        if it.rounding
+    )
     body: Content = [
         element("div", map(figure, results.tables), class_="zkp-figures" + " zkp-several" * (len(drawn) > 1)),
         listing,

@@ -125,7 +125,11 @@ class _Summed(Fact):
 
     @property
     def rounding(self) -> Decimal | None:
-        return max((Decimal(1).scaleb(-scale_of(it.sum)) for it in self._of_floats), default=None)
+        return max(filter(None, map(self.rounding_of, self.columns)), default=None)
+
+    def rounding_of(self, result: Total | Average) -> Decimal | None:
+        """The unit to which one of its sums is rounded; None if it is exact."""
+        return Decimal(f"1e-{scale_of(result.sum)}") if result.column in self.floats else None
 
     def _rounding_notes(self) -> str:
         return "".join(
