@@ -14,7 +14,9 @@ from pathlib import Path
 import yaml
 
 # Loaded by path: the machine that runs the playbook need not have zkp_nb installed.
-make = runpy.run_path(str(Path(__file__).resolve().parents[1] / "zkp_nb/deploy/credentials.py"))["make"]
+make = runpy.run_path(str(Path(__file__).resolve().parents[1] / "zkp_nb/server/deploy/credentials.py"))[
+    "make"
+]
 
 if __name__ == "__main__":
     with open(sys.argv[1], encoding="utf-8") as file:

@@ -7,7 +7,7 @@ start without the folder.
 
 With `ZKP_NB_SKIP_EXTENSION=1` the folder stays empty, so a server or a verifier installs without Node.js and npm.
 
-It also makes `zkp_nb/page/runtime.zip`, the runtime of the verifier page, unless that variable is set.
+It also makes `zkp_nb/notebook/page/runtime.zip`, the runtime of the verifier page, unless that variable is set.
 """
 
 from __future__ import annotations

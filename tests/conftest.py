@@ -14,8 +14,8 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from zkp_nb import srs
-from zkp_nb.project import Project
-from zkp_nb.statements import statement
+from zkp_nb.circuits import statement
+from zkp_nb.proving.project import Project
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser

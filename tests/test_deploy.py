@@ -13,15 +13,15 @@ import pytest
 import yaml
 
 from zkp_nb.cli import run
-from zkp_nb.deploy import configuration
-from zkp_nb.deploy.configuration import Configuration
-from zkp_nb.deploy.credentials import make
-from zkp_nb.deploy.local import programs
-from zkp_nb.deploy.local.cluster import SERVICE_PORTS
-from zkp_nb.deploy.topology import PORTS, PROBES, Member, Topology
 from zkp_nb.errors import ZkpError
 from zkp_nb.server import Settings
 from zkp_nb.server.api import health
+from zkp_nb.server.deploy import configuration
+from zkp_nb.server.deploy.configuration import Configuration
+from zkp_nb.server.deploy.credentials import make
+from zkp_nb.server.deploy.local import programs
+from zkp_nb.server.deploy.local.cluster import SERVICE_PORTS
+from zkp_nb.server.deploy.topology import PORTS, PROBES, Member, Topology
 
 MACHINES = {"a": "10.0.0.1", "b": "10.0.0.2", "c": "10.0.0.3"}
 OTHER_PORTS = {name: 20_000 + place for place, name in enumerate(PORTS)}

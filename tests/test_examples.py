@@ -24,8 +24,8 @@ import zkp_nb as zkp
 from zkp_nb.notebook import session, shell
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.magics import ZkpMagics
-from zkp_nb.provenance import Answer
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
+from zkp_nb.verification.provenance import Answer
 
 CLASSES = (ZkpAccessor, zkp.Project, zkp.Receipt, zkp.Dataset, zkp.Verdict, zkp.Trace, Answer)
 

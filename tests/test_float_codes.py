@@ -2,7 +2,7 @@ import numpy as np
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from zkp_nb.table.cells import float_codes
+from zkp_nb.formats.cells.encoding import float_codes
 from zkp_nb.util.float_codes import code_of, float_of
 
 

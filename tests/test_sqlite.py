@@ -15,9 +15,9 @@ import pytest
 
 from zkp_nb.errors import VaultError
 from zkp_nb.ledger import KnownLogs, Ledger
+from zkp_nb.proving.vault import Vault
 from zkp_nb.storage.sqlite import JOURNAL_VARIABLE
 from zkp_nb.util.filesystems import is_local
-from zkp_nb.vault import Vault
 
 Mount = Callable[..., None]
 DATASET, SEED, DIGEST = "ab" * 32, b"0123456789abcdef" * 2, bytes(32)

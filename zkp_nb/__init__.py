@@ -21,47 +21,47 @@ from zkp_nb.notebook.accessors import of, register_accessors
 from zkp_nb.util.lazy_imports import defer_missing_libraries
 
 if TYPE_CHECKING:
-    from zkp_nb.auditing import Audit, audit
-    from zkp_nb.disclosure.report import Disclosure
-    from zkp_nb.disclosure.source import RevealedSource
+    from zkp_nb.circuits.rows.sampling import sample_rows
     from zkp_nb.errors import ZkpError
     from zkp_nb.notebook import load_ipython_extension
     from zkp_nb.notebook.reporting import report
     from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
-    from zkp_nb.project import Project
-    from zkp_nb.provenance import Trace, trace
+    from zkp_nb.proving.claims import *  # noqa: F403
+    from zkp_nb.proving.claims.arguments import col
+    from zkp_nb.proving.disclosure.source import RevealedSource
     from zkp_nb.proving.distributed import Distributed
+    from zkp_nb.proving.project import Project
     from zkp_nb.receipt import Dataset, Receipt
-    from zkp_nb.results import Results
-    from zkp_nb.statements import col
-    from zkp_nb.statements.claims import *  # noqa: F403
-    from zkp_nb.statements.rows.sampling import sample_rows
+    from zkp_nb.verification.auditing import Audit, audit
+    from zkp_nb.verification.disclosure.report import Disclosure
+    from zkp_nb.verification.provenance import Trace, trace
+    from zkp_nb.verification.results import Results
     from zkp_nb.verification.verdict import Verdict, verify
 
 _HOMES = {
-    "Audit": "zkp_nb.auditing",
+    "Audit": "zkp_nb.verification.auditing",
     "Dataset": "zkp_nb.receipt",
-    "Disclosure": "zkp_nb.disclosure.report",
+    "Disclosure": "zkp_nb.verification.disclosure.report",
     "Distributed": "zkp_nb.proving.optional",
-    "Project": "zkp_nb.project",
+    "Project": "zkp_nb.proving.project",
     "Receipt": "zkp_nb.receipt",
-    "Results": "zkp_nb.results",
-    "RevealedSource": "zkp_nb.disclosure.source",
-    "Trace": "zkp_nb.provenance",
+    "Results": "zkp_nb.verification.results",
+    "RevealedSource": "zkp_nb.proving.disclosure.source",
+    "Trace": "zkp_nb.verification.provenance",
     "Verdict": "zkp_nb.verification.verdict",
     "ZkpError": "zkp_nb.errors",
-    "audit": "zkp_nb.auditing",
-    "col": "zkp_nb.statements",
+    "audit": "zkp_nb.verification.auditing",
+    "col": "zkp_nb.circuits",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
     "report": "zkp_nb.notebook.reporting",
     "reveal": "zkp_nb.notebook.session",
-    "sample_rows": "zkp_nb.statements.rows.sampling",
+    "sample_rows": "zkp_nb.circuits.rows.sampling",
     "set_disclosure": "zkp_nb.notebook.session",
     "set_prover": "zkp_nb.notebook.session",
     "sql": "zkp_nb.notebook.sql.running",
-    "trace": "zkp_nb.provenance",
+    "trace": "zkp_nb.verification.provenance",
     "verify": "zkp_nb.verification.verdict",
 }
 
@@ -109,7 +109,7 @@ def __dir__() -> list[str]:
 
 
 def _claims() -> ModuleType:
-    return import_module("zkp_nb.statements.claims")
+    return import_module("zkp_nb.proving.claims")
 
 
 keep_old_paths()

@@ -214,7 +214,7 @@ def kernels() -> str:
     """The path of the kernels in use, ``ifma``, ``avx512``, ``avx2`` or ``portable``; chosen by the environment
     variable ``ZKP_NB_KERNELS``, else the fastest that this processor has."""
 
-# -- long vectors (zkp_nb/table/vectors.py says what they do). Keys are uint64 of shape (n,); cells int64, uint64
+# -- long vectors (see zkp_nb/formats/cells/vectors.py). Keys are uint64 of shape (n,); cells int64, uint64
 # or bool of shape (n,), or uint8 of shape (n, 32). Contiguous, else TypeError or CoreError.
 
 def sha256_prefers_batches() -> bool:

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
-from zkp_nb.disclosure.report import Disclosure, Notes
-from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
-from zkp_nb.ledger.records import DatasetRecord
-from zkp_nb.results import Results
-from zkp_nb.statements.exactness import weaknesses
+from zkp_nb.circuits.exactness import weaknesses
+from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.files import save
+from zkp_nb.verification.disclosure.report import Disclosure, Notes
+from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import Origin, origin_of
 from zkp_nb.verification.verdict import Status, Verdict, Verifier, sentence_of, status_of, verify
 
@@ -70,7 +70,7 @@ class Receipt:
 
     @cached_property
     def weaknesses(self) -> tuple[str, ...]:
-        """Why proven steps are weak, one sentence per step; see `zkp_nb.statements.exactness`."""
+        """Why proven steps are weak, one sentence per step; see `zkp_nb.circuits.exactness`."""
         return weaknesses(self.file.entries, self.file.records())
 
     @property
@@ -148,7 +148,7 @@ class Receipt:
             'loans.zkp'
         """
         if Path(path).suffix.lower() == ".html":
-            from zkp_nb.page.writing import write_page
+            from zkp_nb.notebook.page.writing import write_page
 
             return write_page(Path(path), [(Path(path).stem + SUFFIX, self.to_bytes())])[0]
         return save(path, SUFFIX, self.to_bytes(), "The receipt")

@@ -14,7 +14,7 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
 from nbconvert import MarkdownExporter
 
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
 
 ROOT = Path(__file__).parents[2]
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from zkp_nb.auditing.flow.catalogue import RULES, catalogue_flow
-from zkp_nb.auditing.flow.model import union
-from zkp_nb.auditing.flow.plans import plan_flow
-from zkp_nb.ledger.records import ProofEntry
-from zkp_nb.statements.exactness import ORDER_OF
-from zkp_nb.statements.statement import parse
+from zkp_nb.circuits.exactness import ORDER_OF
+from zkp_nb.circuits.statement import parse
+from zkp_nb.formats.records import ProofEntry
+from zkp_nb.verification.auditing.flow.catalogue import RULES, catalogue_flow
+from zkp_nb.verification.auditing.flow.model import union
+from zkp_nb.verification.auditing.flow.plans import plan_flow
 from zkp_nb.verification.verdict import read_receipt
 
 RELEASED = Path(__file__).parents[1] / "compatibility"

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.auditing import AuditPolicy, PolicyError
+from zkp_nb.verification.auditing import AuditPolicy, PolicyError
 
 CLAIM = '[[claims]]\nname = "Précision"\ntables = ["test"]\nresults.accuracy = { min = 0.9 }\n'
 

@@ -17,9 +17,9 @@ from tests.auditing.services import answering, program, timestamp_authority, wit
 from tests.server.conftest import JWT_SECRET, serving, token
 from zkp_nb.cli import run
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.endorsements import WitnessKey, cosignatures
+from zkp_nb.formats.endorsements import WitnessKey, cosignatures
+from zkp_nb.formats.timestamps import read_timestamp
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.ledger.timestamps import read_timestamp
 from zkp_nb.server import Settings, create_app
 from zkp_nb.verification.verdict import read_receipt
 

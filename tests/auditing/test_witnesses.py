@@ -12,7 +12,7 @@ import zkp_nb as zkp
 from tests.auditing.services import litewitness, witness_vkey
 from zkp_nb.cli import run
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.endorsements import WitnessKey
+from zkp_nb.formats.endorsements import WitnessKey
 
 FRAME = pd.DataFrame({"age": [17, 40, 65]})
 

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.benchmark.cases import CASES
-from zkp_nb.benchmark.measure import COMMIT_ONLY, Line, TimingProver, measure_in
+from zkp_nb.circuits.statement import kinds
 from zkp_nb.cli import run
+from zkp_nb.cli.benchmark.cases import CASES
+from zkp_nb.cli.benchmark.measure import COMMIT_ONLY, Line, TimingProver, measure_in
 from zkp_nb.cli.demo import run_demo
 from zkp_nb.notebook.code.claimtext import claim_names
-from zkp_nb.project import Project
-from zkp_nb.statements.statement import kinds
+from zkp_nb.proving.project import Project
 from zkp_nb.verification.verdict import verify
 
 

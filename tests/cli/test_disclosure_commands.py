@@ -11,11 +11,11 @@ import pandas as pd
 import pytest
 
 from zkp_nb.cli import run
-from zkp_nb.disclosure.source import masked_reason, shape
 from zkp_nb.errors import ZkpError
-from zkp_nb.project import Project
-from zkp_nb.statements import claims
-from zkp_nb.vault import Vault
+from zkp_nb.proving import claims
+from zkp_nb.proving.disclosure.source import masked_reason, shape
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.vault import Vault
 
 SCRIPT = """
 import hashlib

@@ -12,7 +12,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.cli import run
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 from zkp_nb.table.readers.legacy import read_as_first_release
 from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
 from zkp_nb.verification.verdict import verify

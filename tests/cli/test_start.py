@@ -24,7 +24,7 @@ main(sys.argv[1:])
 """
 
 DATA = {"numpy", "pandas", "polars", "pyarrow"}
-PROVING = {"zkp_nb.statements.claims", "zkp_nb.statements.inference", "zkp_nb.project", "zkp_nb.proving"}
+PROVING = {"zkp_nb.proving.claims", "zkp_nb.proving.inference", "zkp_nb.proving.project", "zkp_nb.proving"}
 
 
 @pytest.fixture(scope="module")
@@ -68,7 +68,7 @@ from zkp_nb.util.lazy_imports import defer_data_libraries
 
 sys.modules |= {"numpy._core": None, "pyarrow.lib": None}  # as where they are not installed
 defer_data_libraries()
-from zkp_nb.statements.statement import kinds
+from zkp_nb.circuits.statement import kinds
 
 kinds()
 """

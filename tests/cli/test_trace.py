@@ -15,7 +15,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.cli import run
 from zkp_nb.errors import ZkpError
-from zkp_nb.ledger.receipt import ReceiptFile
+from zkp_nb.formats.receipt import ReceiptFile
 
 LOANS = pd.DataFrame({"age": range(8, 48), "income": range(1000, 1040), "grade": ["a", "b"] * 20})
 GRADES = pd.DataFrame({"grade": ["a", "b"], "rate": [3, 4]})

@@ -15,9 +15,10 @@ import pandas as pd
 import pyarrow as pa
 
 from tests.server.conftest import JWT_SECRET, serving
-from zkp_nb.ledger.records import DatasetRecord, Layout
+from zkp_nb.circuits.programs.program import Program
+from zkp_nb.circuits.statement import parse
+from zkp_nb.formats.records import DatasetRecord, Layout
 from zkp_nb.server import Settings, create_app
-from zkp_nb.statements import Program, parse
 from zkp_nb.verdict import read_receipt
 
 SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")

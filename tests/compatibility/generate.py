@@ -25,11 +25,11 @@ from tests.compatibility import fixtures
 from tests.compatibility.examples import EXAMPLES
 from tests.server.conftest import bearer, token
 from zkp_nb import _core, ceremony, srs
+from zkp_nb.circuits.kinds import MODULE_OF
 from zkp_nb.cli.cases import CASES, numbers
-from zkp_nb.project import Project
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 from zkp_nb.server.backup import backup
-from zkp_nb.statements import claims as zkp
-from zkp_nb.statements.kinds import MODULE_OF
 
 LARGE_ROWS = 70_000
 """More than 2^16, from where on limbs have 16 bits."""

@@ -19,13 +19,13 @@ import pandas as pd
 sys.path.append(str(Path(__file__).parents[2]))  # Last, so that it never hides the released build.
 
 from tests.compatibility import fixtures
-from zkp_nb.project import Project
-from zkp_nb.statements import claims as zkp
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 
 
 def main(target: Path, name: str) -> None:
     if name == "compact":
-        from zkp_nb.statements.plans.floats import compact
+        from zkp_nb.circuits.plans.floats import compact
 
         compact.LARGE = 1  # The verifier does not know this threshold.
     table = pd.DataFrame({"x": [1 / 3, 7 / 3, np.nan, 22 / 7]})

@@ -10,8 +10,8 @@ from pathlib import Path
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from zkp_nb.project import Project
-from zkp_nb.statements import claims as zkp
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 from zkp_nb.table.streams import Stream
 
 SALES = pa.table({"shop": [1, 2, 1], "amount": [5, None, 20], "item": ["a", "b", "a"]})

@@ -26,20 +26,20 @@ import pandas as pd
 
 from tests.compatibility import fixtures, plan_features
 from tests.compatibility.plan_cases import Case, cases
-from zkp_nb.ledger.records import ColumnRecord, DatasetRecord
-from zkp_nb.plan.expressions import columns_of
-from zkp_nb.plan.operators import expressions_of, names_of, operators_of, tables_of
+from zkp_nb.circuits.plans import lowering
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
+from zkp_nb.circuits.plans.floats import reals
+from zkp_nb.circuits.plans.floats.decoding import codes, floats_of
+from zkp_nb.circuits.plans.floats.leeway import leeway_of
+from zkp_nb.circuits.plans.statement import state_plan
+from zkp_nb.circuits.plans.strings.encodings import memory_of
+from zkp_nb.circuits.plans.terms import ONE, TooLarge
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.formats.plan.expressions import columns_of
+from zkp_nb.formats.plan.operators import expressions_of, names_of, operators_of, tables_of
+from zkp_nb.formats.records import ColumnRecord, DatasetRecord
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.srs import table_depth
-from zkp_nb.statements import BoundTable
-from zkp_nb.statements.plans import lowering
-from zkp_nb.statements.plans.circuit import LATEST, WIDTHS, Circuit
-from zkp_nb.statements.plans.floats import reals
-from zkp_nb.statements.plans.floats.decoding import codes, floats_of
-from zkp_nb.statements.plans.floats.leeway import leeway_of
-from zkp_nb.statements.plans.statement import state_plan
-from zkp_nb.statements.plans.strings.encodings import memory_of
-from zkp_nb.statements.plans.terms import ONE, TooLarge
-from zkp_nb.statements.programs.builder import Builder
 from zkp_nb.table import Table, from_frame
 
 

@@ -17,8 +17,8 @@ import pandas as pd
 sys.path.append(str(Path(__file__).parents[2]))  # Last, so that it never hides the released build.
 
 from tests.compatibility import fixtures
-from zkp_nb.project import Project
-from zkp_nb.statements import claims as zkp
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 
 TABLES = {
     "sales": {"shop": [1, 2, 1, 3], "amount": [5, None, 20, 9], "item": ["a", "b", "a", "c"]},

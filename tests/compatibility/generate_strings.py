@@ -16,8 +16,8 @@ sys.path.append(str(Path(__file__).parents[2]))  # Last, so that it never hides 
 
 from tests.compatibility import fixtures
 from tests.compatibility.generate_plans import frame
-from zkp_nb.project import Project
-from zkp_nb.statements import claims as zkp
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 
 TABLE = {"s": ["ax", "b", None, "é7x"], "h": ["b", "b", "c", "d"]}
 RESULT = {"r": ["ay!", "b!", "é7y!"], "n": [2, 1, 3]}

@@ -16,8 +16,8 @@ import numpy as np
 import pandas as pd
 
 from tests.statements.plans.building import by, joined, measure, named, number, string
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import NULL, TRUE, Column, Expr, Literal, call
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Expr, Literal, call
 
 T = op.Scan(table="t", position="p")
 SIZES = (300, 17_000, 70_000)

@@ -9,15 +9,15 @@ from itertools import product
 from typing import get_args
 from unittest.mock import patch
 
-from zkp_nb.plan import operators as op
-from zkp_nb.statements.plans import calls, functions, joins, times
-from zkp_nb.statements.plans.aggregates import RANKS
-from zkp_nb.statements.plans.circuit import WIDTHS
-from zkp_nb.statements.plans.floats import functions as floats
-from zkp_nb.statements.plans.floats.leeway import Decision
-from zkp_nb.statements.plans.statement import PlanStatement
-from zkp_nb.statements.plans.strings import functions as strings
-from zkp_nb.statements.plans.strings.memory import Memory
+from zkp_nb.circuits.plans import calls, functions, joins, times
+from zkp_nb.circuits.plans.aggregates import RANKS
+from zkp_nb.circuits.plans.circuit import WIDTHS
+from zkp_nb.circuits.plans.floats import functions as floats
+from zkp_nb.circuits.plans.floats.leeway import Decision
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.plans.strings import functions as strings
+from zkp_nb.circuits.plans.strings.memory import Memory
+from zkp_nb.formats.plan import operators as op
 
 _DISPATCH = (
     ("function", calls.FUNCTIONS),

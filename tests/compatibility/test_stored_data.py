@@ -15,11 +15,11 @@ from tests.compatibility import fixtures
 from tests.server.conftest import bearer
 from zkp_nb import ceremony
 from zkp_nb.ledger import Ledger
-from zkp_nb.project import Project
-from zkp_nb.provenance.reading import trace
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import claims as zkp
 from zkp_nb.verdict import verify
+from zkp_nb.verification.provenance.reading import trace
 
 FILES = fixtures.archived(Path(__file__).with_name("v1") / "stored.tar.xz")
 EXPECTED = json.loads(FILES["expected.json"])

@@ -14,9 +14,9 @@ import trustme
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from tests.containers.stack import run, until
-from zkp_nb.deploy import credentials
-from zkp_nb.deploy.containers import provisioning
-from zkp_nb.deploy.containers.context import Container
+from zkp_nb.server.deploy import credentials
+from zkp_nb.server.deploy.containers import provisioning
+from zkp_nb.server.deploy.containers.context import Container
 
 ROOT = Path(__file__).parents[2]
 PORT = 6443

@@ -18,12 +18,12 @@ from tests.containers.stack import until
 from tests.containers.test_manifests import COMPOSE, SECRETS, container_of, settings_of
 from tests.server.conftest import serving, token
 from tests.server.work import loans, task_of, verified
-from zkp_nb.deploy.containers import layout
-from zkp_nb.deploy.containers.__main__ import STARTS
 from zkp_nb.errors import WorkersError
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server import Settings, create_app
+from zkp_nb.server.deploy.containers import layout
+from zkp_nb.server.deploy.containers.__main__ import STARTS
 from zkp_nb.server.jobs import dask_prover
 from zkp_nb.srs import MAX_DEPTH
 

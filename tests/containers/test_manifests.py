@@ -13,9 +13,17 @@ import trustme
 import yaml
 from cryptography import x509
 
-from zkp_nb.deploy.containers import compose, kubernetes, layout, manifests, nodes, provisioning, services
-from zkp_nb.deploy.containers.context import Container
 from zkp_nb.errors import ZkpError
+from zkp_nb.server.deploy.containers import (
+    compose,
+    kubernetes,
+    layout,
+    manifests,
+    nodes,
+    provisioning,
+    services,
+)
+from zkp_nb.server.deploy.containers.context import Container
 from zkp_nb.server.settings import Settings
 
 ROOT = Path(__file__).parents[2]
@@ -31,7 +39,7 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers 
 def test_the_files_are_what_the_generator_writes():
     paths = [ROOT / "docker-compose.production.yml", *(ROOT / "k8s").rglob("*.*")]
     found = {path.relative_to(ROOT).as_posix(): path.read_text("utf-8") for path in paths}
-    assert found == manifests.generated(), "run: python -m zkp_nb.deploy.containers.manifests"
+    assert found == manifests.generated(), "run: python -m zkp_nb.server.deploy.containers.manifests"
 
 
 def test_every_container_is_confined():

@@ -10,10 +10,10 @@ from pathlib import Path
 import psycopg
 
 from tests.server.conftest import token
-from zkp_nb.deploy.local.cluster import LocalCluster
-from zkp_nb.ledger.known import KnownLogs
 from zkp_nb.ledger.remote import RemoteLedger
 from zkp_nb.proving import LocalProver, Prover
+from zkp_nb.server.deploy.local.cluster import LocalCluster
+from zkp_nb.verification.known import KnownLogs
 
 PUBLIC_NAME = "zkp-ledger"
 """In every machine's certificate. The fixture resolves it to all three, as the operator's DNS would."""

@@ -14,10 +14,10 @@ import pytest
 from tests.deploy import network as namespaces
 from tests.deploy.cluster import PUBLIC_NAME
 from tests.deploy.load import Proofs
-from zkp_nb.deploy.local import programs
-from zkp_nb.deploy.local.cluster import LocalCluster
-from zkp_nb.deploy.local.layout import LOOPBACK
 from zkp_nb.errors import ZkpError
+from zkp_nb.server.deploy.local import programs
+from zkp_nb.server.deploy.local.cluster import LocalCluster
+from zkp_nb.server.deploy.local.layout import LOOPBACK
 
 
 @pytest.fixture(scope="session")

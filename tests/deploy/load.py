@@ -16,13 +16,12 @@ import pandas as pd
 
 from tests.deploy.cluster import lasting_token, remote_ledger, report, until
 from tests.server.conftest import bearer, body_of
-from zkp_nb.deploy.local.cluster import LocalCluster
+from zkp_nb.formats.merkle import verify_consistency
+from zkp_nb.formats.note import Checkpoint, VerifierKey
 from zkp_nb.ledger import ProofEntry
-from zkp_nb.ledger.merkle import verify_consistency
-from zkp_nb.ledger.note import Checkpoint, VerifierKey
-from zkp_nb.project import Project
-from zkp_nb.proving import LocalProver
-from zkp_nb.statements import claims
+from zkp_nb.proving import LocalProver, claims
+from zkp_nb.proving.project import Project
+from zkp_nb.server.deploy.local.cluster import LocalCluster
 
 PAUSE = 0.5
 """Seconds between two requests of a client: the processors are needed for what is tested."""

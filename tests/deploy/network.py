@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 
-from zkp_nb.deploy.local.layout import LOOPBACK, MONITOR
+from zkp_nb.server.deploy.local.layout import LOOPBACK, MONITOR
 
 ADDRESSES = {name: address.replace("127.0.0.", "192.0.2.") for name, address in LOOPBACK.items()}
 """The monitor's address is the bridge's: it stays with the tests."""

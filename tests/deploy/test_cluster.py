@@ -14,11 +14,11 @@ import pytest
 from tests.deploy.cluster import until
 from tests.server import services
 from zkp_nb.cli import run
-from zkp_nb.deploy.local.cluster import LocalCluster
-from zkp_nb.deploy.local.layout import MONITOR
-from zkp_nb.deploy.local.parts import kill_part
-from zkp_nb.project import Project
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
+from zkp_nb.server.deploy.local.cluster import LocalCluster
+from zkp_nb.server.deploy.local.layout import MONITOR
+from zkp_nb.server.deploy.local.parts import kill_part
 
 
 def test_the_commands_kill_and_restart_a_part(

@@ -17,15 +17,15 @@ from tests.deploy.cluster import PATIENCE, database, lasting_token, public_url, 
 from tests.deploy.load import Load, Proofs
 from tests.deploy.network import Network
 from tests.server.conftest import bearer, body_of
-from zkp_nb.deploy.local.cluster import LocalCluster
-from zkp_nb.deploy.local.parts import kill_part
-from zkp_nb.deploy.local.service import signal_all
 from zkp_nb.ledger import ProofEntry
-from zkp_nb.project import Project
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server.cluster.coordination import Coordination
+from zkp_nb.server.deploy.local.cluster import LocalCluster
+from zkp_nb.server.deploy.local.parts import kill_part
+from zkp_nb.server.deploy.local.service import signal_all
 from zkp_nb.server.settings import ClusterSection
-from zkp_nb.statements import claims
 
 
 def client_of(cluster: LocalCluster) -> httpx.Client:

@@ -14,8 +14,8 @@ import yaml
 
 from deploy.make_secrets import make
 from tests.server import services
-from zkp_nb.deploy.configuration import Configuration
-from zkp_nb.deploy.topology import Topology
+from zkp_nb.server.deploy.configuration import Configuration
+from zkp_nb.server.deploy.topology import Topology
 
 ROOT = Path(__file__).parents[2]
 

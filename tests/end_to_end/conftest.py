@@ -9,7 +9,7 @@ import pytest
 
 from tests.server.conftest import JWT_SECRET, serving, token
 from tests.server.conftest import one_openapi_document as one_openapi_document
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 from zkp_nb.server import Settings, create_app
 
 

@@ -13,15 +13,14 @@ import pandas as pd
 import pytest
 
 from zkp_nb import srs
-from zkp_nb.auditing import audit
 from zkp_nb.cli import run
 from zkp_nb.errors import SetupError
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.page import inside
-from zkp_nb.project import Project
-from zkp_nb.proving import ceremony
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.notebook.page import inside
+from zkp_nb.proving import ceremony, claims
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import claims
+from zkp_nb.verification.auditing import audit
 from zkp_nb.verification.trust import Contribution, Trust, know
 from zkp_nb.verification.verdict import verify
 

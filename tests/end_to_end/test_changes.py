@@ -8,11 +8,12 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.rows.sampling import sample_rows
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.project import Project
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import Claim, claims
-from zkp_nb.statements.rows.sampling import sample_rows
 
 RNG = np.random.default_rng(11)
 LOANS = pd.DataFrame(

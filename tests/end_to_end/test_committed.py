@@ -10,14 +10,13 @@ import pytest
 
 from tests.server.conftest import JWT_SECRET, serving, token
 from zkp_nb import srs
+from zkp_nb.circuits.wording import names_of
 from zkp_nb.errors import ProvingInterrupted, ZkpError
-from zkp_nb.project import Project
-from zkp_nb.project.committed_tables import VariableAt
-from zkp_nb.proving import LocalProver
+from zkp_nb.proving import LocalProver, claims
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.server import Settings, create_app
 from zkp_nb.srs import MAX_DEPTH, MIN_DEPTH
-from zkp_nb.statements import claims
-from zkp_nb.statements.wording import names_of
 from zkp_nb.verification.verdict import verify
 
 if TYPE_CHECKING:

@@ -9,8 +9,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements.plans.floats import compact
 
 _RANDOM = np.random.default_rng(38)
 PEOPLE = pd.DataFrame(

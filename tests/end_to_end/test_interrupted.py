@@ -13,7 +13,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.ledger import DatasetEntry, Ledger
-from zkp_nb.vault import Vault
+from zkp_nb.proving.vault import Vault
 
 AGES = pd.DataFrame({"age": range(20)})
 

@@ -13,10 +13,10 @@ import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.expressions.formula import MAX_DEPTH
 from zkp_nb.errors import OutOfMemory, ReceiptError, StatementError, TableError, reporting_memory
 from zkp_nb.ledger import sizes
-from zkp_nb.project import Project
-from zkp_nb.statements.expressions.formula import MAX_DEPTH
+from zkp_nb.proving.project import Project
 from zkp_nb.table import from_frame
 from zkp_nb.util.text import printable
 

@@ -13,12 +13,12 @@ import polars as pl
 import pytest
 
 from zkp_nb.errors import ReceiptError, SetupError, StatementError
-from zkp_nb.project import Project
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import claims
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import verify
-from zkp_nb.verifiers.reference.transcript import Transcript
+from zkp_nb.verification.verifiers.reference.transcript import Transcript
 
 LOANS = pd.DataFrame(
     {

@@ -13,15 +13,14 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.ledger.records import MADE_FOR_A_PROOF, DatasetEntry, DatasetRecord
-from zkp_nb.project import Project
-from zkp_nb.proving import LocalProver
-from zkp_nb.statements import claims
+from zkp_nb.formats.records import MADE_FOR_A_PROOF, DatasetEntry, DatasetRecord
+from zkp_nb.proving import LocalProver, claims
+from zkp_nb.proving.project import Project
 from zkp_nb.table import from_frame
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import verify
-from zkp_nb.verifiers import OpenedTable, check_table
-from zkp_nb.verifiers.reference import opened
+from zkp_nb.verification.verifiers import OpenedTable, check_table
+from zkp_nb.verification.verifiers.reference import opened
 
 KINDS = pd.DataFrame(
     {

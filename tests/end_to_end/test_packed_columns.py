@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pandas as pd
 
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
 from zkp_nb.verification.verdict import verify
 
 LONG = "special deposits haggle about the requests"

@@ -13,6 +13,9 @@ import pandas as pd
 import polars as pl
 import pytest
 
+from zkp_nb.circuits import compilation
+from zkp_nb.circuits.programs import packing
+from zkp_nb.circuits.programs.packing import Pack
 from zkp_nb.errors import (
     LedgerError,
     LedgerInconsistent,
@@ -21,13 +24,12 @@ from zkp_nb.errors import (
     StatementFalse,
     TableError,
 )
+from zkp_nb.formats.records import ProofEntry
 from zkp_nb.ledger import Ledger
-from zkp_nb.ledger.records import ProofEntry
-from zkp_nb.project import Project
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import Claim, claims, compilation
-from zkp_nb.statements.programs import packing
-from zkp_nb.statements.programs.packing import Pack
 
 
 @pytest.fixture
@@ -238,7 +240,7 @@ def test_tables_that_one_proof_needs_stay_at_hand(
     project: Project, people: pd.DataFrame, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """However little the session keeps between the user's verbs."""
-    monkeypatch.setattr("zkp_nb.project.committed_tables.HELD_BYTES", 1)
+    monkeypatch.setattr("zkp_nb.proving.project.committed_tables.HELD_BYTES", 1)
     old = people[people.age >= 65]
     receipt = project.prove(old, [claims.filter("age >= 65")], name="old", parents=[people])
     assert receipt.verify().ok

@@ -8,7 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Claim
+from zkp_nb.proving.claim import Claim
 
 TRIPS = pd.DataFrame({"km": range(1, 41), "hours": [1 + i % 7 for i in range(40)]})
 

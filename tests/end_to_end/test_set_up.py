@@ -10,8 +10,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb import srs
-from zkp_nb.project import Project
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
 
 LOANS = pd.DataFrame({"id": range(70)})
 

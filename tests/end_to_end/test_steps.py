@@ -12,9 +12,9 @@ import pytest
 
 from tests.ledger.test_receipt import resealed
 from zkp_nb.notebook.views.receiptview import receipt_view
-from zkp_nb.project import Project
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import claims
 from zkp_nb.verification.verdict import called_alike, verify
 
 ORDERS = pd.DataFrame(

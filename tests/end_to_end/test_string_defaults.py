@@ -6,8 +6,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementFalse
-from zkp_nb.project import string_types
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import string_types
 from zkp_nb.verification.verdict import verify
 
 LONG = "x" * 40
@@ -71,7 +71,7 @@ def test_a_committed_table_keeps_its_types(project):
 
 
 def test_strings_with_one_packed_head_stay_hashed(project, monkeypatch):
-    monkeypatch.setattr("zkp_nb.table.packed.weight", lambda position: 1)
+    monkeypatch.setattr("zkp_nb.formats.cells.packed.weight", lambda position: 1)
     assert committed(project, "t", s=["ab", "ba"], u=["cd", "ef"]) == {"s": 0, "u": 31}
 
 

@@ -12,7 +12,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.errors import ReceiptError, StatementError, StatementFalse
 from zkp_nb.ledger import sizes
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 
 SALES = pd.DataFrame(
     {"id": range(12), "shop": [*"abc"] * 4, "remark": pd.Series([1.5, "n/a", 3] * 4, dtype=object)}

@@ -16,11 +16,11 @@ import pytest
 
 import zkp_nb
 from zkp_nb.errors import ReceiptError, StatementError
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import AssertedEntry, ProofEntry
-from zkp_nb.project import Project
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import AssertedEntry, ProofEntry
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import claims
 from zkp_nb.verification.edges import MAX_NAMED, asserted_sentence
 from zkp_nb.verification.verdict import Check, verify, verify_entry
 

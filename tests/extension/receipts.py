@@ -8,8 +8,8 @@ from pathlib import Path
 import pandas as pd
 
 import zkp_nb as zkp
-from zkp_nb.ledger.records import canonical_json, sha256_hex
-from zkp_nb.project import Project
+from zkp_nb.formats.records import canonical_json, sha256_hex
+from zkp_nb.proving.project import Project
 
 
 def write_receipts(folder: Path) -> None:

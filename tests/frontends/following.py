@@ -11,7 +11,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate
 from zkp_nb.notebook.derivations import Layout, _source
-from zkp_nb.planner.search import Search
+from zkp_nb.proving.planner.search import Search
 from zkp_nb.table import from_frame
 from zkp_nb.table.frames import as_frame
 

@@ -7,12 +7,12 @@ import sys
 import pandas as pd
 import pytest
 
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.operators import Project
+from zkp_nb.formats.plan.text import describe
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate
 from zkp_nb.frontends.symbolic import Source
-from zkp_nb.plan.expressions import Unsupported
-from zkp_nb.plan.operators import Project
-from zkp_nb.plan.text import describe
 
 SOURCE = Source("t", ("a", "b"), pd.DataFrame({"a": [1], "b": [1]}).head(0), 9)
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.frontends.following import Followed
 from tests.frontends.pandas_cases import EXACT, FRAMES, LOOPS, PARTIAL
-from zkp_nb.plan.operators import Sort, operators_of
+from zkp_nb.formats.plan.operators import Sort, operators_of
 
 
 def operators(code):

@@ -7,7 +7,7 @@ import pytest
 
 from tests.frontends.following import Followed
 from zkp_nb.errors import StatementError
-from zkp_nb.plan.operators import tables_of
+from zkp_nb.formats.plan.operators import tables_of
 
 PREAMBLE = """
 from sklearn import preprocessing as pre

@@ -11,8 +11,8 @@ import atheris
 
 with atheris.instrument_imports(include=["zkp_nb"]):
     from tests.fuzz import targets
+    from zkp_nb.circuits.statement import kinds
     from zkp_nb.errors import ZkpError
-    from zkp_nb.statements.statement import kinds
 
     kinds()  # they are imported on first use, which would be too late
 

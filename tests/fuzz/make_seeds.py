@@ -10,8 +10,8 @@ from pathlib import Path
 import zkp_nb as zkp
 from tests.fuzz.targets import FRAME, INPUTS
 from zkp_nb import _core
+from zkp_nb.circuits.statement import parse
 from zkp_nb.proving.wire import table_chunks
-from zkp_nb.statements.statement import parse
 from zkp_nb.table import from_frame
 
 PREDICATES = [

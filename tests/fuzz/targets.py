@@ -15,21 +15,22 @@ from pathlib import Path
 
 import pandas as pd
 
-from zkp_nb import _core, verifiers
+from zkp_nb import _core
+from zkp_nb.circuits.expressions.formula import predicate_text
+from zkp_nb.circuits.expressions.parser import read_formula, read_predicate
+from zkp_nb.circuits.expressions.resolved import holds, literals, resolve
 from zkp_nb.errors import ProofRejected, ZkpError
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import ProofEntry, canonical_json, sha256_hex
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import ProofEntry, canonical_json, sha256_hex
+from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.wire import read_table, table_chunks
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import LANES
-from zkp_nb.statements.bound_table import uncommitted
-from zkp_nb.statements.expressions.formula import predicate_text
-from zkp_nb.statements.expressions.parser import read_formula, read_predicate
-from zkp_nb.statements.expressions.resolved import holds, literals, resolve
 from zkp_nb.table import from_frame
+from zkp_nb.verification import verifiers
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import verify, verify_entry
-from zkp_nb.verifiers.reference import program as reference_program
+from zkp_nb.verification.verifiers.reference import program as reference_program
 
 INPUTS = Path(__file__).parent / "inputs"
 

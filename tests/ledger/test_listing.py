@@ -12,7 +12,7 @@ from zkp_nb.cli.commands import log
 from zkp_nb.errors import LedgerError, StatementError
 from zkp_nb.ledger import DatasetEntry, Ledger, LoggedEntry, UnreadableEntry
 from zkp_nb.ledger.listing import Unreadable, listing
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 
 
 class NewerEntry(DatasetEntry):

@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected
+from zkp_nb.formats.merkle import leaf_hash, verify_consistency, verify_inclusion
 from zkp_nb.ledger import (
     AssertedEntry,
     Checkpoint,
@@ -26,7 +27,6 @@ from zkp_nb.ledger import (
     Verifier,
     VerifierKey,
 )
-from zkp_nb.ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
 
 MakeRecord = Callable[..., DatasetRecord]
 MakeProof = Callable[..., ProofEntry]

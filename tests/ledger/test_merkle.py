@@ -13,8 +13,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from zkp_nb.formats.merkle import EMPTY_ROOT, leaf_hash, node_hash, verify_consistency, verify_inclusion
 from zkp_nb.ledger import MerkleProofError, tree
-from zkp_nb.ledger.merkle import EMPTY_ROOT, leaf_hash, node_hash, verify_consistency, verify_inclusion
 
 GO: dict[str, Any] = json.loads((Path(__file__).parent / "vectors" / "merkle.json").read_bytes())
 GO_LEAVES = len(GO["roots"]) - 1

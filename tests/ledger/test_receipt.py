@@ -16,6 +16,9 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.note import Signer
+from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, VERSION, NewerReceipt
+from zkp_nb.formats.records import dataset_leaf, sha256_hex
 from zkp_nb.ledger import (
     Checkpoint,
     DatasetEntry,
@@ -26,9 +29,6 @@ from zkp_nb.ledger import (
     canonical_json,
 )
 from zkp_nb.ledger.identity import local_name
-from zkp_nb.ledger.note import Signer
-from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, VERSION, NewerReceipt
-from zkp_nb.ledger.records import dataset_leaf, sha256_hex
 
 MakeRecord = Callable[..., DatasetRecord]
 Json = dict[str, Any]
@@ -295,7 +295,7 @@ def test_a_receipt_is_checked_without_the_compiled_module(
     (tmp_path / "loans.zkp").write_bytes(receipt)
     program = (
         "import sys, pathlib; sys.modules['zkp_nb._core'] = None\n"
-        "from zkp_nb.ledger.receipt import ReceiptFile\n"
+        "from zkp_nb.formats.receipt import ReceiptFile\n"
         "ReceiptFile.parse(pathlib.Path(sys.argv[1]).read_bytes()).verify_inclusion()\n"
         "print('in the log')\n"
     )

@@ -14,6 +14,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zkp_nb.errors import LedgerError
+from zkp_nb.formats.records import MAX_LEAF_BYTES, check_time, is_printable, parse_leaf
 from zkp_nb.ledger import (
     AssertedEntry,
     DatasetEntry,
@@ -22,7 +23,6 @@ from zkp_nb.ledger import (
     canonical_json,
     named_datasets,
 )
-from zkp_nb.ledger.records import MAX_LEAF_BYTES, check_time, is_printable, parse_leaf
 
 MakeRecord = Callable[..., DatasetRecord]
 MakeProof = Callable[..., ProofEntry]

@@ -27,13 +27,12 @@ import pytest
 
 from tests.monitoring.receiver import Receiver, receiving, until
 from tests.server.conftest import bearer, body_of, make_record, token
-from zkp_nb.deploy.grafana import DASHBOARDS
-from zkp_nb.deploy.local.cluster import LocalCluster
-from zkp_nb.deploy.local.layout import MONITOR
 from zkp_nb.ledger import DatasetEntry
-from zkp_nb.project import Project
-from zkp_nb.proving import LocalProver
-from zkp_nb.statements import claims
+from zkp_nb.proving import LocalProver, claims
+from zkp_nb.proving.project import Project
+from zkp_nb.server.deploy.grafana import DASHBOARDS
+from zkp_nb.server.deploy.local.cluster import LocalCluster
+from zkp_nb.server.deploy.local.layout import MONITOR
 
 MEMORY_MB = 1024
 

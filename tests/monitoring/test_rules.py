@@ -17,10 +17,10 @@ import yaml
 from deploy.make_monitoring import ROOT, generated
 from tests.monitoring.receiver import receiving, until
 from tests.server import services
-from zkp_nb.deploy import grafana
-from zkp_nb.deploy.configuration import Configuration
-from zkp_nb.deploy.topology import Topology
 from zkp_nb.server import Settings
+from zkp_nb.server.deploy import grafana
+from zkp_nb.server.deploy.configuration import Configuration
+from zkp_nb.server.deploy.topology import Topology
 from zkp_nb.server.node import Node
 
 Series = dict[str, str]

@@ -13,7 +13,8 @@ from zkp_nb.notebook.code.claimtext import (
     split_words,
     unquoted,
 )
-from zkp_nb.statements import Claim, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.cli import run
-from zkp_nb.ledger.records import AssertedEntry
+from zkp_nb.formats.records import AssertedEntry
 from zkp_nb.notebook import session
 
 SETUP = """

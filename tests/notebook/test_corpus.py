@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.ledger.records import AssertedEntry
+from zkp_nb.formats.records import AssertedEntry
 from zkp_nb.notebook import session
 
 REAL_PROOFS = 16

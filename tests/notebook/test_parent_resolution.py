@@ -8,7 +8,7 @@ import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.notebook.code.ancestry import Ancestry
-from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.proving.project.committed_tables import VariableAt
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

@@ -12,7 +12,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.cli import run
-from zkp_nb.ledger.embedded import embedded_receipts
+from zkp_nb.formats.embedded import embedded_receipts
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

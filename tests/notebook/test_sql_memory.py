@@ -103,7 +103,7 @@ def test_the_limit_of_a_parent_cgroup_counts(tmp_path, membership, folder, limit
 
 
 def test_pairs_beyond_memory_leave_the_step_asserted(notebook, monkeypatch):
-    monkeypatch.setattr("zkp_nb.statements.plans.joins.available_memory", lambda: 2**16)
+    monkeypatch.setattr("zkp_nb.circuits.plans.joins.available_memory", lambda: 2**16)
     notebook.set(a=TABLES["a"].head(40), b=TABLES["b"].head(40), zkp=zkp)
     notebook.run("out = zkp.sql('SELECT SUM(x * y) AS s FROM a JOIN b ON a.k = b.j')")
     receipt = notebook.run("out.zkp.prove()")

@@ -4,12 +4,12 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.disclosure.policy import Policy
 from zkp_nb.errors import EntryTooLarge, ProvingInterrupted, ReceiptError
 from zkp_nb.ledger import sizes
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
 from zkp_nb.proving import LocalProver
+from zkp_nb.proving.disclosure.policy import Policy
 
 
 def logged(project):
@@ -94,7 +94,7 @@ def test_the_size_is_known_exactly_before_proving(tmp_path, loans, monkeypatch):
         checked.extend(len(entry.canonical()) for entry in entries)
         sizes.check_receipt_size(key, records, entries)
 
-    monkeypatch.setattr("zkp_nb.project.committed_tables.check_receipt_size", check)
+    monkeypatch.setattr("zkp_nb.proving.project.committed_tables.check_receipt_size", check)
     project = zkp.Project(tmp_path / "first")
     entry = project.prove(loans, [zkp.mean("income")]).file.entry
     project.close()

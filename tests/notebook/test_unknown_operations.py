@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from zkp_nb import frontends
-from zkp_nb.ledger.records import ProofEntry
+from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
 
 TABLES = """

@@ -7,7 +7,7 @@ import pytest
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 
 FILES = """
 import pandas as pd

@@ -19,7 +19,7 @@ from zkp_nb import _core
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Task
 from zkp_nb.verification import entries
-from zkp_nb.verifiers import Claim, verify_all
+from zkp_nb.verification.verifiers import Claim, verify_all
 
 _PROVE = LocalProver.prove
 

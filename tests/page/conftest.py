@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.page.writing import PageError, write_page
+from zkp_nb.notebook.page.writing import PageError, write_page
 
 
 @pytest.fixture(scope="session")

@@ -12,16 +12,16 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
 import zkp_nb as zkp
-from zkp_nb.benchmark.cases import CASES, numbers
-from zkp_nb.page.runtime import parts
-from zkp_nb.page.writing import PageError, _fetched
+from zkp_nb.cli.benchmark.cases import CASES, numbers
+from zkp_nb.notebook.page.runtime import parts
+from zkp_nb.notebook.page.writing import PageError, _fetched
 from zkp_nb.srs import cache_folder
 
 CHECK = """
 import sys
 from pathlib import Path
-from zkp_nb.page import inside
-from zkp_nb.page.runtime import own_files
+from zkp_nb.notebook.page import inside
+from zkp_nb.notebook.page.runtime import own_files
 
 inside.without_data_libraries()
 from zkp_nb.notebook.views.summary import summary_of
@@ -69,7 +69,7 @@ SIGNATURES = """
 import sys
 sys.path[:0] = sys.argv[1:3]
 import ecdsa
-from zkp_nb.page import inside
+from zkp_nb.notebook.page import inside
 
 inside.signatures_by(ecdsa)
 from cryptography.exceptions import InvalidSignature

@@ -12,7 +12,7 @@ import pytest
 from playwright.sync_api import expect
 
 import zkp_nb as zkp
-from zkp_nb.page.writing import write_page
+from zkp_nb.notebook.page.writing import write_page
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page

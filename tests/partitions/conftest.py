@@ -11,7 +11,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 from zkp_nb.table.streams import Stream
 
 ROWS = 25

@@ -12,7 +12,7 @@ import pytest
 import zkp_nb as zkp
 from tests.partitions.conftest import SHOPS, in_partitions, sales_table
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 
 
 def result_of(sql):

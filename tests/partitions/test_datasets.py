@@ -23,9 +23,9 @@ from zkp_nb.cli.prove import prove
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.reporting import lineage_receipts
-from zkp_nb.project import Project
-from zkp_nb.project.partitions.tables import loaded
 from zkp_nb.proving import LocalProver
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.partitions.tables import loaded
 from zkp_nb.server import Settings, create_app
 from zkp_nb.table import ColumnType
 from zkp_nb.table.files import data_file, read_file

@@ -11,18 +11,18 @@ import pytest
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
 from tests.partitions.test_claims import result_of
+from zkp_nb.circuits.conjunctions import Conjunction
+from zkp_nb.circuits.plans import column_types
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.programs.usage import Property
+from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import LedgerError, ProofRejected, StatementError, StatementFalse
-from zkp_nb.ledger.records import DatasetRecord, ProofEntry
-from zkp_nb.project.partitions import proofs, work
-from zkp_nb.project.partitions.totals import Extreme, Totals, merged
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.proving import LocalProver
+from zkp_nb.proving.project.partitions import proofs, work
+from zkp_nb.proving.project.partitions.totals import Extreme, Totals, merged
 from zkp_nb.srs import MAX_SMALL_ROWS
-from zkp_nb.statements import Statement, parse
-from zkp_nb.statements.conjunctions import Conjunction
-from zkp_nb.statements.plans import column_types
-from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.programs.usage import Property
-from zkp_nb.table.cells import FIELD_MODULUS
 from zkp_nb.verification.entries import entry_version, verify_entry
 
 UNSATISFIED = "does not hold for these cells"

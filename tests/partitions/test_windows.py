@@ -10,10 +10,10 @@ import pytest
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
 from tests.partitions.test_claims import result_of
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import ReceiptError
 from zkp_nb.ledger import sizes
-from zkp_nb.project import Project
-from zkp_nb.statements import parse
+from zkp_nb.proving.project import Project
 
 
 @pytest.fixture

@@ -4,9 +4,9 @@ import pandas as pd
 import pytest
 
 from tests.statements.plans.checking import check, run
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.operators import names_of
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.plan.expressions import Unsupported
-from zkp_nb.plan.operators import names_of
 from zkp_nb.verification.differences import differences
 
 T = pd.DataFrame(

@@ -24,9 +24,9 @@ from tests.statements.plans.building import (
     where,
     window,
 )
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import call
-from zkp_nb.plan.positions import has_total_order, position_dependence
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import call
+from zkp_nb.formats.plan.positions import has_total_order, position_dependence
 
 SCHEMAS = {"t": ["k", "x"], "u": ["j", "y"]}
 ON = call("=", K, J)

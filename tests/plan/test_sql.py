@@ -10,12 +10,12 @@ import duckdb
 import pytest
 from pydantic import TypeAdapter
 
+from zkp_nb.formats.plan.equivalence import Forms
+from zkp_nb.formats.plan.expression_text import identifier
+from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported, call
+from zkp_nb.formats.plan.operators import Filter, Named, Plan, Project, Scan, names_of
+from zkp_nb.formats.plan.text import describe
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.plan.equivalence import Forms
-from zkp_nb.plan.expression_text import identifier
-from zkp_nb.plan.expressions import Column, Literal, Unsupported, call
-from zkp_nb.plan.operators import Filter, Named, Plan, Project, Scan, names_of
-from zkp_nb.plan.text import describe
 
 SCHEMAS = {
     "t": ("k", "a", "b", "s", "d"),

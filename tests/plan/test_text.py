@@ -20,9 +20,9 @@ from tests.statements.plans.building import (
     where,
     window,
 )
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, call
-from zkp_nb.plan.text import describe
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, call
+from zkp_nb.formats.plan.text import describe
 
 ROWID, OTHER = Column(name="rowid"), Column(name="k#2")
 LEFT, RIGHT = select(T, K, X, P), select(T, **{"k#2": K, "y": X})

@@ -6,9 +6,9 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb import Project, verify
 from zkp_nb.cli import run
-from zkp_nb.disclosure.written import Written
-from zkp_nb.ledger.receipt import ProvenStep
-from zkp_nb.project.queries import Query
+from zkp_nb.formats.receipt import ProvenStep
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project.queries import Query
 
 SALES = pd.DataFrame({"shop": [1, 1, 2, 2, 3], "price": [5, 7, 1, 9, 4], "units": [1, 2, 3, 4, 5]})
 RESULT = pd.DataFrame({"shop": [1, 2], "total": [12, 9]})

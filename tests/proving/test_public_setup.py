@@ -21,9 +21,9 @@ from zkp_nb.proving import public_setup
 from zkp_nb.proving.public_setup import use_public
 from zkp_nb.verification.public_ceremonies import HERMEZ, POINTS, PSE
 from zkp_nb.verification.trust import trust_in
-from zkp_nb.verifiers.reference.ceremony import PERPETUAL
-from zkp_nb.verifiers.reference.encodings import decode_key
-from zkp_nb.verifiers.reference.group import Bn254
+from zkp_nb.verification.verifiers.reference.ceremony import PERPETUAL
+from zkp_nb.verification.verifiers.reference.encodings import decode_key
+from zkp_nb.verification.verifiers.reference.group import Bn254
 
 PTAU = Path(__file__).parents[2] / "core" / "engine" / "tests" / "data" / "snarkjs-8.ptau"
 GRIDS = 16, [16]

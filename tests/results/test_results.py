@@ -9,9 +9,9 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.statement import parse
 from zkp_nb.cli import run
-from zkp_nb.results.readers import READERS
-from zkp_nb.statements import parse
+from zkp_nb.verification.results.readers import READERS
 from zkp_nb.verification.verdict import read_receipt
 
 RELEASED = Path(__file__).parents[1] / "compatibility" / "v1" / "receipts"

@@ -12,7 +12,7 @@ from typing import Any, cast
 
 from pydantic import TypeAdapter
 
-import zkp_nb.statements  # noqa: F401  # what the first job would import
+import zkp_nb.circuits  # noqa: F401  # what the first job would import
 from zkp_nb.proving import LocalProver
 from zkp_nb.server.jobs.dask_prover import DaskProver
 from zkp_nb.server.jobs.model import AnyRequest, Claimed, JobRequest

@@ -20,9 +20,6 @@ from tests.server import services
 from tests.server.conftest import JWT_SECRET, body_of, check_proof, client_of, make_record
 from tests.server.work import commit_request, loans
 from zkp_nb.cli import run
-from zkp_nb.deploy.configuration import Configuration
-from zkp_nb.deploy.drill.s3 import s3_server, variables_of
-from zkp_nb.deploy.topology import Topology
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger import DatasetEntry, Ledger
 from zkp_nb.server import Settings, create_app
@@ -30,6 +27,9 @@ from zkp_nb.server.backups import config
 from zkp_nb.server.backups.pgbackrest import archive_parameters, configure
 from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.backups.single import SinglePlan, snapshots
+from zkp_nb.server.deploy.configuration import Configuration
+from zkp_nb.server.deploy.drill.s3 import s3_server, variables_of
+from zkp_nb.server.deploy.topology import Topology
 from zkp_nb.server.settings import BackupSection
 
 pytestmark = pytest.mark.anyio

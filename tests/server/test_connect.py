@@ -12,9 +12,9 @@ import pytest
 from tests.server.conftest import serving, token
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger.remote import RemoteLedger
-from zkp_nb.project import Project
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
 from zkp_nb.server import Settings, create_app
-from zkp_nb.statements import claims
 
 
 @pytest.mark.parametrize("prover", ["local", "remote"])

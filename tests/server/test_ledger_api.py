@@ -12,8 +12,8 @@ import pytest
 from fastapi import FastAPI
 
 from tests.server.conftest import VERIFICATION_KEY, body_of, check_proof, client_of, make_proof, make_record
+from zkp_nb.formats.merkle import leaf_hash, node_hash, verify_consistency, verify_inclusion
 from zkp_nb.ledger import Checkpoint, DatasetEntry, ReceiptFile, VerifierKey
-from zkp_nb.ledger.merkle import leaf_hash, node_hash, verify_consistency, verify_inclusion
 from zkp_nb.server import Settings, create_app
 
 pytestmark = pytest.mark.anyio

@@ -21,9 +21,8 @@ from tests.server.test_ledger_api import problem
 from tests.server.work import commit_request, loans, task_of
 from zkp_nb.errors import StatementFalse
 from zkp_nb.ledger import DatasetEntry
-from zkp_nb.proving import CommittedTable, Task
+from zkp_nb.proving import CommittedTable, Task, claims
 from zkp_nb.proving.remote import RemoteProver
-from zkp_nb.statements import claims
 from zkp_nb.table import from_frame
 
 JSON = {"Content-Type": "application/json"}

@@ -25,8 +25,8 @@ from tests.server.conftest import (
 )
 from tests.server.test_ledger_api import KEY, problem
 from zkp_nb.errors import LedgerError
+from zkp_nb.formats.merkle import leaf_hash
 from zkp_nb.ledger import AssertedEntry, DatasetEntry, Ledger
-from zkp_nb.ledger.merkle import leaf_hash
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.auth import ROLES
 from zkp_nb.server.command import keys, namespaces

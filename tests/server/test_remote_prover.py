@@ -23,11 +23,10 @@ from tests.server.work import SEED, Gate, left_behind, loans, task_of
 from zkp_nb.errors import LedgerError, ProofRejected, ProvingInterrupted, StatementFalse
 from zkp_nb.ledger import DatasetEntry, KnownLogs, ProofEntry
 from zkp_nb.ledger.remote import RemoteLedger
-from zkp_nb.proving import CommittedTable, LocalProver, Task
+from zkp_nb.proving import CommittedTable, LocalProver, Task, claims
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server.jobs.uploads import FolderUploads
 from zkp_nb.srs import MIN_DEPTH, table_depth
-from zkp_nb.statements import claims
 from zkp_nb.table import from_frame
 from zkp_nb.verification.verdict import verify_entry
 

@@ -15,10 +15,10 @@ from fastapi import FastAPI
 from tests.server.gate import Gated
 from zkp_nb.ledger import ColumnRecord, DatasetRecord, ProofEntry
 from zkp_nb.proving import CommittedTable, Task
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.wire import table_chunks
 from zkp_nb.server.jobs import SqlJobs
 from zkp_nb.srs import srs_id_of, table_depth
-from zkp_nb.statements import BoundTable
 from zkp_nb.table import Table, from_frame
 from zkp_nb.verification.verdict import verify_entry
 

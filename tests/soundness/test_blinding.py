@@ -19,12 +19,17 @@ from toy.lanes import OnLanes
 from toy.programs import Builder
 from toy.worlds import RealWorld, z_data
 
-from zkp_nb.verifiers import has_native
-from zkp_nb.verifiers.reference.encodings import VerificationKey, decode_key, decode_point, decode_proof
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse, lagrange
-from zkp_nb.verifiers.reference.group import Bn254, G1Point, G2Point
-from zkp_nb.verifiers.reference.program import read
-from zkp_nb.verifiers.reference.verify import Verification, powers
+from zkp_nb.verification.verifiers import has_native
+from zkp_nb.verification.verifiers.reference.encodings import (
+    VerificationKey,
+    decode_key,
+    decode_point,
+    decode_proof,
+)
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse, lagrange
+from zkp_nb.verification.verifiers.reference.group import Bn254, G1Point, G2Point
+from zkp_nb.verification.verifiers.reference.program import read
+from zkp_nb.verification.verifiers.reference.verify import Verification, powers
 
 A, DATA = 64, 61
 CELLS = [3, 1, 4, 1, 5]

@@ -12,7 +12,7 @@ from toy.programs import Builder
 from toy.prover import Prover
 from toy.worlds import SmallWorld, World
 
-from zkp_nb.verifiers.reference.field import inverse as inverse_of
+from zkp_nb.verification.verifiers.reference.field import inverse as inverse_of
 
 A = 4
 SIZE = 4

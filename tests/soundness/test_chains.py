@@ -13,21 +13,23 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.columns.derive import Derive, Derived
+from zkp_nb.circuits.conjunctions import conjunction
+from zkp_nb.circuits.expressions.polynomials import constants_as_literals
+from zkp_nb.circuits.facts.sums import Sums, Total
+from zkp_nb.circuits.groups.aggregates import Aggregate
+from zkp_nb.circuits.groups.tables import GroupTable
+from zkp_nb.circuits.rows.subsets import SameRows
+from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementFalse
-from zkp_nb.project import Project
-from zkp_nb.project.committed_tables import Content
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, wide_from_ints
+from zkp_nb.proving.claims import conforms
+from zkp_nb.proving.claims.arguments import col
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.statements import Statement, col, conjunction
-from zkp_nb.statements.claims import conforms
-from zkp_nb.statements.columns.derive import Derive, Derived
-from zkp_nb.statements.expressions.polynomials import constants_as_literals
-from zkp_nb.statements.facts.sums import Sums, Total
-from zkp_nb.statements.groups.aggregates import Aggregate
-from zkp_nb.statements.groups.tables import GroupTable
-from zkp_nb.statements.rows.subsets import SameRows
 from zkp_nb.table import Column, ColumnType, Part, Table
-from zkp_nb.table.cells import FIELD_MODULUS, Cells, wide_from_ints
 
 AMOUNTS = [3, 5, 7]
 BITS = 60

@@ -20,9 +20,9 @@ from toy.prover import Prover
 from toy.worlds import SmallWorld, World
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse
-from zkp_nb.verifiers.reference.transcript import Transcript
-from zkp_nb.verifiers.reference.verify import Verification
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verification.verifiers.reference.transcript import Transcript
+from zkp_nb.verification.verifiers.reference.verify import Verification
 
 KNOWN = 0xF0_0D
 A = 8

@@ -5,16 +5,16 @@ import os
 import numpy as np
 import pytest
 
+from zkp_nb.circuits.columns.derive import Derive, Derived
+from zkp_nb.circuits.expressions.formula import Reference
+from zkp_nb.circuits.gadgets import matching
+from zkp_nb.circuits.joins.left import LeftJoin, Taken
+from zkp_nb.circuits.rows.subsets import SameRows
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.project.committed_tables import Content
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, wide_from_ints
 from zkp_nb.proving import types
-from zkp_nb.statements.columns.derive import Derive, Derived
-from zkp_nb.statements.expressions.formula import Reference
-from zkp_nb.statements.gadgets import matching
-from zkp_nb.statements.joins.left import LeftJoin, Taken
-from zkp_nb.statements.rows.subsets import SameRows
+from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.table import Column, ColumnType, Part, Table
-from zkp_nb.table.cells import FIELD_MODULUS, wide_from_ints
 
 INT, UINT8, BOOL = ColumnType.integer(), ColumnType.integer(8, signed=False), ColumnType("bool")
 TENTHS = ColumnType.decimal(1)

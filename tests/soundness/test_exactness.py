@@ -15,13 +15,13 @@ import zkp_nb as zkp
 from tests.conftest import DEEP
 from tests.soundness.dishonest.draws import QUERIES
 from tests.soundness.dishonest.exploring import Effort, Exploration
-from zkp_nb.plan import positions, ties
-from zkp_nb.statements.freedom import Bound, Cause
-from zkp_nb.statements.partitions.statement import Outline
-from zkp_nb.statements.plans import aggregates, output, statement
-from zkp_nb.statements.plans.floats import reals, relative, results
-from zkp_nb.statements.plans.floats.tolerances import TEN, require_small
-from zkp_nb.statements.plans.ordering import Order
+from zkp_nb.circuits.freedom import Bound, Cause
+from zkp_nb.circuits.partitions.statement import Outline
+from zkp_nb.circuits.plans import aggregates, output, statement
+from zkp_nb.circuits.plans.floats import reals, relative, results
+from zkp_nb.circuits.plans.floats.tolerances import TEN, require_small
+from zkp_nb.circuits.plans.ordering import Order
+from zkp_nb.formats.plan import positions, ties
 from zkp_nb.table.streams import Stream
 
 QUICK = Effort(lies=2, options=6, deviations=10)

@@ -13,7 +13,7 @@ from toy.programs import Builder, column_sum, equal_columns, shuffle
 from toy.prover import Prover
 from toy.worlds import SmallWorld, World
 
-from zkp_nb.verifiers.reference.field import ORDER, inverse
+from zkp_nb.verification.verifiers.reference.field import ORDER, inverse
 
 A = 4
 VALUES = [3, 1, 4, 1]

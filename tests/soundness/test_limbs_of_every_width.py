@@ -8,9 +8,11 @@ from collections.abc import Iterator, Sequence
 import pandas as pd
 import pytest
 
-from zkp_nb.statements import BoundTable, claims, compilation
-from zkp_nb.statements.programs.ranges import MAX_WIDTH, limb_widths
-from zkp_nb.verifiers.reference.field import ORDER, inverse
+from zkp_nb.circuits import compilation
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH, limb_widths
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.verification.verifiers.reference.field import ORDER, inverse
 
 from ..statements import model
 from ..statements.frames import Case, committed, edited

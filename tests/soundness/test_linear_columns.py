@@ -11,7 +11,7 @@ from toy.programs import Builder
 from toy.prover import Prover
 from toy.worlds import SmallWorld, World
 
-from zkp_nb.verifiers.reference.field import ORDER, inverse
+from zkp_nb.verification.verifiers.reference.field import ORDER, inverse
 
 A = 4
 

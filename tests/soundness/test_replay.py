@@ -15,7 +15,7 @@ from toy.prover import Prover
 from toy.worlds import RealWorld, SmallWorld
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers import has_native, native, reference
+from zkp_nb.verification.verifiers import has_native, native, reference
 
 A = 4
 VALUES = [3, 1, 4, 1]

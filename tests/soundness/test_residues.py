@@ -9,16 +9,20 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.columns.derive import Derive, Derived
+from zkp_nb.circuits.decimals import RESULT_LIMIT
+from zkp_nb.circuits.groups.aggregates import Aggregate
+from zkp_nb.circuits.groups.tables import GroupTable
+from zkp_nb.circuits.rows.subsets import SameRows
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.windows.shifting import RunningSum, Shift
 from zkp_nb.errors import StatementError
-from zkp_nb.statements import BoundTable, Claim, Statement, claims, col, parse
-from zkp_nb.statements.columns.derive import Derive, Derived
-from zkp_nb.statements.decimals import RESULT_LIMIT
-from zkp_nb.statements.groups.aggregates import Aggregate
-from zkp_nb.statements.groups.tables import GroupTable
-from zkp_nb.statements.rows.subsets import SameRows
-from zkp_nb.statements.windows.shifting import RunningSum, Shift
+from zkp_nb.formats.cells.encoding import wide_from_ints
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.claims.arguments import col
 from zkp_nb.table import Column, ColumnType, Table
-from zkp_nb.table.cells import wide_from_ints
 
 from ..statements.frames import Case, committed
 from ..statements.model import R

@@ -14,10 +14,10 @@ from toy.prover import Prover
 from toy.worlds import SmallWorld, World
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse, lagrange
-from zkp_nb.verifiers.reference.program import Program, PublicColumn
-from zkp_nb.verifiers.reference.public import PublicColumns
-from zkp_nb.verifiers.reference.verify import Verification
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse, lagrange
+from zkp_nb.verification.verifiers.reference.program import Program, PublicColumn
+from zkp_nb.verification.verifiers.reference.public import PublicColumns
+from zkp_nb.verification.verifiers.reference.verify import Verification
 
 A = 4
 VALUES = [3, 1, 4, 1]

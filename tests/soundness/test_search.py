@@ -25,13 +25,13 @@ from tests.soundness.search.system import RANGE_TABLE
 from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
 from tests.statements import model
+from zkp_nb.circuits import compilation
+from zkp_nb.circuits.kinds import MODULE_OF
+from zkp_nb.circuits.plans import column_types, constraints, lowering
+from zkp_nb.circuits.plans import rows as row_gadgets
+from zkp_nb.circuits.plans.statement import _circuit_of
+from zkp_nb.circuits.programs import builder, ranges
 from zkp_nb.srs import MIN_DEPTH
-from zkp_nb.statements import compilation
-from zkp_nb.statements.kinds import MODULE_OF
-from zkp_nb.statements.plans import column_types, constraints, lowering
-from zkp_nb.statements.plans import rows as row_gadgets
-from zkp_nb.statements.plans.statement import _circuit_of
-from zkp_nb.statements.programs import builder, ranges
 from zkp_nb.table import Table, from_frame
 
 DEEP = os.environ.get("ZKP_NB_SEARCH") == "deep"

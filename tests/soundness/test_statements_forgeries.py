@@ -16,10 +16,13 @@ from typing import Any, Literal
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.errors import StatementError, TableError, ZkpError
-from zkp_nb.ledger.records import DatasetRecord
-from zkp_nb.statements import BoundTable, Claim, claims, col, parse
-from zkp_nb.statements.statement import kinds
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.claims.arguments import col
 from zkp_nb.table import ColumnType
 
 from ..statements.frames import Case, committed
@@ -333,9 +336,7 @@ def test_the_datasets_of_a_conjunction_are_those_of_its_claims() -> None:
 
 
 def test_every_kind_is_known_in_a_fresh_process() -> None:
-    code = (
-        "from zkp_nb.statements import parse; from zkp_nb.statements.statement import kinds; print(*kinds())"
-    )
+    code = "from zkp_nb.circuits import parse; from zkp_nb.circuits.statement import kinds; print(*kinds())"
     found = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
     assert set(found.split()) == set(kinds())
     assert {case.statement.kind for case in cases()} <= set(kinds())

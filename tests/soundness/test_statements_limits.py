@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pandas as pd
 
-from zkp_nb.statements import claims
-from zkp_nb.statements.columns.clip_replace_cast import Cast
+from zkp_nb.circuits.columns.clip_replace_cast import Cast
+from zkp_nb.formats.cells.encoding import wide_from_ints
+from zkp_nb.proving import claims
 from zkp_nb.table import Column, Part, Table
-from zkp_nb.table.cells import wide_from_ints
 
 from ..statements.frames import Case, committed, edited
 from ..statements.model import R, check

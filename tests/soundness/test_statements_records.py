@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from zkp_nb.errors import ProofRejected, SetupError, StatementError, ZkpError
-from zkp_nb.ledger.records import DatasetRecord, Layout, ProofEntry, canonical_json
+from zkp_nb.formats.records import DatasetRecord, Layout, ProofEntry, canonical_json
 from zkp_nb.srs import MIN_DEPTH
 from zkp_nb.verification.verdict import verify_entry
 

@@ -8,10 +8,10 @@ from typing import Any
 import pandas as pd
 import pytest
 
-from zkp_nb.benchmark.cases import CASES
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.cli.benchmark.cases import CASES
 from zkp_nb.errors import StatementError, ZkpError
-from zkp_nb.ledger.records import ColumnRecord, DatasetRecord
-from zkp_nb.statements import Statement, parse
+from zkp_nb.formats.records import ColumnRecord, DatasetRecord
 
 from ..statements.frames import committed, stated_case
 

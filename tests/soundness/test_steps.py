@@ -12,7 +12,7 @@ from toy.programs import column_sum
 from toy.prover import Prover
 from toy.worlds import World
 
-from zkp_nb.verifiers.reference.field import ORDER, inverse
+from zkp_nb.verification.verifiers.reference.field import ORDER, inverse
 
 A = 4
 VALUES = [3, 1, 4, 1]

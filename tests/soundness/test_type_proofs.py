@@ -10,19 +10,19 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.expressions.formula import Compare
+from zkp_nb.circuits.facts.distribution import Share
+from zkp_nb.circuits.facts.sums import Average, Means
+from zkp_nb.circuits.facts.types import ColumnTypes
+from zkp_nb.circuits.programs.usage import FLOAT_CODES
 from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
-from zkp_nb.ledger.records import MAX_LEAF_BYTES, TypeProof
-from zkp_nb.project import Project
-from zkp_nb.project.committed_tables import Content
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, float_codes, wide_from_ints
+from zkp_nb.formats.records import MAX_LEAF_BYTES, TypeProof
 from zkp_nb.proving import LocalProver
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.proving.types import TypeProver
-from zkp_nb.statements.expressions.formula import Compare
-from zkp_nb.statements.facts.distribution import Share
-from zkp_nb.statements.facts.sums import Average, Means
-from zkp_nb.statements.facts.types import ColumnTypes
-from zkp_nb.statements.programs.usage import FLOAT_CODES
 from zkp_nb.table import Column, ColumnType, Part, Table
-from zkp_nb.table.cells import FIELD_MODULUS, float_codes, wide_from_ints
 from zkp_nb.verification.verdict import verify_entry
 
 FORGED = Path(__file__).parents[1] / "compatibility" / "forged"

@@ -27,18 +27,18 @@ from tests.statements.plans.building import (
     where,
 )
 from tests.statements.plans.forger import Forger, table
-from zkp_nb.disclosure.choices import circuit_clauses
+from zkp_nb.circuits.plans import statement as plan_statement
+from zkp_nb.circuits.plans.circuit import SMALL
+from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero, cells_of
+from zkp_nb.circuits.programs.usage import Property
+from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.errors import StatementError, ZkpError
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Literal, call
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, signed
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Literal, call
 from zkp_nb.srs import MAX_SMALL_ROWS
-from zkp_nb.statements.plans import statement as plan_statement
-from zkp_nb.statements.plans.circuit import SMALL
-from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero, cells_of
-from zkp_nb.statements.programs.usage import Property
-from zkp_nb.statements.type_safety import relied_on
 from zkp_nb.table import Column, ColumnType, Table, from_frame
-from zkp_nb.table.cells import FIELD_MODULUS, signed
+from zkp_nb.verification.disclosure.choices import circuit_clauses
 
 T, U = op.Scan(table="t"), op.Scan(table="u")
 LARGE = MAX_SMALL_ROWS + 1

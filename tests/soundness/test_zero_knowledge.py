@@ -14,7 +14,7 @@ from toy.programs import Builder
 from toy.prover import Prover
 from toy.worlds import SmallWorld, fold, z_data
 
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse
 
 A = 8
 CELLS, SQUARES = [3, 5, 7, 11], [121, 49, 25, 9]

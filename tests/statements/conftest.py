@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from zkp_nb.circuits import compilation
+from zkp_nb.circuits.programs import builder
 from zkp_nb.srs import MIN_DEPTH
-from zkp_nb.statements import compilation
-from zkp_nb.statements.programs import builder
 
 
 @pytest.fixture(autouse=True)

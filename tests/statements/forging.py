@@ -6,7 +6,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from zkp_nb.statements import BoundTable, Program, Statement
+from zkp_nb.circuits.programs.program import Program
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.proving.bound_table import BoundTable
 
 from .frames import Case, edited
 from .model import check

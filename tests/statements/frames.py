@@ -9,12 +9,15 @@ from typing import Any
 
 import numpy as np
 
-from zkp_nb.benchmark.cases import CASES, numbers
-from zkp_nb.ledger.records import ColumnRecord, DatasetRecord
+from zkp_nb.circuits.programs.program import Program
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.cli.benchmark.cases import CASES, numbers
+from zkp_nb.formats.cells.encoding import wide_from_ints
+from zkp_nb.formats.records import ColumnRecord, DatasetRecord
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
 from zkp_nb.srs import table_depth
-from zkp_nb.statements import BoundTable, Claim, Program, Statement, parse
 from zkp_nb.table import Column, Table, from_frame, to_ints
-from zkp_nb.table.cells import wide_from_ints
 
 from . import model
 

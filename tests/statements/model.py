@@ -14,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from zkp_nb.statements import Program
+from zkp_nb.circuits.programs.program import Program
 from zkp_nb.table import Table, to_ints
 
 R = 21888242871839275222246405745257275088548364400416034343698204186575808495617

@@ -10,16 +10,16 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.disclosure.arguments import NOUNS
-from zkp_nb.disclosure.constants import constants_of
-from zkp_nb.disclosure.fields import Role, is_model, key_of, leaf_types, role_of
-from zkp_nb.disclosure.plans import private_argument
-from zkp_nb.disclosure.properties import DESCRIPTIONS
-from zkp_nb.disclosure.written import Written
-from zkp_nb.plan.operators import Scan
-from zkp_nb.planner.fitting import Planned
-from zkp_nb.statements.plans.statement import PlanStatement
-from zkp_nb.statements.statement import Statement, kinds
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.statement import Statement, kinds
+from zkp_nb.formats.plan.operators import Scan
+from zkp_nb.proving.disclosure.arguments import NOUNS
+from zkp_nb.proving.disclosure.plans import private_argument
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.verification.disclosure.constants import constants_of
+from zkp_nb.verification.disclosure.fields import Role, is_model, key_of, leaf_types, role_of
+from zkp_nb.verification.disclosure.properties import DESCRIPTIONS
 
 
 def all_fields():
@@ -43,7 +43,7 @@ def keys_with(role):
 
 
 def test_every_field_is_classified():
-    assert keys_with(None) == set(), "Give these fields a role in zkp_nb/disclosure/fields.py."
+    assert keys_with(None) == set(), "Give these fields a role in zkp_nb/verification/disclosure/fields.py."
     assert {"Measure.frame", "Sort.limit", "Aggregate.share"} <= keys_with(Role.ARGUMENT) == NOUNS.keys()
     assert keys_with(Role.CHOICE) <= DESCRIPTIONS.keys()
 

@@ -10,15 +10,15 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.exactness import ORDER_OF
+from zkp_nb.circuits.expressions.columns import Fact
+from zkp_nb.circuits.statement import kinds
 from zkp_nb.cli import run
 from zkp_nb.notebook.views.cards import LogView, dataset_bundle, log_bundle, receipt_bundle, verdict_bundle
 from zkp_nb.notebook.views.graph import graph_of
 from zkp_nb.notebook.views.markup import prose, to_html
 from zkp_nb.notebook.views.receiptview import receipt_view
 from zkp_nb.notebook.views.traceview import trace_bundle
-from zkp_nb.statements.exactness import ORDER_OF
-from zkp_nb.statements.expressions.columns import Fact
-from zkp_nb.statements.statement import kinds
 from zkp_nb.verification.verdict import read_receipt
 
 PEOPLE = pd.DataFrame({"id": range(30), "age": [7 * each % 50 for each in range(30)], "k": [0, 1, 2] * 10})
@@ -102,7 +102,7 @@ def test_the_first_rows_of_a_table_in_unproven_order(project: zkp.Project) -> No
 def test_a_trace_finds_an_unproven_order_that_the_prover_keeps_quiet_about(
     project: zkp.Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("zkp_nb.project.recorder.unordered_inputs", lambda *_: ())
+    monkeypatch.setattr("zkp_nb.proving.project.recorder.unordered_inputs", lambda *_: ())
     receipts = [
         project.prove(ADULTS, [zkp.filter("age >= 18")], name="adults", parents=PEOPLE),
         project.prove(ADULTS.head(5), [zkp.slice(0, 5)], name="top", parents=ADULTS),

@@ -13,12 +13,12 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.columns.scaling import can_tie
+from zkp_nb.circuits.exactness import ORDER_OF, Chain
+from zkp_nb.circuits.freedom import Bound, Cause
+from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.notebook.views.graph import graph_of
-from zkp_nb.statements import Statement, claims
-from zkp_nb.statements.columns.scaling import can_tie
-from zkp_nb.statements.exactness import ORDER_OF, Chain
-from zkp_nb.statements.freedom import Bound, Cause
-from zkp_nb.statements.statement import kinds
+from zkp_nb.proving import claims
 
 from .forging import forged
 from .frames import Case, committed, edited

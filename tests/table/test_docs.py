@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.table import ColumnType
-from zkp_nb.table.cells import FIELD_MODULUS
 
 DOCS = Path(__file__).parents[2] / "docs" / "tables.md"
 TYPES = {

@@ -14,8 +14,8 @@ import pyarrow as pa
 import pytest
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.encoding import hash_parts
 from zkp_nb.table import ColumnType, column_of, from_frame, to_ints
-from zkp_nb.table.cells import hash_parts
 from zkp_nb.table.extensions import with_interval_strings
 
 MIXED = ColumnType("mixed")

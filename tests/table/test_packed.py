@@ -11,7 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import TableError
-from zkp_nb.table import Column, ColumnType, from_frame, packed, to_ints
+from zkp_nb.formats.cells import packed
+from zkp_nb.table import Column, ColumnType, from_frame, to_ints
 from zkp_nb.table.natural import cast
 
 EDGES = [

@@ -17,8 +17,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, float_codes, wide_from_ints
 from zkp_nb.table import ColumnType, to_ints
-from zkp_nb.table.cells import FIELD_MODULUS, float_codes, wide_from_ints
 
 from .conftest import table_of
 

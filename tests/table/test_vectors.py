@@ -10,8 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zkp_nb import _core
-from zkp_nb.table import vectors
-from zkp_nb.table.cells import FIELD_MODULUS, HASH_TAGS, hash_scalar, to_ints
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, HASH_TAGS, hash_scalar, to_ints
 
 word = st.integers(0, 2**64 - 1)
 keys = st.lists(st.one_of(st.integers(0, 5), word), max_size=60)

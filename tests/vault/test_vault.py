@@ -14,7 +14,7 @@ import pytest
 
 from zkp_nb.errors import VaultError
 from zkp_nb.ledger import Ledger
-from zkp_nb.vault import Vault
+from zkp_nb.proving.vault import Vault
 
 DIGEST = bytes(range(32))
 

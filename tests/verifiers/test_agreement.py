@@ -13,7 +13,7 @@ from toy.prover import Prover
 from toy.worlds import RealWorld, SmallWorld
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers import has_native, native, reference
+from zkp_nb.verification.verifiers import has_native, native, reference
 
 needs_native = pytest.mark.skipif(not has_native(), reason="the compiled module is not built")
 

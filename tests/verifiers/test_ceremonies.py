@@ -12,10 +12,10 @@ import pytest
 from toy.worlds import RealWorld, encode_key, fold
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers import ceremony_members, has_native
-from zkp_nb.verifiers.reference.encodings import shapes, u32
-from zkp_nb.verifiers.reference.field import ORDER, inverse
-from zkp_nb.verifiers.reference.transcript import Transcript
+from zkp_nb.verification.verifiers import ceremony_members, has_native
+from zkp_nb.verification.verifiers.reference.encodings import shapes, u32
+from zkp_nb.verification.verifiers.reference.field import ORDER, inverse
+from zkp_nb.verification.verifiers.reference.transcript import Transcript
 
 pytestmark = pytest.mark.skipif(not has_native(), reason="the compiled module is not built")
 

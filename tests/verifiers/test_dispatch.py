@@ -16,8 +16,8 @@ from toy.prover import Prover
 from toy.worlds import RealWorld
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers import Claim as Part
-from zkp_nb.verifiers import VerifiersDisagree, has_native, reference, verify, verify_all
+from zkp_nb.verification.verifiers import Claim as Part
+from zkp_nb.verification.verifiers import VerifiersDisagree, has_native, reference, verify, verify_all
 
 needs_native = pytest.mark.skipif(not has_native(), reason="the compiled module is not built")
 
@@ -101,7 +101,7 @@ def test_the_reference_verifier_by_itself() -> None:
 import json, sys
 sys.modules["zkp_nb._core"] = None
 limit = sys.getrecursionlimit()
-from zkp_nb.verifiers import reference
+from zkp_nb.verification.verifiers import reference
 assert sys.getrecursionlimit() == limit
 v = json.load(open(sys.argv[1]))
 key, *commitments, proof = map(bytes.fromhex, [v["verification_key"], *v["commitments"], v["proof"]])

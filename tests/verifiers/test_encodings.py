@@ -9,9 +9,9 @@ from py_ecc.optimized_bn128.optimized_curve import curve_order, field_modulus, i
 from toy.worlds import RealWorld, encode_g1, encode_g2
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers import has_native, native
-from zkp_nb.verifiers.reference.encodings import decode_key, decode_point, decode_scalar
-from zkp_nb.verifiers.reference.group import Bn254
+from zkp_nb.verification.verifiers import has_native, native
+from zkp_nb.verification.verifiers.reference.encodings import decode_key, decode_point, decode_scalar
+from zkp_nb.verification.verifiers.reference.group import Bn254
 
 GROUP = Bn254()
 IDENTITY = bytes([0x40]) + bytes(31)

@@ -14,9 +14,9 @@ from toy.programs import Builder, column_sum, shuffle
 from toy.worlds import RealWorld
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers import has_native, verify
-from zkp_nb.verifiers.reference.field import ORDER
-from zkp_nb.verifiers.reference.program import read
+from zkp_nb.verification.verifiers import has_native, verify
+from zkp_nb.verification.verifiers.reference.field import ORDER
+from zkp_nb.verification.verifiers.reference.program import read
 
 pytestmark = pytest.mark.skipif(not has_native(), reason="the compiled module is not built")
 

@@ -24,9 +24,9 @@ from py_ecc.optimized_bn128 import (
     pairing,
 )
 
-from zkp_nb.verifiers.reference.field import ORDER
-from zkp_nb.verifiers.reference.group import Bn254
-from zkp_nb.verifiers.reference.pairing import final_exponentiation
+from zkp_nb.verification.verifiers.reference.field import ORDER
+from zkp_nb.verification.verifiers.reference.group import Bn254
+from zkp_nb.verification.verifiers.reference.pairing import final_exponentiation
 
 GROUP = Bn254()
 SCALARS = st.one_of(st.integers(-3, 3), st.integers(0, ORDER - 1))

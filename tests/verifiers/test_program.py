@@ -15,8 +15,8 @@ from toy.programs import Builder
 from toy.worlds import RealWorld, SmallWorld
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verifiers import has_native, native
-from zkp_nb.verifiers.reference.program import MAX_PROOF, read
+from zkp_nb.verification.verifiers import has_native, native
+from zkp_nb.verification.verifiers.reference.program import MAX_PROOF, read
 
 WORLD = RealWorld()
 

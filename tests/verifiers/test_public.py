@@ -5,9 +5,9 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, lagrange, root_of_unity
-from zkp_nb.verifiers.reference.program import PublicColumn
-from zkp_nb.verifiers.reference.public import PublicColumns
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, lagrange, root_of_unity
+from zkp_nb.verification.verifiers.reference.program import PublicColumn
+from zkp_nb.verification.verifiers.reference.public import PublicColumns
 
 LANES = 4
 

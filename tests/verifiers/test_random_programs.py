@@ -12,7 +12,7 @@ from toy.programs import Builder
 from toy.prover import Prover
 from toy.worlds import SmallWorld
 
-from zkp_nb.verifiers.reference.field import ORDER
+from zkp_nb.verification.verifiers.reference.field import ORDER
 
 WORLD = SmallWorld()
 MAX_DEGREE = 6

@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 
-from zkp_nb.verifiers import has_native, native, reference
-from zkp_nb.verifiers.reference.encodings import decode_key, decode_point
-from zkp_nb.verifiers.reference.group import Bn254
-from zkp_nb.verifiers.reference.transcript import Transcript
+from zkp_nb.verification.verifiers import has_native, native, reference
+from zkp_nb.verification.verifiers.reference.encodings import decode_key, decode_point
+from zkp_nb.verification.verifiers.reference.group import Bn254
+from zkp_nb.verification.verifiers.reference.transcript import Transcript
 
 
 def load(name: str) -> dict[str, Any]:

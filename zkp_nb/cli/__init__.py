@@ -15,9 +15,9 @@ import click
 from zkp_nb.cli.commands import commands
 from zkp_nb.cli.help import SectionedGroup
 from zkp_nb.cli.output import allow_any_encoding, say
-from zkp_nb.deploy.local.command import cluster
 from zkp_nb.errors import ProvingInterrupted, ZkpError, reporting_memory
 from zkp_nb.server.command import commands as server_commands
+from zkp_nb.server.deploy.local.command import cluster
 from zkp_nb.server.tokens import token
 from zkp_nb.util.version import install_advice, package_version
 

@@ -39,7 +39,7 @@ def audit(
     you trust, no column type is assumed, every step is proven exactly, and the policy is met.
     """
     defer_data_libraries()
-    from zkp_nb import auditing
+    from zkp_nb.verification import auditing
 
     try:
         result = auditing.audit(paths, policy, verifier=verifier)

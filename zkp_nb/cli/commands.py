@@ -40,7 +40,7 @@ from zkp_nb.util.lazy_imports import defer_data_libraries
 def log(limit: int, as_json: bool, folder: Path) -> None:
     """Show the ledger's public key and latest entries."""
     defer_data_libraries()
-    from zkp_nb.project import is_project
+    from zkp_nb.proving.project import is_project
 
     if not is_project(folder):
         raise ZkpError(
@@ -71,9 +71,9 @@ def srs(rows: int | None, quiet: bool) -> None:
     A development setup is generated on first use. Its owner can forge proofs, so use `zkp setup public` or
     `zkp ceremony` for a setup that convinces others.
     """
+    from zkp_nb.circuits.programs.program import Extent
     from zkp_nb.progress import progress_bar, stage
     from zkp_nb.srs import cache_folder, chosen, current_srs, table_depth
-    from zkp_nb.statements.programs.program import Extent
     from zkp_nb.verification.trust import origin_of
 
     say(f"folder  {cache_folder()}")
@@ -150,8 +150,8 @@ def bench(
 
     Each measurement runs in a separate process, so that its peak memory is not affected by the others.
     """
-    from zkp_nb.benchmark.end_to_end import run_workloads
-    from zkp_nb.benchmark.measure import run_bench
+    from zkp_nb.cli.benchmark.end_to_end import run_workloads
+    from zkp_nb.cli.benchmark.measure import run_bench
 
     if workloads and only:
         raise click.UsageError("Give either --workload or --statement.")

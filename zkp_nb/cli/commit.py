@@ -14,7 +14,7 @@ from zkp_nb.cli.reading import FileOptions, Limits, file_options, limit_options
 from zkp_nb.errors import StatementError, TableError
 
 if TYPE_CHECKING:
-    from zkp_nb.project import Project
+    from zkp_nb.proving.project import Project
 
 
 @click.command()

@@ -9,12 +9,12 @@ from zkp_nb.cli.output import say, tell
 from zkp_nb.notebook.views.words import SHAPES, origin_words, seconds
 
 if TYPE_CHECKING:
-    from zkp_nb.project import Project
+    from zkp_nb.proving.project import Project
     from zkp_nb.receipt import Receipt
 
 
 def open_project(folder: Path) -> Project:
-    from zkp_nb.project import Project
+    from zkp_nb.proving.project import Project
 
     return Project.open(folder)
 

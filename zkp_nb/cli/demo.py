@@ -21,13 +21,13 @@ from rich.console import Console
 from rich.table import Table
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.ledger.known import KnownLogs
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, ProofEntry
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, ProofEntry
 from zkp_nb.notebook.views.words import SHAPES, origin_words, seconds
 from zkp_nb.progress import progress_bar
-from zkp_nb.project import Project
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.statements import claims as zkp
+from zkp_nb.verification.known import KnownLogs
 from zkp_nb.verification.verdict import Verdict, Verifier, verify
 
 if TYPE_CHECKING:

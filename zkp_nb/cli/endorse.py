@@ -14,7 +14,7 @@ from zkp_nb.errors import LedgerError, ReceiptError, ZkpError
 from zkp_nb.util.lazy_imports import defer_data_libraries
 
 if TYPE_CHECKING:
-    from zkp_nb.ledger.receipt import ReceiptFile
+    from zkp_nb.formats.receipt import ReceiptFile
 
 
 @click.group()
@@ -52,7 +52,7 @@ def sign(paths: Sequence[Path], tables: bool) -> None:
     Use it for receipts from before you had a key, or to vouch for somebody else's. PATH is a receipt or a folder.
     """
     defer_data_libraries()
-    from zkp_nb.ledger.endorsements import Signature
+    from zkp_nb.formats.endorsements import Signature
     from zkp_nb.ledger.keys import required_signer
 
     signer = required_signer()
@@ -92,7 +92,7 @@ def stamp(paths: Sequence[Path], authorities: Sequence[str], witnesses: Sequence
     size and root hash are sent.
     """
     defer_data_libraries()
-    from zkp_nb.project import is_project
+    from zkp_nb.proving.project import is_project
 
     if not (paths or authorities or witnesses):
         raise click.UsageError("Name a service with --timestamp or --witness.")
@@ -122,8 +122,8 @@ def stamp(paths: Sequence[Path], authorities: Sequence[str], witnesses: Sequence
 
 def _valid_receipts(paths: Sequence[Path]) -> dict[Path, ReceiptFile]:
     """All are read and verified before any is changed."""
-    from zkp_nb.ledger.receipt import SUFFIX
-    from zkp_nb.provenance.reading import receipt_files
+    from zkp_nb.formats.receipt import SUFFIX
+    from zkp_nb.verification.provenance.reading import receipt_files
     from zkp_nb.verification.verdict import read_receipt, verify
 
     files = {}
@@ -142,7 +142,7 @@ def _valid_receipts(paths: Sequence[Path]) -> dict[Path, ReceiptFile]:
 
 
 def _replace(path: Path, file: ReceiptFile) -> None:
-    from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES
+    from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES
     from zkp_nb.util.files import save
 
     if len(data := file.to_bytes()) > MAX_RECEIPT_BYTES:

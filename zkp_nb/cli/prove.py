@@ -68,7 +68,7 @@ def prove(
     """
     from zkp_nb.notebook.code.claimtext import read_claim
     from zkp_nb.progress import progress_bar
-    from zkp_nb.statements import claims as catalogue
+    from zkp_nb.proving import claims as catalogue
     from zkp_nb.table.exports import is_streamed
 
     claims = [read_claim(each) for each in wanted]

@@ -89,7 +89,7 @@ class FileOptions:
 
     def source(self, path: Path, among: Sequence[Path], limits: Limits, folder: Path) -> object:
         """A `Stream` if the file is to be partitioned in the project in that folder; otherwise its table."""
-        from zkp_nb.project.partitions.datasets import was_partitioned
+        from zkp_nb.proving.project.partitions.datasets import was_partitioned
         from zkp_nb.table.files import is_parquet
         from zkp_nb.table.streams import Files, Stream
 

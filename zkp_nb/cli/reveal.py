@@ -30,8 +30,8 @@ def reveal(receipt: Path, out: Path | None, revealed: Path | None, folder: Path)
     The ledger holds only the code's shape and a salted hash. The owner reads the source from the project's vault.
     A reader checks it with --check, which needs no project.
     """
-    from zkp_nb.disclosure.source import RevealedSource
-    from zkp_nb.project import is_project
+    from zkp_nb.proving.disclosure.source import RevealedSource
+    from zkp_nb.proving.project import is_project
 
     if revealed is not None:
         if out is not None:

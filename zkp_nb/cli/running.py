@@ -15,9 +15,9 @@ from zkp_nb.cli.output import data_file, project_option, say
 from zkp_nb.notebook.views.words import SHAPES, grade_words, privacy_notes
 
 if TYPE_CHECKING:
-    from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.notebook.scripts import Followed
     from zkp_nb.notebook.scripts.outputs import Input, Output
+    from zkp_nb.verification.disclosure.report import Disclosure
 
 _MOST_TABLES: Final = 10
 """That a summary tells all about."""
@@ -59,8 +59,8 @@ def run(
 
 def _print_run(done: Followed) -> None:
     """Says on stderr what a script read and wrote, as stdout is the script's own."""
-    from zkp_nb.provenance.words import SHORT
-    from zkp_nb.statements.naming import fenced
+    from zkp_nb.circuits.naming import fenced
+    from zkp_nb.verification.provenance.words import SHORT
 
     def table(shape: str, each: Input | Output) -> str:
         called = f": {fenced(each.table)}, id {each.id[:SHORT]}" if each.id else ""

@@ -87,10 +87,10 @@ def redo(files: Sequence[Path], out: Path, reading: FileOptions, folder: Path, q
 
     Name the files of all the tables that they are about. The exit code is 1 if a statement is left.
     """
+    from zkp_nb.circuits.wording import count_of
     from zkp_nb.progress import progress_bar
-    from zkp_nb.project import is_project, setup_change
+    from zkp_nb.proving.project import is_project, setup_change
     from zkp_nb.srs import current_srs
-    from zkp_nb.statements.wording import count_of
 
     if not is_project(folder):
         raise ZkpError(f"There is no project in {folder}.", todo="Name one with --project.")
@@ -128,10 +128,10 @@ def say_what_changes(srs_id: str | None, folder: Path) -> None:
 
 
 def _offer_redo(srs_id: str, folder: Path) -> None:
-    from zkp_nb.project import is_project
-    from zkp_nb.project.setup_change import under_other_setups
-    from zkp_nb.statements.naming import fenced
-    from zkp_nb.statements.wording import listed
+    from zkp_nb.circuits.naming import fenced
+    from zkp_nb.circuits.wording import listed
+    from zkp_nb.proving.project import is_project
+    from zkp_nb.proving.project.setup_change import under_other_setups
 
     names: list[str] = []
     with suppress(ZkpError, OSError):  # this is only advice

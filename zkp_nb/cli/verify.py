@@ -19,8 +19,8 @@ from zkp_nb.notebook.views.words import SHAPES, grade_of_verdict, grade_words, l
 from zkp_nb.util.lazy_imports import defer_data_libraries
 
 if TYPE_CHECKING:
-    from zkp_nb.provenance import Answer, Trace
     from zkp_nb.verification.edges import ProvenanceEdge
+    from zkp_nb.verification.provenance import Answer, Trace
     from zkp_nb.verification.verdict import Verdict, Verifier
 
 _NARROWEST: Final = 40
@@ -31,7 +31,7 @@ _SAID: Final = ("status", "kind", "inputs", "outputs", "sentence", "receipts", "
 
 
 def _read_keys(_: click.Context, option: click.Parameter, given: Sequence[str]) -> Sequence[str]:
-    from zkp_nb.ledger.note import NoteError, VerifierKey
+    from zkp_nb.formats.note import NoteError, VerifierKey
 
     try:
         return [str(VerifierKey.parse(key)) for key in given]
@@ -137,10 +137,10 @@ def verify(
     asserted receipt has no proof, and fails unless you pass --allow-asserted.
     """
     defer_data_libraries()
-    from zkp_nb.ledger.embedded import is_html
-    from zkp_nb.provenance.reading import receipts_at
-    from zkp_nb.statements.naming import fenced
+    from zkp_nb.circuits.naming import fenced
+    from zkp_nb.formats.embedded import is_html
     from zkp_nb.verification.openings import SUFFIX
+    from zkp_nb.verification.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import called_alike, verify_together, with_pins
 
     if table is not None and opening is None and (beside := Path(f"{table}{SUFFIX}")).exists():
@@ -187,8 +187,8 @@ def page(receipts: Sequence[Path], out: Path) -> None:
     The page verifies receipts that are dropped onto it. Receipts in PATH, a file or a folder, are embedded and
     verified when the page opens.
     """
-    from zkp_nb.page.writing import write_page
-    from zkp_nb.provenance.reading import receipts_at
+    from zkp_nb.notebook.page.writing import write_page
+    from zkp_nb.verification.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import read_receipt
 
     held = []
@@ -236,8 +236,8 @@ def trace(
     if sources and table is None:
         raise click.UsageError("--from asks where a table came from; name that one with --to.")
     defer_data_libraries()
-    from zkp_nb.provenance import trace
-    from zkp_nb.provenance.words import complaint, lines
+    from zkp_nb.verification.provenance import trace
+    from zkp_nb.verification.provenance.words import complaint, lines
 
     found = trace(receipts, verifier=verifier, ledger_keys=keys)
     answer = None if table is None else found.came_from(table, *sources, allow_asserted=allow_asserted)
@@ -268,7 +268,7 @@ def _say_within(indent: int, text: str) -> None:
 
 
 def _print_verdict(file: str, verdict: Verdict) -> None:
-    from zkp_nb.statements.naming import fenced
+    from zkp_nb.circuits.naming import fenced
 
     grade = grade_of_verdict(verdict)
     if not verdict.ok or not verdict.status:
@@ -294,7 +294,7 @@ def _complaint(verdict: Verdict, allow_asserted: bool) -> str:
 
 
 def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[str, Any]:
-    from zkp_nb.provenance.words import answers, bounds_document, remarks
+    from zkp_nb.verification.provenance.words import answers, bounds_document, remarks
 
     def written(said: ProvenanceEdge) -> dict[str, Any]:
         return {name: getattr(said, name) for name in _SAID}

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from zkp_nb.plan.expressions import NULL, TRUE, Column, Expr, Literal, all_of, call
-from zkp_nb.plan.operators import Filter, Join, Measure, Named, Plan, Project, SortKey, Union, Window
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Expr, Literal, all_of, call
+from zkp_nb.formats.plan.operators import Filter, Join, Measure, Named, Plan, Project, SortKey, Union, Window
 
 FALSE: Final = Literal(type="bool", value="false")
 SECONDS: Final = {"second": 1, "minute": 60, "hour": 3600, "day": 86_400, "week": 604_800}

@@ -8,6 +8,7 @@ from typing import Any, Final, Self
 
 import polars as pl
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
@@ -16,7 +17,6 @@ from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.symbolic import Source, ignore
-from zkp_nb.plan.expressions import Unsupported
 
 __all__ = ["Dataset", "concatenate_datasets"]
 

@@ -17,8 +17,8 @@ from typing import Any, NoReturn
 
 import numpy as np
 
-from zkp_nb.plan.expressions import NULL, Expr, Literal, Unsupported
-from zkp_nb.plan.operators import Named, Plan, SortKey
+from zkp_nb.formats.plan.expressions import NULL, Expr, Literal, Unsupported
+from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 
 
 @dataclass(frozen=True)

@@ -8,13 +8,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
+from zkp_nb.circuits.naming import fenced
 from zkp_nb.errors import ReceiptError
 from zkp_nb.integrations.evidence import AnyPath, Evidence
 from zkp_nb.integrations.summary import status_of
-from zkp_nb.provenance.tables import Table
-from zkp_nb.statements.naming import fenced
 from zkp_nb.util.files import save
 from zkp_nb.util.text import printable
+from zkp_nb.verification.provenance.tables import Table
 from zkp_nb.verification.verdict import shape_of
 
 _START: Final = "<!-- zkp-nb: start -->"

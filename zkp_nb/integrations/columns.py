@@ -1,7 +1,7 @@
 """Column-level lineage: which columns of its parents each column of a table is computed from.
 
 It is read from the proven statements, so an asserted step or column has none. The roles are OpenLineage's subtypes.
-`zkp_nb.statements.lineage` answers another question, which columns may affect one, and errs on the side of too many.
+`zkp_nb.circuits.lineage` answers another question, which columns may affect one, and errs on the side of too many.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ from typing import Any, Final, NamedTuple, TypeAlias
 
 from pydantic import BaseModel
 
-from zkp_nb.ledger.records import DatasetRecord
-from zkp_nb.plan import operators
-from zkp_nb.plan.expressions import Column, Expr, columns_of
-from zkp_nb.provenance.tables import Table
-from zkp_nb.statements.expressions.formula import Reference
-from zkp_nb.statements.plans.statement import PlanStatement
-from zkp_nb.statements.statement import Statement
+from zkp_nb.circuits.expressions.formula import Reference
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.formats.plan import operators
+from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.verification.provenance.tables import Table
 
 DIRECT: Final = ("IDENTITY", "TRANSFORMATION", "AGGREGATION")
 """Roles in which values flow into the output, the weakest change first. The others choose, group or order rows."""

@@ -12,8 +12,8 @@ from zkp_nb.errors import ReceiptError
 from zkp_nb.integrations.evidence import AnyPath, Evidence, slug
 from zkp_nb.integrations.extras import IntegrationError, needs
 from zkp_nb.integrations.summary import line_of, type_of
-from zkp_nb.provenance.tables import Table
 from zkp_nb.util.files import save
+from zkp_nb.verification.provenance.tables import Table
 from zkp_nb.verification.verdict import shape_of
 
 _FORMATS: Final = {

@@ -12,13 +12,13 @@ from pathlib import Path
 from typing import Any, TypeAlias
 
 from zkp_nb.errors import ReceiptError, ZkpError
-from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
-from zkp_nb.provenance import Trace, trace
-from zkp_nb.provenance.tables import Table
-from zkp_nb.provenance.words import complaint, remarks
+from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.files import save
 from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
+from zkp_nb.verification.provenance import Trace, trace
+from zkp_nb.verification.provenance.tables import Table
+from zkp_nb.verification.provenance.words import complaint, remarks
 from zkp_nb.verification.verdict import made_by, verify
 
 AnyPath: TypeAlias = str | PathLike[str]

@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any, Final
 
 from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.note import VerifierKey
 from zkp_nb.integrations.evidence import AnyPath, Evidence
 from zkp_nb.integrations.extras import needs
 from zkp_nb.integrations.summary import table_document
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.ledger.note import VerifierKey
 from zkp_nb.util.files import beginning, save
 
 STATEMENT_TYPE: Final = "https://in-toto.io/Statement/v1"

@@ -22,9 +22,9 @@ from openlineage.client.facet_v2 import (
 from zkp_nb.integrations.columns import DIRECT, Read, lineage_of
 from zkp_nb.integrations.evidence import Evidence
 from zkp_nb.integrations.summary import line_of, table_document, type_of
-from zkp_nb.provenance.tables import Table
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance.tables import Table
 
 _RUNS: Final = uuid.uuid5(uuid.NAMESPACE_URL, "urn:zkp-nb:openlineage:run")
 

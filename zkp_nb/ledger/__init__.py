@@ -7,13 +7,10 @@ verifies one. Nothing here needs the compiled core.
 
 from __future__ import annotations
 
-from zkp_nb.ledger.fsck import CheckReport
-from zkp_nb.ledger.known import KnownLogs, LogView
-from zkp_nb.ledger.log import Ledger, LoggedEntry, Verifier
-from zkp_nb.ledger.merkle import MerkleProofError
-from zkp_nb.ledger.note import Checkpoint, NoteError, VerifierKey
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import (
+from zkp_nb.formats.merkle import MerkleProofError
+from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import (
     AssertedEntry,
     ColumnRecord,
     DatasetEntry,
@@ -24,7 +21,10 @@ from zkp_nb.ledger.records import (
     canonical_json,
     named_datasets,
 )
+from zkp_nb.ledger.fsck import CheckReport
+from zkp_nb.ledger.log import Ledger, LoggedEntry, Verifier
 from zkp_nb.ledger.store import LogReader, LogStore, LogWriter
+from zkp_nb.verification.known import KnownLogs, LogView
 
 __all__ = [
     "AssertedEntry",

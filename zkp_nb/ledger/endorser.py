@@ -8,15 +8,15 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.documents import sha256_hex
-from zkp_nb.ledger.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp
+from zkp_nb.formats.documents import sha256_hex
+from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp
+from zkp_nb.formats.note import Checkpoint, VerifierKey
+from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, ReceiptFile
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.ledger.known import LogView
 from zkp_nb.ledger.log import AnyEntry
-from zkp_nb.ledger.note import Checkpoint, VerifierKey
-from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, ReceiptFile
 from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
+from zkp_nb.verification.known import LogView
 
 _SCHEMA: Final = Schema(
     label="store of signatures and stamps",

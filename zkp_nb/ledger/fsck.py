@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.merkle import EMPTY_ROOT, leaf_hash, node_hash
+from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
+from zkp_nb.formats.records import parse_leaf
 from zkp_nb.ledger import tree
-from zkp_nb.ledger.merkle import EMPTY_ROOT, leaf_hash, node_hash
-from zkp_nb.ledger.note import Checkpoint, NoteError, VerifierKey
-from zkp_nb.ledger.records import parse_leaf
 from zkp_nb.ledger.store import LogReader, StoredLeaf
 
 _BATCH = 256

@@ -14,8 +14,8 @@ from socksio import SOCKSError
 from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_after_delay
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected, SetupError, StatementError, ZkpError
+from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
-from zkp_nb.ledger.records import UnreadableEntry
 
 MAX_ANSWER: Final = 64 * 1024 * 1024
 """Longest answer that is read, in bytes."""

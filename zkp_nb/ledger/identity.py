@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.note import NoteError, Signer, VerifierKey
+from zkp_nb.formats.note import NoteError, Signer, VerifierKey
 
 LOCAL_PREFIX: Final = "zkp-nb.local/"
 """Beginning of the name of every embedded log."""

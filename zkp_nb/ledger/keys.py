@@ -13,7 +13,7 @@ from typing import Final
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.note import ED25519, NoteError, Signer, VerifierKey, decode_base64
+from zkp_nb.formats.note import ED25519, NoteError, Signer, VerifierKey, decode_base64
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder
 

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from typing import Protocol, TypeVar
 
 from zkp_nb.errors import StatementError, TableError
+from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.ledger.log import LoggedEntry
-from zkp_nb.ledger.records import UnreadableEntry
 
 T = TypeVar("T")
 

@@ -19,13 +19,10 @@ from types import TracebackType
 from typing import Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
-from zkp_nb.ledger import tree
-from zkp_nb.ledger.fsck import CheckReport, check_log
-from zkp_nb.ledger.lineage import lineage_of
-from zkp_nb.ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
-from zkp_nb.ledger.note import Checkpoint, open_checkpoint
-from zkp_nb.ledger.receipt import MAX_STEPS, Inclusion, NamedDataset, ProvenStep, ReceiptFile
-from zkp_nb.ledger.records import (
+from zkp_nb.formats.merkle import leaf_hash, verify_consistency, verify_inclusion
+from zkp_nb.formats.note import Checkpoint, open_checkpoint
+from zkp_nb.formats.receipt import MAX_STEPS, Inclusion, NamedDataset, ProvenStep, ReceiptFile
+from zkp_nb.formats.records import (
     AssertedEntry,
     DatasetEntry,
     DatasetRecord,
@@ -34,6 +31,9 @@ from zkp_nb.ledger.records import (
     parse_leaf,
     utc_now,
 )
+from zkp_nb.ledger import tree
+from zkp_nb.ledger.fsck import CheckReport, check_log
+from zkp_nb.ledger.lineage import lineage_of
 from zkp_nb.ledger.sqlite import SqliteStore
 from zkp_nb.ledger.store import LogReader, LogStore, StoredLeaf
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT

@@ -21,14 +21,10 @@ from pydantic import TypeAdapter
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ReceiptError
-from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
-from zkp_nb.ledger.known import KnownLogs
-from zkp_nb.ledger.lineage import MAX_DATASETS
-from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
-from zkp_nb.ledger.merkle import leaf_hash, verify_inclusion
-from zkp_nb.ledger.note import Checkpoint, VerifierKey, decode_base64, open_checkpoint
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import (
+from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
+from zkp_nb.formats.note import Checkpoint, VerifierKey, decode_base64, open_checkpoint
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import (
     DatasetEntry,
     DatasetRecord,
     Entry,
@@ -38,9 +34,13 @@ from zkp_nb.ledger.records import (
     canonical_object,
     parsing_entry,
 )
+from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
+from zkp_nb.ledger.lineage import MAX_DATASETS
+from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
 from zkp_nb.ledger.remote_records import RecordCache
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder
+from zkp_nb.verification.known import KnownLogs
 
 PATIENCE: Final = 60.0
 """Seconds for which a request is tried again while the server cannot be reached or is too busy."""

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from itertools import islice
 from typing import Final
 
+from zkp_nb.formats.records import DatasetEntry, DatasetRecord
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.log import AnyEntry
-from zkp_nb.ledger.records import DatasetEntry, DatasetRecord
 
 _CAPACITY: Final = 4096
 

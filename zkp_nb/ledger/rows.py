@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import Any, Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
-from zkp_nb.ledger.merkle import EMPTY_ROOT
-from zkp_nb.ledger.note import Checkpoint, Signer
+from zkp_nb.formats.merkle import EMPTY_ROOT
+from zkp_nb.formats.note import Checkpoint, Signer
 from zkp_nb.ledger.store import StoredLeaf
 from zkp_nb.ledger.tree import stored_count
 from zkp_nb.storage.sql import Connection, Schema

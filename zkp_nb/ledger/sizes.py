@@ -6,8 +6,8 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from zkp_nb.errors import ReceiptError
-from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES
-from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
+from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES
+from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry
 
 _INCLUSION: Final = 2_048
 """Bytes of one inclusion proof in a log of up to 2^40 entries: a receipt grows with its log."""

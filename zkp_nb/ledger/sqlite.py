@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from zkp_nb.formats.note import Signer, VerifierKey
 from zkp_nb.ledger.identity import create_signer, load_signer
-from zkp_nb.ledger.note import Signer, VerifierKey
 from zkp_nb.ledger.rows import SCHEMA, LogRows, begin_log, damaged
 from zkp_nb.ledger.store import LogReader, LogWriter
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database

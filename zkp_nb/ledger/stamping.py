@@ -13,11 +13,11 @@ import httpx
 from socksio import SOCKSError
 
 from zkp_nb.errors import LedgerError
+from zkp_nb.formats.endorsements import cosignatures
+from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
+from zkp_nb.formats.timestamps import read_timestamp
 from zkp_nb.ledger.connections import client_for
-from zkp_nb.ledger.endorsements import cosignatures
-from zkp_nb.ledger.known import LogView
-from zkp_nb.ledger.note import Checkpoint, NoteError, VerifierKey
-from zkp_nb.ledger.timestamps import read_timestamp
+from zkp_nb.verification.known import LogView
 
 _MAX_ANSWER: Final = 32 * 1024
 _ATTEMPTS: Final = 4

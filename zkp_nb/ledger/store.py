@@ -11,7 +11,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Protocol
 
-from zkp_nb.ledger.note import Signer, VerifierKey
+from zkp_nb.formats.note import Signer, VerifierKey
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from zkp_nb.ledger.merkle import EMPTY_ROOT, node_hash
+from zkp_nb.formats.merkle import EMPTY_ROOT, node_hash
 
 ReadHashes = Callable[[Sequence[int]], Sequence[bytes]]
 """Gives the stored hashes at these positions, in the order asked for."""

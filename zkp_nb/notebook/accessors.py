@@ -16,10 +16,10 @@ if TYPE_CHECKING:
     from os import PathLike
     from pathlib import Path
 
-    from zkp_nb.disclosure.report import Disclosure
     from zkp_nb.notebook.views.graphview import GraphView
+    from zkp_nb.proving.claim import Claim
     from zkp_nb.receipt import Dataset, Receipt
-    from zkp_nb.statements import Claim
+    from zkp_nb.verification.disclosure.report import Disclosure
     from zkp_nb.verification.verdict import AnyReceipt, Verdict, Verifier
 
 

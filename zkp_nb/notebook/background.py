@@ -10,20 +10,20 @@ from functools import partial
 from itertools import count
 from typing import Any, Final
 
-from zkp_nb.disclosure.written import Written
+from zkp_nb.circuits.exactness import unordered
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
-from zkp_nb.ledger.records import ProofEntry
+from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import FromCode, Layout
 from zkp_nb.notebook.isolation import Isolation
 from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import Progress
-from zkp_nb.project import Project
-from zkp_nb.project.committed_tables import VariableAt
-from zkp_nb.project.step import Step
+from zkp_nb.proving import claims
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.committed_tables import VariableAt
+from zkp_nb.proving.project.step import Step
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.statements import claims
-from zkp_nb.statements.exactness import unordered
 from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
 from zkp_nb.verification.verdict import made_by

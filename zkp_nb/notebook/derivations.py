@@ -14,14 +14,14 @@ from zkp_nb.errors import StatementError
 from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
-from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.symbolic import Source
-    from zkp_nb.project.derivations import Inputs, Reading
+    from zkp_nb.proving.project.derivations import Inputs, Reading
 
 MAX_DISTINCT: Final = 1_000
 
@@ -84,7 +84,7 @@ class FromCode:
         # Imported on first use, like the front ends themselves.
         from zkp_nb.frontends.python.slicing import Moment
         from zkp_nb.frontends.python.translation import Anchor, Code, Translation, translate
-        from zkp_nb.project.derivations import Reading
+        from zkp_nb.proving.project.derivations import Reading
 
         def committed(dataset_id: str, layout: Layout) -> Source:
             name, bound = inputs.committed(dataset_id)

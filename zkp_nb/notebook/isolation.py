@@ -24,14 +24,14 @@ from typing import Any, Final
 
 _PACKAGES: Final = (
     "zkp_nb.frontends",
-    "zkp_nb.plan",
-    "zkp_nb.planner",
-    "zkp_nb.project",
-    "zkp_nb.results",
-    "zkp_nb.statements",
+    "zkp_nb.formats.plan",
+    "zkp_nb.proving.planner",
+    "zkp_nb.proving.project",
+    "zkp_nb.verification.results",
+    "zkp_nb.circuits",
     "zkp_nb.table",
 )
-_MODULES: Final = ("zkp_nb.verifiers.native",)
+_MODULES: Final = ("zkp_nb.verification.verifiers.native",)
 """What the thread needs and is imported lazily; tests/notebook/test_isolation.py names any module that is missing."""
 
 

@@ -22,7 +22,6 @@ from IPython.core.magic import Magics, cell_magic, line_magic, magics_class, no_
 from IPython.core.magic_arguments import argument, magic_arguments
 from IPython.display import display
 
-from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.accessors import ZkpAccessor
@@ -33,9 +32,10 @@ from zkp_nb.notebook.tracking import TrackingStatus, tracker
 from zkp_nb.notebook.versions import is_followed
 from zkp_nb.notebook.views.cards import LogView
 from zkp_nb.notebook.views.graphview import GraphView
+from zkp_nb.proving import claims
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.statements import claims
 from zkp_nb.util.suggestions import did_you_mean
+from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.verdict import Verdict, verify
 
 if TYPE_CHECKING:

@@ -8,19 +8,19 @@ from os import PathLike
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from zkp_nb.auditing import Audit, audit
 from zkp_nb.errors import ReceiptError
-from zkp_nb.ledger.embedded import is_html
-from zkp_nb.ledger.receipt import SUFFIX, ReceiptFile
+from zkp_nb.formats.embedded import is_html
+from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.notebook.views.cards import card, quiet
 from zkp_nb.notebook.views.governance import check_notes
 from zkp_nb.notebook.views.report import overview, verdict_banner, write_report
-from zkp_nb.provenance.reading import receipts_at
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.verification.auditing import Audit, audit
+from zkp_nb.verification.provenance.reading import receipts_at
 from zkp_nb.verification.verdict import made_by
 
 if TYPE_CHECKING:
-    from zkp_nb.auditing.policy import AnyPolicy
+    from zkp_nb.verification.auditing.policy import AnyPolicy
 
 
 @dataclass(frozen=True, repr=False)

@@ -20,10 +20,7 @@ from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING, Final, Literal
 
-from zkp_nb.disclosure.policy import Policy
-from zkp_nb.disclosure.report import Disclosure
-from zkp_nb.disclosure.source import RevealedSource
-from zkp_nb.disclosure.written import Written
+from zkp_nb.circuits.rows.subsets import MAX_SPLIT
 from zkp_nb.errors import ParentMissing, StatementError, TableError, interrupted
 from zkp_nb.notebook import registration
 from zkp_nb.notebook.code.ancestry import Ancestry
@@ -42,19 +39,23 @@ from zkp_nb.notebook.versions import Tracking, is_followed
 from zkp_nb.notebook.views.graph import Graph, graph_of
 from zkp_nb.notebook.views.graphview import GraphView
 from zkp_nb.progress import Progress, progress_bar
-from zkp_nb.project import Project, is_project, project_folder
-from zkp_nb.project.committed_tables import VariableAt
-from zkp_nb.project.parent_resolution import Tracked
-from zkp_nb.project.queries import Query
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.disclosure.source import RevealedSource
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project import Project, is_project, project_folder
+from zkp_nb.proving.project.committed_tables import VariableAt
+from zkp_nb.proving.project.parent_resolution import Tracked
+from zkp_nb.proving.project.queries import Query
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.statements import Claim, claims
-from zkp_nb.statements.rows.subsets import MAX_SPLIT
+from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import AnyReceipt
 
 if TYPE_CHECKING:
-    from zkp_nb.project.derivations import Derivation
     from zkp_nb.proving import Prover
+    from zkp_nb.proving.project.derivations import Derivation
 
 _projects: dict[Path, Project] = {}
 

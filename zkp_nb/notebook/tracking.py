@@ -21,6 +21,7 @@ from functools import partial
 from traceback import walk_stack
 from typing import Any, Final
 
+from zkp_nb.circuits.naming import printable
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import reads, session
 from zkp_nb.notebook.background import Job, Worker, committed
@@ -33,8 +34,7 @@ from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_colu
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.progress import Progress
-from zkp_nb.project.parent_resolution import Tracked
-from zkp_nb.statements.naming import printable
+from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
 

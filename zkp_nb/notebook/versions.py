@@ -10,8 +10,8 @@ from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import is_pandas
 
 if TYPE_CHECKING:
-    from zkp_nb.project.committed_tables import VariableAt
-    from zkp_nb.project.parent_resolution import Tracked
+    from zkp_nb.proving.project.committed_tables import VariableAt
+    from zkp_nb.proving.project.parent_resolution import Tracked
     from zkp_nb.receipt import Dataset, Receipt
 
 State = Literal["pending", "proven", "asserted", "committed", "failed"]

@@ -12,13 +12,13 @@ from typing import Final
 import numpy as np
 
 from zkp_nb import _core
+from zkp_nb.circuits.programs.program import Extent, Program
 from zkp_nb.errors import OutOfMemory, SetupError, StatementFalse, interrupted
+from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.srs import MIN_DEPTH, current_srs
-from zkp_nb.statements.programs.program import Extent, Program
 from zkp_nb.table import Table
-from zkp_nb.table.cells import Cells
 from zkp_nb.verification.openings import column_label, opened_table
 
 _SMALL_DEPTH: Final = 64

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.progress import Progress
-from zkp_nb.statements import Statement
 from zkp_nb.table import Table
 
 

@@ -28,15 +28,15 @@ from zkp_nb.errors import (
     StatementFalse,
     ZkpError,
 )
+from zkp_nb.formats.records import ProofEntry, canonical_json
 from zkp_nb.ledger.http import Http, nonsense, safe_url
-from zkp_nb.ledger.records import ProofEntry, canonical_json
 from zkp_nb.progress import Progress
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.proving.upload import announcement, send_table
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table import Table
 from zkp_nb.verification.openings import opened_table
-from zkp_nb.verifiers import check_table
+from zkp_nb.verification.verifiers import check_table
 
 
 class _UploadLost(LedgerError):

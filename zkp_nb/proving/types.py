@@ -6,14 +6,14 @@ import base64
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
+from zkp_nb.circuits.overflow import check_no_overflow
+from zkp_nb.circuits.programs.usage import Properties
+from zkp_nb.circuits.statement import Records
+from zkp_nb.circuits.type_safety import relied_on, type_statement, type_statements
+from zkp_nb.formats.records import ProofEntry, TypeProof
 from zkp_nb.ledger.log import LoggedEntry
-from zkp_nb.ledger.records import ProofEntry, TypeProof
 from zkp_nb.progress import Progress
 from zkp_nb.proving.protocol import Prover, Task
-from zkp_nb.statements.overflow import check_no_overflow
-from zkp_nb.statements.programs.usage import Properties
-from zkp_nb.statements.statement import Records
-from zkp_nb.statements.type_safety import relied_on, type_statement, type_statements
 
 
 class TypeProver:

@@ -22,7 +22,7 @@ from joserfc.errors import JoseError
 from joserfc.jwk import KeySet, OctKey
 from joserfc.jws import JWSRegistry
 
-from zkp_nb.ledger.records import utc_now
+from zkp_nb.formats.records import utc_now
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.settings import SecretsSection, SecuritySection, SettingsError
 from zkp_nb.server.state import ApiKey, NodeState

@@ -80,7 +80,7 @@ def create(
     label: str, roles: Sequence[Any], expires: str | None, namespace: str | None, config: Path | None
 ) -> None:
     """Create a key and print it. It cannot be shown again."""
-    from zkp_nb.ledger.records import check_time
+    from zkp_nb.formats.records import check_time
     from zkp_nb.server.auth import new_api_key
 
     until = None if expires is None else check_time(expires)

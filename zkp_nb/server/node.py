@@ -16,8 +16,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
 from zkp_nb.errors import LedgerError, SetupError
+from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.ledger import Ledger
-from zkp_nb.ledger.records import DatasetRecord, ProofEntry
 from zkp_nb.ledger.store import LogStore
 from zkp_nb.server import optional_part
 from zkp_nb.server.auth import Authenticator

@@ -24,7 +24,7 @@ from zkp_nb.errors import (
     TableError,
     ZkpError,
 )
-from zkp_nb.ledger.records import UnreadableEntry
+from zkp_nb.formats.records import UnreadableEntry
 
 MEDIA_TYPE: Final = "application/problem+json"
 """Media type of every error answer, RFC 9457 section 3."""

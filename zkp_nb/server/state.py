@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.records import canonical_json, utc_now
+from zkp_nb.formats.records import canonical_json, utc_now
 from zkp_nb.storage.sql import Database, Schema
 
 IDEMPOTENCY_SECONDS: Final = 24 * 3600

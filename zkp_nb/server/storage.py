@@ -11,8 +11,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Final, Protocol
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.known import KnownLogs, LogView
-from zkp_nb.ledger.note import Checkpoint
+from zkp_nb.formats.note import Checkpoint
 from zkp_nb.ledger.sqlite import SqliteStore
 from zkp_nb.ledger.store import LogStore
 from zkp_nb.server import optional_part
@@ -24,6 +23,7 @@ from zkp_nb.server.state import SCHEMA as STATE
 from zkp_nb.server.state import SqlState
 from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.sqlite import Database, make_private_folder
+from zkp_nb.verification.known import KnownLogs, LogView
 
 if TYPE_CHECKING:
     from zkp_nb.server.cluster.coordination import Coordination

@@ -21,7 +21,7 @@ from opentelemetry.sdk.trace.export import BatchSpanProcessor
 from opentelemetry.trace import Link, SpanKind, StatusCode, get_current_span
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
-from zkp_nb.ledger.note import VerifierKey
+from zkp_nb.formats.note import VerifierKey
 from zkp_nb.ledger.store import LogReader, LogStore, LogWriter
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.settings import SettingsError

@@ -12,13 +12,13 @@ import pyarrow.compute as pc
 import pyarrow.types as pt
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells, blocks
+from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
+from zkp_nb.formats.cells.vectors import hash_values, known
 from zkp_nb.table import column_cache
-from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells, blocks
-from zkp_nb.table.columns import Column
 from zkp_nb.table.natural import empty, natural_decimals, natural_floats, natural_integers, natural_times
 from zkp_nb.table.texts import Texts
-from zkp_nb.table.types import MAX_SCALE, UNITS, ColumnType
-from zkp_nb.table.vectors import hash_values, known
 
 _UTC_NAMES: Final = {
     "utc",

@@ -17,8 +17,8 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.types as pt
 
-from zkp_nb.table.cells import Cells, blocks, float_values
-from zkp_nb.table.columns import Column, Part
+from zkp_nb.formats.cells.columns import Column, Part
+from zkp_nb.formats.cells.encoding import Cells, blocks, float_values
 
 _FEWEST: Final = 1 << 12
 """Shorter columns are converted faster than they are looked up."""

@@ -10,11 +10,11 @@ from weakref import WeakKeyDictionary
 
 import numpy as np
 
-from zkp_nb.table.cells import Bytes
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import Bytes
+from zkp_nb.formats.cells.vectors import sha256_all, sha256_of
 from zkp_nb.table.column_cache import same_values
-from zkp_nb.table.columns import Column
 from zkp_nb.table.natural import natural
-from zkp_nb.table.vectors import sha256_all, sha256_of
 
 _COLUMN_TAG: Final = b"zkp_nb/column/v1\x00"
 _TABLE_TAG: Final = b"zkp_nb/table/v1\x00"

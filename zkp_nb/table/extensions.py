@@ -11,7 +11,7 @@ import pyarrow as pa
 import pyarrow.types as pt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.scalars import is_null
+from zkp_nb.formats.cells.scalars import is_null
 
 _NAME: Final = b"ARROW:extension:name"
 _PARAMETERS: Final = b"ARROW:extension:metadata"

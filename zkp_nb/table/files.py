@@ -14,8 +14,8 @@ from typing import Final
 import pyarrow as pa
 
 from zkp_nb.errors import TableError, reporting_memory
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table.readers.options import DataFile, Expected, Reading
-from zkp_nb.table.types import ColumnType
 from zkp_nb.util.suggestions import column_advice
 
 _DELIMITED: Final = {"csv": ",", "txt": ",", "tsv": "\t", "tab": "\t", "psv": "|"}

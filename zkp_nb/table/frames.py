@@ -12,7 +12,9 @@ from typing import Any, TypeAlias
 import pyarrow as pa
 
 from zkp_nb.errors import TableError, reporting_memory
-from zkp_nb.table.columns import Column
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.packed import MAX_LENGTH
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table.exports import exported, exports_table, is_of
 from zkp_nb.table.extensions import converted
 from zkp_nb.table.from_pandas import pandas_column, pandas_columns, untyped_columns
@@ -20,10 +22,8 @@ from zkp_nb.table.from_polars import polars_columns
 from zkp_nb.table.index import has_row_labels, row_label_fields
 from zkp_nb.table.natural import cast, check_scale
 from zkp_nb.table.objects import canonical
-from zkp_nb.table.packed import MAX_LENGTH
 from zkp_nb.table.repacking import as_hashed, as_packed
 from zkp_nb.table.table import Table
-from zkp_nb.table.types import ColumnType
 from zkp_nb.util.suggestions import column_advice
 
 Named: TypeAlias = "Sequence[tuple[str, pa.ChunkedArray[Any] | Column]]"

@@ -7,8 +7,8 @@ from typing import Any, Final
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.columns import Column
 from zkp_nb.table.arrow import unsupported
-from zkp_nb.table.columns import Column
 from zkp_nb.table.index import has_row_labels, level_names, name_text
 from zkp_nb.table.objects import committed_values, object_column
 

@@ -14,8 +14,8 @@ import numpy as np
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.scalars import is_null
 from zkp_nb.table.exports import is_of
-from zkp_nb.table.scalars import is_null
 
 _UNNAMED: Final = "__index_level_"
 """Prefix of the fields in which pandas stores a level that has no name, or the name of a column."""

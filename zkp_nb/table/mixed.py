@@ -12,10 +12,10 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells, float_values, to_ints
-from zkp_nb.table.columns import Column
-from zkp_nb.table.types import UNITS, ColumnType
-from zkp_nb.table.vectors import hash_values
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells, float_values, to_ints
+from zkp_nb.formats.cells.types import UNITS, ColumnType
+from zkp_nb.formats.cells.vectors import hash_values
 
 MIXED: Final = ColumnType("mixed")
 

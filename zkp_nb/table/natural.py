@@ -14,7 +14,8 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.cells import (
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import (
     FLOAT_MAX_SCALE,
     Cells,
     float_codes,
@@ -25,11 +26,10 @@ from zkp_nb.table.cells import (
     to_ints,
     wide_from_ints,
 )
-from zkp_nb.table.columns import Column
+from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
 from zkp_nb.table.mixed import MIXED, as_mixed
 from zkp_nb.table.repacking import TEXT, as_hashed, as_packed
 from zkp_nb.table.rounding import how_exact, rounded
-from zkp_nb.table.types import MAX_SCALE, UNITS, ColumnType
 
 _I64: Final = (-(2**63), 2**63 - 1)
 _PROBE: Final = 4096  # rows looked at before a whole column is: most refusals come at once

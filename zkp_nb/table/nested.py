@@ -15,12 +15,12 @@ import pyarrow.compute as pc
 import pyarrow.types as pt
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.vectors import hash_values
 from zkp_nb.table.arrow import filled, hash_array, is_binary, is_null, is_text, physical, plain, printed
-from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells
-from zkp_nb.table.columns import Column
 from zkp_nb.table.natural import empty
-from zkp_nb.table.types import ColumnType
-from zkp_nb.table.vectors import hash_values
 
 _KINDS: Final = {"bool": 1, "int": 2, "float": 3, "text": 4, "bytes": 5, "list": 6, "record": 7}
 """First byte of a code; 0 stands alone where there is no value."""

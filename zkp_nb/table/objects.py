@@ -17,15 +17,15 @@ import pyarrow as pa
 import pyarrow.types as pt
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.scalars import is_null
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table.arrow import column_from_arrow, too_long, unsupported
-from zkp_nb.table.columns import Column
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.extensions import converted
 from zkp_nb.table.mixed import mixed_column
 from zkp_nb.table.natural import no_rows
 from zkp_nb.table.nested import is_nested, nested_column
-from zkp_nb.table.scalars import is_null
-from zkp_nb.table.types import ColumnType
 
 _ARROW: Final = {
     "text": "large_string",

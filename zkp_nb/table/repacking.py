@@ -10,11 +10,11 @@ from weakref import WeakKeyDictionary
 import numpy as np
 
 from zkp_nb.errors import TableError
-from zkp_nb.table import packed
-from zkp_nb.table.cells import HASH_TAGS, Bytes, Cells, blocks
-from zkp_nb.table.columns import Column
-from zkp_nb.table.types import ColumnType
-from zkp_nb.table.vectors import Places, groups, hash_values, repeated
+from zkp_nb.formats.cells import packed
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells, blocks
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.vectors import Places, groups, hash_values, repeated
 
 TEXT: Final = ColumnType("text")
 

@@ -14,9 +14,16 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.cells import FLOAT_MAX_SCALE, Cells, blocks, float_codes, float_limit, float_values
-from zkp_nb.table.columns import Column
-from zkp_nb.table.types import MAX_SCALE, ColumnType
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import (
+    FLOAT_MAX_SCALE,
+    Cells,
+    blocks,
+    float_codes,
+    float_limit,
+    float_values,
+)
+from zkp_nb.formats.cells.types import MAX_SCALE, ColumnType
 
 DIGITS: Final = 7
 """That the largest number of a column keeps. Errors of floating point are so much smaller that they hardly ever decide

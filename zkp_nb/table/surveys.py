@@ -10,10 +10,10 @@ from typing import NamedTuple
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.columns import Column
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.types import UNITS, ColumnType
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
-from zkp_nb.table.types import UNITS, ColumnType
 
 
 class ColumnSurvey(NamedTuple):

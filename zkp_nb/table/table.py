@@ -11,11 +11,11 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.columns import Column
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.types import MAX_SCALE, ColumnType
 from zkp_nb.table.digests import column_digests, table_digest
 from zkp_nb.table.natural import cast
 from zkp_nb.table.rounding import fitting
-from zkp_nb.table.types import MAX_SCALE, ColumnType
 from zkp_nb.util.suggestions import column_advice
 
 

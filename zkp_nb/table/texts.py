@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any, Self, TypeAlias
 
-from zkp_nb.table.cells import Cells
+from zkp_nb.formats.cells.encoding import Cells
 
 Finder: TypeAlias = "Callable[[Cells], dict[int, bytes]]"
 """Takes heads of hashes, and gives the UTF-8 of those strings that it has."""

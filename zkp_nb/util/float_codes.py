@@ -1,4 +1,4 @@
-"""The order-preserving code of one float, as `zkp_nb.table.cells.float_codes` but without numpy, for verifiers."""
+"""The order-preserving code of one float, as `formats.cells.encoding.float_codes` but without numpy, for verifiers."""
 
 from __future__ import annotations
 

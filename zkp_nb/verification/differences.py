@@ -11,11 +11,11 @@ from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from typing import Final, NamedTuple, TypeAlias
 
+from zkp_nb.circuits.wording import listed, quoted
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Unsupported, conjuncts, walk
+from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.frontends.sql.syntax import calls, has_double, has_inner_order
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import NULL, Call, Column, Expr, Literal, Unsupported, conjuncts, walk
-from zkp_nb.plan.positions import top_sort
-from zkp_nb.statements.wording import listed, quoted
 
 Signs: TypeAlias = frozenset[int]
 """The signs that a value can have where it is not null."""

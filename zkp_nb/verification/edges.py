@@ -10,18 +10,18 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal
 
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import AssertedEntry, DatasetRecord, ProofEntry
-from zkp_nb.statements.exactness import Chain, opens_rows, picks_rows, weakness_of
-from zkp_nb.statements.expressions.range_analysis import TableBounds, follow, typed
-from zkp_nb.statements.freedom import Freedom
-from zkp_nb.statements.overflow import doubt
-from zkp_nb.statements.programs.sources import Source
-from zkp_nb.statements.programs.usage import Properties
-from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import Statement, parse
-from zkp_nb.statements.type_safety import coverage, well_typed
-from zkp_nb.statements.wording import name_of
+from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
+from zkp_nb.circuits.expressions.range_analysis import TableBounds, follow, typed
+from zkp_nb.circuits.freedom import Freedom
+from zkp_nb.circuits.overflow import doubt
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.programs.usage import Properties
+from zkp_nb.circuits.sentences import sentence_with_notes
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.type_safety import coverage, well_typed
+from zkp_nb.circuits.wording import name_of
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry
 
 Records = Mapping[str, DatasetRecord]
 Names = Mapping[str, str]

@@ -6,9 +6,16 @@ import hashlib
 from collections.abc import Mapping, Sequence, Sized
 from typing import Final, Literal
 
+from zkp_nb.circuits.kinds import MODULE_OF
+from zkp_nb.circuits.overflow import check_no_overflow
+from zkp_nb.circuits.programs.usage import Properties
+from zkp_nb.circuits.sentences import sentence_with_notes
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.type_safety import assumption_text, check_results, coverage, type_statement
+from zkp_nb.circuits.wording import count_of, names_of
 from zkp_nb.errors import ProofRejected, SetupError, StatementError
-from zkp_nb.ledger.receipt import ReceiptFile, Written
-from zkp_nb.ledger.records import (
+from zkp_nb.formats.receipt import ReceiptFile, Written
+from zkp_nb.formats.records import (
     DatasetRecord,
     PartProof,
     ProofEntry,
@@ -18,18 +25,11 @@ from zkp_nb.ledger.records import (
     has_compact_records,
 )
 from zkp_nb.srs import srs_id_of
-from zkp_nb.statements.kinds import MODULE_OF
-from zkp_nb.statements.overflow import check_no_overflow
-from zkp_nb.statements.programs.usage import Properties
-from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import Statement, parse
-from zkp_nb.statements.type_safety import assumption_text, check_results, coverage, type_statement
-from zkp_nb.statements.wording import count_of, names_of
 from zkp_nb.verification.edges import ordered, read
-from zkp_nb.verifiers import Claim, Verifier, verify_all
+from zkp_nb.verification.verifiers import Claim, Verifier, verify_all
 
 _MAX_REMEMBERED: Final = 100_000
-_PARTITIONS: Final = "zkp_nb.statements.partitions."
+_PARTITIONS: Final = "zkp_nb.circuits.partitions."
 
 _logged_type_proofs: Final[set[bytes]] = set()
 """Digests of the type proofs that `verify_entry` has accepted: later entries about a table carry the same ones."""
@@ -130,7 +130,7 @@ def _parts(
             raise StatementError("The entry has parts, and its statement takes none.")
         return []
     # Imported on first use: building the classes of plans takes time.
-    from zkp_nb.statements.partitions.statement import Partitioned
+    from zkp_nb.circuits.partitions.statement import Partitioned
 
     assert isinstance(statement, Partitioned)
     statements = [parse(each.statement) for each in entry.parts]

@@ -18,7 +18,7 @@ import numpy as np
 from pydantic import Field, ValidationError
 
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, TableError
-from zkp_nb.ledger.records import (
+from zkp_nb.formats.records import (
     ColumnRecord,
     DatasetRecord,
     Document,
@@ -27,11 +27,12 @@ from zkp_nb.ledger.records import (
     sha256_hex,
 )
 from zkp_nb.util.files import beginning, save
-from zkp_nb.verifiers import OpenedTable, Verifier, check_table
+from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
 
 if TYPE_CHECKING:
-    from zkp_nb.table import Column, Table
-    from zkp_nb.table.cells import Cells
+    from zkp_nb.formats.cells.columns import Column
+    from zkp_nb.formats.cells.encoding import Cells
+    from zkp_nb.table import Table
     from zkp_nb.table.readers.options import Reading
 
 SUFFIX: Final = ".opening"
@@ -120,7 +121,7 @@ class Opening(Document):
             ProofRejected: it is another table; the message says what differs, if that can be seen.
             StatementError, TableError: the record does not describe a valid table.
         """
-        from zkp_nb.statements.programs.sources import Source
+        from zkp_nb.circuits.programs.sources import Source
 
         if record.id != self.dataset:
             raise ProofRejected(f"The opening is not of {_called(record)}, but of another table.")
@@ -185,7 +186,7 @@ def typed(frame: object, record: DatasetRecord) -> Table:
         ProofRejected: it has other columns, another number of rows, or values that these types do not hold.
         TableError: the file cannot be read.
     """
-    from zkp_nb.statements.wording import listed, quoted
+    from zkp_nb.circuits.wording import listed, quoted
     from zkp_nb.table import from_frame
     from zkp_nb.table.files import read
     from zkp_nb.table.hidden_names import as_recorded
@@ -213,7 +214,7 @@ def _readings(path: str | os.PathLike[str], record: DatasetRecord) -> list[Readi
     In a string column with nulls, NA is null if the file was committed, but a string if a frame was committed
     and then written to the file.
     """
-    from zkp_nb.table import ColumnType
+    from zkp_nb.formats.cells.types import ColumnType
     from zkp_nb.table.files import data_file, has_types
     from zkp_nb.table.readers.options import Expected, Reading
 
@@ -246,7 +247,8 @@ def _as_recorded(column: Column, said: ColumnRecord) -> Column:
     Raises:
         TableError: the type does not hold them.
     """
-    from zkp_nb.table import Column, ColumnType
+    from zkp_nb.formats.cells.columns import Column
+    from zkp_nb.formats.cells.types import ColumnType
     from zkp_nb.table.natural import cast
 
     target = ColumnType.from_json(said.type)
@@ -289,6 +291,6 @@ def column_label(number: int, part: str) -> bytes:
 
 def _called(record: DatasetRecord) -> str:
     """The name of a record's table in a sentence."""
-    from zkp_nb.statements.wording import name_of
+    from zkp_nb.circuits.wording import name_of
 
     return name_of({record.id: record.name}, record.id)

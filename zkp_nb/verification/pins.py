@@ -12,7 +12,7 @@ import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from zkp_nb.statements.naming import fenced
+from zkp_nb.circuits.naming import fenced
 
 _ID: Final = re.compile("[0-9a-fA-F]{64}")
 

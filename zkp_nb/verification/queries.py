@@ -8,19 +8,19 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from zkp_nb.circuits.exactness import weaknesses
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.statement import parse
+from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
 from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.plan import operators
+from zkp_nb.formats.plan.equivalence import Forms
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.frontends.sql.syntax import cte_names, folded
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import DatasetRecord, ProofEntry
-from zkp_nb.plan import operators
-from zkp_nb.plan.equivalence import Forms
-from zkp_nb.plan.expressions import Literal, Unsupported, columns_of
-from zkp_nb.plan.positions import top_sort
-from zkp_nb.statements.exactness import weaknesses
-from zkp_nb.statements.plans.statement import PlanStatement
-from zkp_nb.statements.statement import parse
-from zkp_nb.statements.wording import count_of, listed, name_of, names_of, quoted
 from zkp_nb.verification.differences import differences
 
 

@@ -13,11 +13,11 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Final, Literal
 
+from zkp_nb.circuits.naming import printable
 from zkp_nb.errors import SetupError, ZkpError
-from zkp_nb.statements.naming import printable
 from zkp_nb.util.files import data_folder
 from zkp_nb.verification.public_ceremonies import start_of_key
-from zkp_nb.verifiers import Verifier, ceremony_members
+from zkp_nb.verification.verifiers import Verifier, ceremony_members
 
 Origin = Literal["dev", "strangers", "ceremony", "ptau"]
 """Who made a setup: its only user, people whom the reader does not know, a ceremony with somebody whom the reader

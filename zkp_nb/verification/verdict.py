@@ -14,23 +14,23 @@ from os.path import isdir
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Literal, Protocol, TypeAlias
 
+from zkp_nb.circuits.exactness import unproven_columns, weaknesses
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.sentences import sentence_with_notes
+from zkp_nb.circuits.statement import UnknownStatement, parse
+from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, ZkpError
-from zkp_nb.ledger.embedded import embedded_receipts, is_html
-from zkp_nb.ledger.known import Head, KnownLogs, forked
-from zkp_nb.ledger.note import Checkpoint
-from zkp_nb.ledger.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
-from zkp_nb.results import Results
-from zkp_nb.statements.exactness import unproven_columns, weaknesses
-from zkp_nb.statements.naming import fenced
-from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import UnknownStatement, parse
-from zkp_nb.statements.wording import count_of, listed, name_of, names_of, quoted
+from zkp_nb.formats.embedded import embedded_receipts, is_html
+from zkp_nb.formats.note import Checkpoint
+from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.files import beginning
 from zkp_nb.verification.edges import asserted_sentence
 from zkp_nb.verification.entries import check_ranges, verify_steps
 from zkp_nb.verification.entries import verify_entry as verify_entry
+from zkp_nb.verification.known import Head, KnownLogs, forked
 from zkp_nb.verification.pins import pin_checks
+from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import FORGEABLE, TRUSTED, Origin, origin_of, trust_in
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ class Verdict:
             receipts are about the same table only if the ids are equal.
         assumptions: column types that the proofs rely on without proving them, one sentence each. Only receipts of
             format version 1 can have any; whoever committed the table could have made such a receipt's claim false.
-        weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.statements.exactness`.
+        weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.circuits.exactness`.
         unproven: the columns that a proven step only asserts.
 
     Examples:
@@ -447,7 +447,7 @@ def _check_query(
 
 def _rounding_words(record: DatasetRecord) -> str:
     """In how many digits numbers agree that are committed rounded: a table with others behind them is accepted, too."""
-    from zkp_nb.table import ColumnType
+    from zkp_nb.formats.cells.types import ColumnType
 
     rounded = [
         f"{quoted(column.name)} to {count_of(ColumnType.from_json(column.type).scale or 0, 'digit')}"

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 # Loaded by path: the machine that runs the playbook need not have zkp_nb installed.
-MODEL = runpy.run_path(str(Path(__file__).resolve().parents[3] / "zkp_nb/deploy/topology.py"))
+MODEL = runpy.run_path(str(Path(__file__).resolve().parents[3] / "zkp_nb/server/deploy/topology.py"))
 
 
 def endpoints(groups: Mapping[str, Any], hostvars: Mapping[str, Any], ports: Mapping[str, int]) -> Any:

@@ -4,8 +4,8 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.proving.distributed.placement import STRIPE, holders_in, placed, rows_in
-from zkp_nb.statements.programs.program import Extent
 
 
 @given(st.integers(1, 5), st.lists(st.sampled_from([None, "0", "1", "gone"]), min_size=1, max_size=300))

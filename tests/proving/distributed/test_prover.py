@@ -9,10 +9,10 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb import _core
+from zkp_nb.circuits.facts.sums import Sums, Total
 from zkp_nb.errors import ProvingInterrupted, StatementFalse, WorkersError
 from zkp_nb.proving import CommittedTable, LocalProver, Task
 from zkp_nb.proving.distributed import cluster, worker
-from zkp_nb.statements.facts.sums import Sums, Total
 from zkp_nb.table import from_frame
 
 NARROW = {"id": 32, "age": 8}

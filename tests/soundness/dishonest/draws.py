@@ -12,10 +12,10 @@ import pyarrow as pa
 
 from tests.soundness.dishonest.reference import Evaluator
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.encoding import float_values
+from zkp_nb.formats.plan.operators import Plan, names_of
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.plan.operators import Plan, names_of
 from zkp_nb.table import ColumnType, Table, from_frame, to_ints
-from zkp_nb.table.cells import float_values
 from zkp_nb.table.natural import cast
 
 ROWS = 5

@@ -14,13 +14,13 @@ from tests.soundness.dishonest.partitions import OverTotals
 from tests.soundness.dishonest.prover import Strategy, attempt
 from tests.soundness.dishonest.reference import orders_in, true_results
 from tests.statements.frames import committed
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column
-from zkp_nb.plan.positions import top_sort
-from zkp_nb.statements.bound_table import records_of
-from zkp_nb.statements.exactness import Chain
-from zkp_nb.statements.freedom import Bound, Cause
-from zkp_nb.statements.plans.circuit import WIDTHS
+from zkp_nb.circuits.exactness import Chain
+from zkp_nb.circuits.freedom import Bound, Cause
+from zkp_nb.circuits.plans.circuit import WIDTHS
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.proving.bound_table import records_of
 
 SMALL = Bound(absolute=1e-9, relative=1e-5)
 """The loosest bound of an exact step, from the specification."""

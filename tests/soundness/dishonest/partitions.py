@@ -8,12 +8,12 @@ from itertools import combinations
 from tests.soundness.dishonest.draws import named_rows, table_of
 from tests.soundness.dishonest.reference import Evaluator
 from tests.statements.frames import committed
+from zkp_nb.circuits.partitions.splitting import split
+from zkp_nb.circuits.partitions.statement import Outline, Partitioned, Proof
 from zkp_nb.errors import StatementError
-from zkp_nb.ledger.records import DatasetRecord
-from zkp_nb.plan.operators import names_of
-from zkp_nb.statements.bound_table import records_of
-from zkp_nb.statements.partitions.splitting import split
-from zkp_nb.statements.partitions.statement import Outline, Partitioned, Proof
+from zkp_nb.formats.plan.operators import names_of
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.proving.bound_table import records_of
 from zkp_nb.table import ColumnType
 
 FLATTERING = {"ties": (0, 1), "floats": None, "rounded": (), "total_order": True}

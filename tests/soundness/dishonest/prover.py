@@ -11,16 +11,16 @@ import numpy as np
 
 from tests.soundness.dishonest.reference import DECISIONS
 from tests.statements.plans.forger import Forger
+from zkp_nb.circuits.plans import integers, output, statement
+from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, TooNarrow
+from zkp_nb.circuits.plans.floats import functions
+from zkp_nb.circuits.plans.floats.emulation import emulated
+from zkp_nb.circuits.plans.floats.leeway import leeway_of
+from zkp_nb.circuits.plans.guide import Guide
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import StatementError
-from zkp_nb.statements.bound_table import records_of
-from zkp_nb.statements.plans import integers, output, statement
-from zkp_nb.statements.plans.circuit import WIDTHS, Circuit, TooNarrow
-from zkp_nb.statements.plans.floats import functions
-from zkp_nb.statements.plans.floats.emulation import emulated
-from zkp_nb.statements.plans.floats.leeway import leeway_of
-from zkp_nb.statements.plans.guide import Guide
-from zkp_nb.statements.plans.lowering import Lowering
-from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.proving.bound_table import records_of
 
 _NO_WITNESS = (StatementError, IndexError, OverflowError, ValueError, ZeroDivisionError)
 """What computing a cell or a choice can raise after a lie."""

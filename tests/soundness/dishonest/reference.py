@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from fractions import Fraction
 from itertools import permutations
 
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Literal
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal
 
 DECISIONS = {
     "=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,

@@ -6,8 +6,9 @@ import random
 from collections.abc import Callable, Collection
 from contextlib import suppress
 
-from zkp_nb.statements import Program, Statement
-from zkp_nb.statements.overflow import check_no_overflow
+from zkp_nb.circuits.overflow import check_no_overflow
+from zkp_nb.circuits.programs.program import Program
+from zkp_nb.circuits.statement import Statement
 from zkp_nb.table import to_ints
 
 from .repair import Repair, unknowns_of

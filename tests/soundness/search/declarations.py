@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import numpy as np
 
+from zkp_nb.formats.cells.encoding import wide_from_ints
 from zkp_nb.table import Column, ColumnType, Table, to_ints
-from zkp_nb.table.cells import wide_from_ints
 
 from .system import R, inverse
 from .target import Target, vector

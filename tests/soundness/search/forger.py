@@ -13,10 +13,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import NamedTuple
 
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.type_safety import relied_on, type_statements
 from zkp_nb.errors import StatementError
-from zkp_nb.statements import Statement
-from zkp_nb.statements.type_safety import relied_on, type_statements
-from zkp_nb.table.cells import signed
+from zkp_nb.formats.cells.encoding import signed
 
 from .circuit import Circuit, Edits, Weaken
 from .declarations import redeclared

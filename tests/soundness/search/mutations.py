@@ -10,11 +10,11 @@ from typing import Any
 
 import numpy as np
 
+from zkp_nb.circuits.decimals import decimal_text
+from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import StatementError
-from zkp_nb.statements import Statement, parse
-from zkp_nb.statements.decimals import decimal_text
+from zkp_nb.formats.cells.encoding import float_codes, signed
 from zkp_nb.table import Column
-from zkp_nb.table.cells import float_codes, signed
 
 from .circuit import Circuit, Edits
 from .system import R, inverse

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pandas as pd
 
 from tests.compatibility.examples import Frames
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
 
 _ = None
 

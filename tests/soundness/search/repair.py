@@ -10,7 +10,7 @@ import random
 from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
-from zkp_nb.table.cells import signed
+from zkp_nb.formats.cells.encoding import signed
 
 from .system import Key, R, System, Violation, inverse
 

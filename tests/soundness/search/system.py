@@ -12,8 +12,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from zkp_nb.statements import Program
-from zkp_nb.table.cells import FIELD_MODULUS as R
+from zkp_nb.circuits.programs.program import Program
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS as R
 
 RANGE_TABLE = "range/multiplicity"
 

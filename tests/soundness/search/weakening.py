@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from zkp_nb.statements import Program
-from zkp_nb.statements.programs.expr import Expr
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.program import Program
 
 from .circuit import Weaken
 

@@ -9,9 +9,9 @@ from typing import Any
 from toy import polynomial as po
 from toy.grid import SYSTEM, Claim, blind_of, cell, interpolate
 from toy.polynomial import Poly
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse, lagrange
-from zkp_nb.verifiers.reference.program import Program, PublicColumn, read
-from zkp_nb.verifiers.reference.verify import powers
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse, lagrange
+from zkp_nb.verification.verifiers.reference.program import Program, PublicColumn, read
+from zkp_nb.verification.verifiers.reference.verify import powers
 
 
 class Columns:

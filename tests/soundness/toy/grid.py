@@ -10,8 +10,8 @@ from typing import Any
 from toy import polynomial as po
 from toy.polynomial import Poly
 from toy.worlds import World
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse
-from zkp_nb.verifiers.reference.transcript import Transcript
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verification.verifiers.reference.transcript import Transcript
 
 SYSTEM = random.SystemRandom()
 

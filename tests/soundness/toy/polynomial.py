@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
-from zkp_nb.verifiers.reference.field import ORDER, inverse, root_of_unity
+from zkp_nb.verification.verifiers.reference.field import ORDER, inverse, root_of_unity
 
 Poly = list[int]
 

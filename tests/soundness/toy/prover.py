@@ -13,9 +13,9 @@ from toy import polynomial as po
 from toy.columns import Columns
 from toy.grid import Attempt, FrozenTranscript
 from toy.polynomial import Poly
-from zkp_nb.verifiers.reference.encodings import u32
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse
-from zkp_nb.verifiers.reference.verify import powers
+from zkp_nb.verification.verifiers.reference.encodings import u32
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verification.verifiers.reference.verify import powers
 
 ORDER_OF_PROOF = (
     "aux",

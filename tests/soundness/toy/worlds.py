@@ -25,11 +25,11 @@ from py_ecc.optimized_bn128.optimized_curve import (
     normalize,
 )
 
-from zkp_nb.verifiers import has_native, native, reference
-from zkp_nb.verifiers.reference.encodings import VerificationKey, decode_key, shapes, u32
-from zkp_nb.verifiers.reference.field import ORDER, axis_points, inverse
-from zkp_nb.verifiers.reference.group import Bn254, G1Point, G2Point, Group
-from zkp_nb.verifiers.reference.verify import Verification
+from zkp_nb.verification.verifiers import has_native, native, reference
+from zkp_nb.verification.verifiers.reference.encodings import VerificationKey, decode_key, shapes, u32
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verification.verifiers.reference.group import Bn254, G1Point, G2Point, Group
+from zkp_nb.verification.verifiers.reference.verify import Verification
 
 
 class Logarithms:

@@ -6,7 +6,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims, col
+from zkp_nb.proving import claims
+from zkp_nb.proving.claims.arguments import col
 
 from ..frames import Case, committed, edited
 

@@ -9,8 +9,10 @@ import polars as pl
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, Claim, claims
-from zkp_nb.table.packed import pack_scalar
+from zkp_nb.formats.cells.packed import pack_scalar
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

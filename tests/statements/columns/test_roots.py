@@ -11,8 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.table.cells import to_ints
+from zkp_nb.formats.cells.encoding import to_ints
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

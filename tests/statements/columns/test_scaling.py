@@ -14,7 +14,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Claim, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -7,7 +7,7 @@ import polars as pl
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

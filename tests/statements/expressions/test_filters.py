@@ -11,9 +11,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.expressions.formula import Predicate
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
-from zkp_nb.statements import claims, col
-from zkp_nb.statements.expressions.formula import Predicate
+from zkp_nb.proving import claims
+from zkp_nb.proving.claims.arguments import col
 
 from ..forging import forged
 from ..frames import Case, committed, edited
@@ -190,7 +191,7 @@ def test_null_companions_that_are_not_boolean_are_refused(text: str, null: int) 
     cells = edited(parent, column, "null", 2, 1)
     for each in cells.columns:
         if each.name == column:
-            from zkp_nb.table.cells import wide_from_ints
+            from zkp_nb.formats.cells.encoding import wide_from_ints
 
             ints = [int(x) for x in each.part("null").cells]
             ints[2] = null

@@ -10,9 +10,10 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.facts.association import Correlations, Covariances
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims, parse
-from zkp_nb.statements.facts.association import Correlations, Covariances
+from zkp_nb.proving import claims
 
 from ..frames import Case, committed, edited
 

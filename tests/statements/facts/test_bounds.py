@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.facts.bounds import Between
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.facts.bounds import Between
+from zkp_nb.proving import claims
 
 from ..frames import Case, committed, edited
 

@@ -12,10 +12,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.facts import extremes
+from zkp_nb.circuits.facts.extremes import Ends, Extreme, Maximum, Minimum, MinMax
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.facts import extremes
-from zkp_nb.statements.facts.extremes import Ends, Extreme, Maximum, Minimum, MinMax
+from zkp_nb.proving import claims
 
 from ..forging import proves
 from ..frames import Case, committed, edited

@@ -8,9 +8,9 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import ProofRejected
-from zkp_nb.ledger.records import ProofEntry
-from zkp_nb.project import Project
-from zkp_nb.statements import Claim
+from zkp_nb.formats.records import ProofEntry
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.project import Project
 from zkp_nb.verification.verdict import Verifier, verify_entry
 
 KEYS = pd.DataFrame({"id": [10, 20, 30]})

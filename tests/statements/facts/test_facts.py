@@ -13,9 +13,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.facts.sums import Means, NullCounts, Sums, Variances
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims, parse
-from zkp_nb.statements.facts.sums import Means, NullCounts, Sums, Variances
+from zkp_nb.proving import claims
 
 from ..frames import Case, committed, edited
 

@@ -12,16 +12,17 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import zkp_nb as zkp
+from zkp_nb.circuits.facts import float_sums
+from zkp_nb.circuits.partitions.facts import Aggregated
+from zkp_nb.circuits.plans import fixed_point
+from zkp_nb.circuits.statement import parse
+from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import float_codes
 from zkp_nb.notebook.views.summary import summary_of
-from zkp_nb.statements import claims, parse
-from zkp_nb.statements.facts import float_sums
-from zkp_nb.statements.partitions.facts import Aggregated
-from zkp_nb.statements.plans import fixed_point
-from zkp_nb.statements.row_local import is_row_local
-from zkp_nb.statements.type_safety import relied_on
+from zkp_nb.proving import claims
+from zkp_nb.proving.row_local import is_row_local
 from zkp_nb.table import Column, ColumnType
-from zkp_nb.table.cells import float_codes
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -11,11 +11,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.facts.keys import InKey
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.project import Project
+from zkp_nb.proving import claims
+from zkp_nb.proving.project import Project
 from zkp_nb.srs import table_depth
-from zkp_nb.statements import claims
-from zkp_nb.statements.facts.keys import InKey
 
 from ..forging import write_numbers
 from ..frames import Case, committed, edited

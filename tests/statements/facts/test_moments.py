@@ -10,11 +10,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.facts.moments import Kurtosis, Moments, Skewness
+from zkp_nb.circuits.facts.weighted import WeightedMeans
+from zkp_nb.circuits.programs.witness import power_sums
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims, parse
-from zkp_nb.statements.facts.moments import Kurtosis, Moments, Skewness
-from zkp_nb.statements.facts.weighted import WeightedMeans
-from zkp_nb.statements.programs.witness import power_sums
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

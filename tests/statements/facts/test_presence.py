@@ -10,10 +10,11 @@ import polars as pl
 import pyarrow as pa
 import pytest
 
+from zkp_nb.circuits.facts.opening import Opened
+from zkp_nb.circuits.facts.presence import MAX_ABSENT, Row
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, claims
-from zkp_nb.statements.facts.opening import Opened
-from zkp_nb.statements.facts.presence import MAX_ABSENT, Row
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pandas as pd
 
-from zkp_nb.statements import claims, conjunction
-from zkp_nb.statements.conjunctions import Conjunction
+from zkp_nb.circuits.conjunctions import Conjunction, conjunction
+from zkp_nb.proving import claims
 
 from ..frames import Case, committed
 

@@ -13,10 +13,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.facts import quantiles
+from zkp_nb.circuits.facts.quantiles import Point, Quantiles
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError
-from zkp_nb.statements import claims, parse
-from zkp_nb.statements.facts import quantiles
-from zkp_nb.statements.facts.quantiles import Point, Quantiles
+from zkp_nb.proving import claims
 
 from ..forging import proves
 from ..frames import Case, committed

@@ -7,9 +7,10 @@ from typing import Any
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.facts.schema import Conforms
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims, parse
-from zkp_nb.statements.facts.schema import Conforms
+from zkp_nb.proving import claims
 
 from ..frames import Case, committed, edited
 

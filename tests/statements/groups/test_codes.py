@@ -10,8 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, claims
-from zkp_nb.statements.inference.paths import path
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.inference.paths import path
 
 from ..forging import forged, witness_of
 from ..frames import Case, committed, edited

@@ -10,10 +10,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.groups.extremes import GroupRange
+from zkp_nb.circuits.groups.rates import Rate
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.groups.extremes import GroupRange
-from zkp_nb.statements.groups.rates import Rate
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged, read_number, write_numbers
 from ..frames import Case, committed

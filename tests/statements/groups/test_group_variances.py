@@ -11,7 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.table import to_ints
 
 from ..forging import claimed, forged

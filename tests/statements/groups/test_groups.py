@@ -7,12 +7,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.groups.aggregates import Aggregate
+from zkp_nb.circuits.groups.published import Group
+from zkp_nb.circuits.groups.tables import GroupTable
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving import claims
 from zkp_nb.srs import table_depth
-from zkp_nb.statements import claims
-from zkp_nb.statements.groups.aggregates import Aggregate
-from zkp_nb.statements.groups.published import Group
-from zkp_nb.statements.groups.tables import GroupTable
 
 from ..forging import claimed, forged
 from ..frames import Case, committed, edited

@@ -8,8 +8,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementFalse
-from zkp_nb.statements import BoundTable
-from zkp_nb.statements.inference.totals import Total, state_totals
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.inference.totals import Total, state_totals
 from zkp_nb.table import Table
 
 from ..frames import committed

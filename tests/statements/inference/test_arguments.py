@@ -11,8 +11,8 @@ import pytest
 import zkp_nb as zkp
 from tests.statements.frames import committed
 from zkp_nb.errors import StatementError
-from zkp_nb.statements import Claim
-from zkp_nb.statements.inference.paths import path
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.inference.paths import path
 
 FRAME = pd.DataFrame({"shop": ["a", "b", "a"], "price": [1.5, 2.5, 9.0]})
 

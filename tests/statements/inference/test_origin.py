@@ -8,7 +8,11 @@ from dataclasses import replace
 import pandas as pd
 import pytest
 
-from zkp_nb.statements import BoundTable, Claim, Statement, claims, strongest
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.inference.origin import strongest
 
 from ..frames import committed
 

@@ -9,9 +9,11 @@ from itertools import pairwise
 import pandas as pd
 import pytest
 
-from zkp_nb.project import Project
-from zkp_nb.statements import BoundTable, Claim, claims, path
-from zkp_nb.statements.claim import one_by_one
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim, one_by_one
+from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.project import Project
 from zkp_nb.table import Table
 from zkp_nb.verification.verdict import verify
 

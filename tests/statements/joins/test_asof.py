@@ -9,8 +9,10 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.programs.program import Program
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, Program, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.table import ColumnType, Table
 
 from ..forging import claimed, forged, write_numbers

@@ -10,7 +10,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed, edited

@@ -8,9 +8,11 @@ from typing import Any
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.models.contingency import Combination, Confusion
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import Claim, claims, parse
-from zkp_nb.statements.models.contingency import Combination, Confusion
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

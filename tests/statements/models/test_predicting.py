@@ -9,8 +9,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.claims.estimators import Feature
+from zkp_nb.proving import claims
+from zkp_nb.proving.claims.estimators import Feature
 
 from ..frames import Case, committed
 

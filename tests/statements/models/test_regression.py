@@ -9,9 +9,11 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.models.regression import Regression
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, claims, parse
-from zkp_nb.statements.models.regression import Regression
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
 
 from ..forging import claimed
 from ..frames import Case, committed, edited

@@ -8,9 +8,10 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.models.residuals import PredictionErrors
+from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims, parse
-from zkp_nb.statements.models.residuals import PredictionErrors
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -8,10 +8,10 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.models.roc import Auc
+from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.models.roc import Auc
-from zkp_nb.statements.sentences import sentence_with_notes
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed, edited

@@ -10,11 +10,11 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.models.contingency import ChiSquared
+from zkp_nb.circuits.models.pvalues import of_chi_squared, of_t, p_text
+from zkp_nb.circuits.models.t_test import Sample, TTest
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.models.contingency import ChiSquared
-from zkp_nb.statements.models.pvalues import of_chi_squared, of_t, p_text
-from zkp_nb.statements.models.t_test import Sample, TTest
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Literal, call
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal, call
 
 K, X, J, Y, S, P, Q, M = (Column(name=name) for name in "kxjyspqm")
 T, U = op.Scan(table="t", position="p"), op.Scan(table="u", position="q")

@@ -11,14 +11,14 @@ import pandas as pd
 
 from tests.statements.frames import committed
 from tests.statements.plans.checking import cells_of
-from zkp_nb.statements.bound_table import records_of
-from zkp_nb.statements.plans import integers, lowering
-from zkp_nb.statements.plans.circuit import Circuit
-from zkp_nb.statements.plans.constraints import Balance, IsZero, Nonnegative, Zero
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.witness import MAX_LIMB_BITS
+from zkp_nb.circuits.plans import integers, lowering
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.witness import MAX_LIMB_BITS
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, signed
+from zkp_nb.proving.bound_table import records_of
 from zkp_nb.table import Table, from_frame
-from zkp_nb.table.cells import FIELD_MODULUS, signed
 
 
 def table(**columns) -> Table:

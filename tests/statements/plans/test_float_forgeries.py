@@ -14,21 +14,21 @@ import pytest
 from tests.statements.frames import committed
 from tests.statements.plans.forger import Forger
 from tests.statements.plans.test_floats import INF, SCAN, X, Y, f, project
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.floats import exponentials, functions, reals
+from zkp_nb.circuits.plans.floats.leeway import leeway_of
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.relation import Relation
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.statement import evaluated, state_plan
+from zkp_nb.circuits.plans.values import of_column
+from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import StatementError
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Unsupported
-from zkp_nb.statements.bound_table import records_of, uncommitted
-from zkp_nb.statements.plans import integers
-from zkp_nb.statements.plans.circuit import Circuit
-from zkp_nb.statements.plans.floats import exponentials, functions, reals
-from zkp_nb.statements.plans.floats.leeway import leeway_of
-from zkp_nb.statements.plans.lowering import Lowering
-from zkp_nb.statements.plans.relation import Relation
-from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.statement import evaluated, state_plan
-from zkp_nb.statements.plans.values import of_column
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.table.cells import FIELD_MODULUS, signed
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, signed
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Unsupported
+from zkp_nb.proving.bound_table import records_of, uncommitted
 
 HALF = (FIELD_MODULUS + 1) // 2
 

@@ -14,16 +14,16 @@ from hypothesis import strategies as st
 
 from tests.statements.frames import committed
 from tests.statements.plans.checking import holds
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.floats.leeway import leeway_of
+from zkp_nb.circuits.plans.floats.tolerances import Imprecise
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.statement import evaluated
+from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Literal, Unsupported, call
-from zkp_nb.statements.bound_table import records_of
-from zkp_nb.statements.plans.circuit import Circuit
-from zkp_nb.statements.plans.floats.leeway import leeway_of
-from zkp_nb.statements.plans.floats.tolerances import Imprecise
-from zkp_nb.statements.plans.lowering import Lowering
-from zkp_nb.statements.plans.statement import evaluated
-from zkp_nb.statements.programs.builder import Builder
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported, call
+from zkp_nb.proving.bound_table import records_of
 
 X, Y = Column(name="x"), Column(name="y")
 SCAN = op.Scan(table="t")
@@ -57,7 +57,7 @@ def check(plan, frame, result):
     leeway_of(derived).allows_compact = leeway_of(circuit).is_compact
     with pytest.MonkeyPatch.context() as patch:
         for name, module in [*sys.modules.items()]:  # Verifiers run without numpy.
-            if name.startswith("zkp_nb.statements.plans.") and hasattr(module, "np"):
+            if name.startswith("zkp_nb.circuits.plans.") and hasattr(module, "np"):
                 patch.setattr(module, "np", None)
         Lowering(derived, plan, {"t": builder.table(table.dataset_id)}, output.source).run()
     assert derived.constraints == circuit.constraints

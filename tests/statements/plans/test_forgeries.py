@@ -10,17 +10,17 @@ import pytest
 
 from tests.statements.frames import committed, edited
 from tests.statements.plans.forger import Forger, table
+from zkp_nb.circuits.plans import statement as plan_statement
+from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.errors import ProofRejected, StatementFalse
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Literal, call
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal, call
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.protocol import CommittedTable, Task
-from zkp_nb.statements.plans import statement as plan_statement
-from zkp_nb.statements.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.table import Column as TableColumn
 from zkp_nb.table import ColumnType, Table, to_ints
-from zkp_nb.table.cells import FIELD_MODULUS
-from zkp_nb.verifiers import Claim, verify_all
+from zkp_nb.verification.verifiers import Claim, verify_all
 
 K, X, J, Y, S = (Column(name=name) for name in "kxjys")
 T, U = op.Scan(table="t"), op.Scan(table="u")

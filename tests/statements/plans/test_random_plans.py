@@ -10,11 +10,11 @@ import pandas as pd
 import pytest
 
 from tests.statements.plans.checking import check, run
+from zkp_nb.circuits.plans import joins, lowering
 from zkp_nb.errors import StatementError
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Literal, call
-from zkp_nb.plan.text import describe
-from zkp_nb.statements.plans import joins, lowering
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal, call
+from zkp_nb.formats.plan.text import describe
 
 SEEDS = range(1000 if os.environ.get("ZKP_NB_DEEP") else 90)
 WORDS = ["a", "b", "c"]

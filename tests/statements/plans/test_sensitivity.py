@@ -11,12 +11,12 @@ from math import inf
 
 import pytest
 
+from zkp_nb.circuits.bound_arithmetic import EXACT, chained
+from zkp_nb.circuits.freedom import UNLIMITED, Bound
+from zkp_nb.circuits.plans.sensitivity import Deviation, deviation_of
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal, call
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Literal, call
-from zkp_nb.statements.bound_arithmetic import EXACT, chained
-from zkp_nb.statements.freedom import UNLIMITED, Bound
-from zkp_nb.statements.plans.sensitivity import Deviation, deviation_of
 
 BOUNDS = [
     EXACT,

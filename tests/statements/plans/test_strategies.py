@@ -24,13 +24,13 @@ from tests.statements.plans.building import (
 )
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import cases, check, proven
+from zkp_nb.circuits.plans import lowering
+from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
+from zkp_nb.circuits.plans.joins import Strategy
+from zkp_nb.circuits.plans.statement import evaluated
 from zkp_nb.errors import ProofRejected, StatementFalse
-from zkp_nb.plan.expressions import NULL, Unsupported, call
-from zkp_nb.statements.plans import lowering
-from zkp_nb.statements.plans.constraints import Balance, IsZero, Nonnegative, Zero
-from zkp_nb.statements.plans.joins import Strategy
-from zkp_nb.statements.plans.statement import evaluated
-from zkp_nb.verifiers import verify_all
+from zkp_nb.formats.plan.expressions import NULL, Unsupported, call
+from zkp_nb.verification.verifiers import verify_all
 
 ON = call("=", K, J)
 KEYS = {"t": table(k=[1, 3, 3]), "u": table(j=[1, 3], y=[7, 9])}

@@ -13,17 +13,17 @@ from tests.statements.frames import committed
 from tests.statements.plans.building import J, K, M, P, Y, by, measure, number, ordered, select, window
 from tests.statements.plans.checking import holds, run
 from tests.statements.plans.test_float_forgeries import Liar
+from zkp_nb.circuits.freedom import Cause
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.statement import evaluated, state_plan
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import call
+from zkp_nb.formats.plan.ties import open_ties
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import call
-from zkp_nb.plan.ties import open_ties
-from zkp_nb.statements.bound_table import records_of, uncommitted
-from zkp_nb.statements.freedom import Cause
-from zkp_nb.statements.plans.lowering import Lowering
-from zkp_nb.statements.plans.statement import evaluated, state_plan
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.sentences import sentence_with_notes
+from zkp_nb.proving.bound_table import records_of, uncommitted
 
 T = pd.DataFrame(
     {

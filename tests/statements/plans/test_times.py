@@ -17,13 +17,13 @@ from tests.statements.plans.building import (
 )
 from tests.statements.plans.forger import table
 from tests.statements.plans.test_forgeries import cases, check
+from zkp_nb.circuits.plans import dates, integers
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import lift
 from zkp_nb.errors import StatementFalse
-from zkp_nb.plan.expressions import Literal, Unsupported, call
-from zkp_nb.statements.plans import dates, integers
-from zkp_nb.statements.plans.circuit import Circuit
-from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.statements.plans.rows import Rows
-from zkp_nb.statements.plans.terms import lift
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, call
 from zkp_nb.table import from_frame
 
 

@@ -25,12 +25,12 @@ from tests.statements.plans.building import (
 )
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import cases, check, proven
-from zkp_nb.plan.expressions import TRUE, Unsupported
-from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.statements.plans.numbering import Numbering
-from zkp_nb.statements.plans.statement import evaluated
+from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.circuits.plans.numbering import Numbering
+from zkp_nb.circuits.plans.statement import evaluated
+from zkp_nb.formats.plan.expressions import TRUE, Unsupported
 from zkp_nb.table import to_ints
-from zkp_nb.verifiers import verify_all
+from zkp_nb.verification.verifiers import verify_all
 
 _ = None
 ROWS = {"t": table(k=[1, 2, 1, 1, 1], x=[30, 5, _, 10, 20], y=[4, 9, 2, 2, 1])}

@@ -11,16 +11,20 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.conjunctions import Conjunction, conjunction
+from zkp_nb.circuits.facts.extremes import Extreme, Minimum
+from zkp_nb.circuits.facts.sums import Sums, Total
+from zkp_nb.circuits.programs import helpers, packing
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.families import Family
+from zkp_nb.circuits.programs.packing import packed
+from zkp_nb.circuits.programs.program import ProgramTooLarge
+from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import StatementError
-from zkp_nb.ledger.records import Layout
-from zkp_nb.statements import BoundTable, Claim, ProgramTooLarge, Statement, claims, parse
-from zkp_nb.statements.conjunctions import Conjunction, conjunction
-from zkp_nb.statements.facts.extremes import Extreme, Minimum
-from zkp_nb.statements.facts.sums import Sums, Total
-from zkp_nb.statements.programs import helpers, packing
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.families import Family
-from zkp_nb.statements.programs.packing import packed
+from zkp_nb.formats.records import Layout
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
 
 from ..frames import Case, committed, edited
 from ..model import check

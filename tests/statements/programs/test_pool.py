@@ -9,11 +9,11 @@ import pytest
 
 from tests.statements.frames import committed
 from tests.statements.model import check
-from zkp_nb.statements.bound_table import records_of
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.pool import POOL_CELLS, POOLED_ROWS
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.pool import POOL_CELLS, POOLED_ROWS
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+from zkp_nb.proving.bound_table import records_of
 from zkp_nb.table import to_ints
-from zkp_nb.table.cells import FIELD_MODULUS
 
 BITS = 11
 

@@ -11,13 +11,14 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.expr import Graph
+from zkp_nb.circuits.programs.program import Program, ProgramTooLarge
+from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import StatementError
+from zkp_nb.proving import claims
 from zkp_nb.srs import BLINDING, LANES
-from zkp_nb.statements import Program, ProgramTooLarge, claims
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.expr import Graph
-from zkp_nb.statements.programs.sources import Source
-from zkp_nb.verifiers.reference.program import read
+from zkp_nb.verification.verifiers.reference.program import read
 
 from ..frames import Case, committed
 

@@ -9,8 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.inference.origin import strongest
+from zkp_nb.proving import claims
+from zkp_nb.proving.inference.origin import strongest
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

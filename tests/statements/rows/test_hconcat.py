@@ -6,8 +6,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.inference.origin import strongest
+from zkp_nb.proving import claims
+from zkp_nb.proving.inference.origin import strongest
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

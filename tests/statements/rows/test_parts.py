@@ -11,7 +11,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
 
 from ..forging import claimed, forged
 from ..frames import Case, committed, edited

@@ -8,9 +8,9 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.rows.sampling import sample_rows
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import claims
-from zkp_nb.statements.rows.sampling import sample_rows
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged, witness_of
 from ..frames import Case, committed

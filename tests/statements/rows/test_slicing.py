@@ -6,7 +6,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import StatementFalse
-from zkp_nb.statements import claims
+from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

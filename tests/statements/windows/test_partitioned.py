@@ -11,7 +11,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.statements import BoundTable, Claim, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
 
 from ..forging import claimed, witness_of, write_numbers
 from ..forging import forged as forged_cells

@@ -10,7 +10,7 @@ import pandas as pd
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from zkp_nb.project import Project
+from zkp_nb.proving.project import Project
 from zkp_nb.table import read_file
 
 TEXTS = {

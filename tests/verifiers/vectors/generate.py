@@ -17,7 +17,7 @@ sys.path.insert(0, str(HERE.parent.parent / "soundness"))
 
 def transcript() -> dict[str, Any]:
     """Messages in, challenges out."""
-    from zkp_nb.verifiers.reference.transcript import Transcript
+    from zkp_nb.verification.verifiers.reference.transcript import Transcript
 
     steps: list[dict[str, str]] = [
         {"absorb": "protocol", "data": b"zkp-grid/1".hex()},
@@ -42,7 +42,7 @@ def points() -> dict[str, Any]:
     """Multiples of the generator of G1."""
     from toy.worlds import RealWorld
 
-    from zkp_nb.verifiers.reference.field import ORDER
+    from zkp_nb.verification.verifiers.reference.field import ORDER
 
     world = RealWorld()
     scalars = [0, 1, ORDER - 1, 2, ORDER - 2, 3, 2**200 + 17]

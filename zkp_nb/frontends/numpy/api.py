@@ -9,6 +9,7 @@ from typing import Any, Final
 
 import numpy as np
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array, matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -20,7 +21,6 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import elementwise
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 
 def has_stand_in(value: Any) -> bool:

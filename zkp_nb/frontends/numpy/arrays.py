@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from functools import reduce
 from typing import Any, ClassVar
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -15,7 +16,6 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.plan.expressions import Unsupported
 
 
 class _Positional(Table):

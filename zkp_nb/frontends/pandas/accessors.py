@@ -10,6 +10,7 @@ from typing import Any
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic, conversions, strings, times
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -18,7 +19,6 @@ from zkp_nb.frontends.pandas.scalars import Parts
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 
 class _Accessor(Symbolic):

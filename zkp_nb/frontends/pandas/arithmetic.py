@@ -10,10 +10,10 @@ from typing import Any, Final
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import NULL, Literal, Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import NUMERIC, TEXT, Col, computed, constant, number
 from zkp_nb.frontends.symbolic import CONTEXT
-from zkp_nb.plan.expressions import NULL, Literal, Unsupported
 
 _SPANS: Final = ("duration", "seconds")
 

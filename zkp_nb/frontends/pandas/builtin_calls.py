@@ -9,13 +9,13 @@ from functools import reduce
 from string import Formatter
 from typing import Any
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic, strings, times
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Parts, Row, Scalar
 from zkp_nb.frontends.pandas.values import method
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 
 class Match(Symbolic):

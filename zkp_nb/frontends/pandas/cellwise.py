@@ -9,6 +9,7 @@ from typing import Any, Final
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions
@@ -20,7 +21,6 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import Values, by_cases, elementwise, invoked, method
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore, literal
-from zkp_nb.plan.expressions import Unsupported
 
 _ABSENT: Final[Any] = object()
 

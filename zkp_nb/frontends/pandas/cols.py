@@ -10,9 +10,9 @@ from typing import Any, Final
 import numpy as np
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call, walk
 from zkp_nb.frontends.relations.rows import FALSE, as_condition, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
-from zkp_nb.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opaque, Unsupported, call, walk
 
 NUMERIC: Final = ("int", "float", "bool")
 TEXT: Final = ("string", "object", "mixed")

@@ -8,6 +8,7 @@ from typing import Any
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import NULL, Column, Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -19,7 +20,6 @@ from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Result, Source, Symbolic, Unknown
-from zkp_nb.plan.expressions import NULL, Column, Unsupported
 
 
 def stand_in(source: Source) -> Table:

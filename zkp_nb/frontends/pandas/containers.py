@@ -11,12 +11,12 @@ from typing import Any, Final
 
 import numpy as np
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, as_array
 from zkp_nb.frontends.pandas.merging import concat
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import Values, method
-from zkp_nb.plan.expressions import Unsupported
 
 _SET_METHODS: Final = {
     "difference": "sub",

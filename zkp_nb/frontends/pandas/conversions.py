@@ -10,13 +10,13 @@ from typing import Any
 import numpy as np
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import NULL, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import strings, times
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.reductions import Over, reduced
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
-from zkp_nb.plan.expressions import NULL, Unsupported
 
 
 def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:

@@ -7,13 +7,13 @@ from typing import Any, ClassVar, Self
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, stored
 from zkp_nb.frontends.pandas.values import Values, invoked, labels_index
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 
 class DataFrame(Table):

@@ -14,6 +14,7 @@ from typing import Any, Final
 import pandas as pd
 from pandas.api.typing import DataFrameGroupBy
 
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Unsupported, call
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import times
@@ -33,7 +34,6 @@ from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows, ascending, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
-from zkp_nb.plan.expressions import Call, Column, Expr, Unsupported, call
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
 _RANKS: Final = ("row_number", "rank", "dense_rank", "lag")

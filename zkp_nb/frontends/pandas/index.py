@@ -7,6 +7,7 @@ from typing import Any, Final
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import Array
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions, times
@@ -15,7 +16,6 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 _ABSENT: Final[Any] = object()
 

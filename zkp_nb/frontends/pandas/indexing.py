@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import merging
@@ -21,7 +22,6 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
-from zkp_nb.plan.expressions import NULL, TRUE, Unsupported
 
 
 def _is_mask(key: Any) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from zkp_nb.formats.plan.expressions import Call, Literal, Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas.cols import Col, constant
@@ -16,7 +17,6 @@ from zkp_nb.frontends.pandas.table import Table, stored
 from zkp_nb.frontends.pandas.values import labels_index, merged, method, tests_of
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Call, Literal, Unsupported
 
 
 class Turns(Symbolic):

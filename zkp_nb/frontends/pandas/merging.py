@@ -8,6 +8,7 @@ from typing import Any
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import TRUE, Expr, Unsupported, all_of, call
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -18,7 +19,6 @@ from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Unknown
-from zkp_nb.plan.expressions import TRUE, Expr, Unsupported, all_of, call
 
 
 def table_of(value: Any) -> Table:

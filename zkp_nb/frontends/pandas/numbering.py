@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from zkp_nb.formats.plan.expressions import Call, Literal
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import CONTEXT, literal
-from zkp_nb.plan.expressions import Call, Literal
 
 
 def as_rank(rows: Rows, col: Col) -> Col:

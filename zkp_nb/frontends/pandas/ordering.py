@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import Array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -14,7 +15,6 @@ from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
-from zkp_nb.plan.expressions import Unsupported
 
 
 def _keys(self: Table, labels: Any) -> list[Col]:

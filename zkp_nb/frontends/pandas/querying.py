@@ -8,12 +8,12 @@ import re
 from functools import reduce
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 _TOKENS: Final = re.compile(r"""("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')|`([^`]*)`|@(\w+)|([&|])""")
 _OPERATORS: Final[dict[type, Any]] = {

@@ -7,12 +7,12 @@ from dataclasses import dataclass, replace
 from functools import partial, reduce
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import Expr, Literal, Unsupported
+from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant, number
 from zkp_nb.frontends.symbolic import ignore, literal
-from zkp_nb.plan.expressions import Expr, Literal, Unsupported
-from zkp_nb.plan.operators import SortKey
 
 
 @dataclass(frozen=True)

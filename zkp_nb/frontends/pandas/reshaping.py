@@ -9,6 +9,7 @@ from typing import Any
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions
@@ -24,7 +25,6 @@ from zkp_nb.frontends.pandas.table import Level, Table, listed
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT
-from zkp_nb.plan.expressions import Unsupported
 
 
 def _shown() -> list[Any]:

@@ -15,6 +15,7 @@ from typing import Any, ClassVar
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Call, Expr, Literal, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions, strings, times
@@ -26,7 +27,6 @@ from zkp_nb.frontends.pandas.values import Values, elementwise, labels_index
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.symbolic import Result, Symbolic
-from zkp_nb.plan.expressions import Call, Expr, Literal, Unsupported
 
 _FOLDED: dict[str, Callable[..., Any]] = {
     "+": operator.add,

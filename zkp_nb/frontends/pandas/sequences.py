@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial, reduce
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
@@ -14,7 +15,6 @@ from zkp_nb.frontends.pandas.reductions import Over, covariance, reduced
 from zkp_nb.frontends.pandas.table import Table, is_columns, sort_keys
 from zkp_nb.frontends.pandas.values import method
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Expr, Unsupported
 
 
 def _framed(table: Table, frame: tuple[int | None, int | None]) -> Over:

@@ -10,10 +10,10 @@ from typing import Any, Final
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
-from zkp_nb.plan.expressions import Unsupported
 
 _WHITESPACE: Final = " \t\n\r\x0b\x0c\xa0"
 _DEFAULT: Final = object()

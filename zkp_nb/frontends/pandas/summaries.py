@@ -8,6 +8,7 @@ from typing import Any, Final
 import numpy as np
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -19,7 +20,6 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
-from zkp_nb.plan.expressions import Unsupported
 
 MAX_PAIRED: Final = 16
 """Columns of a correlation matrix. Its proof grows with their square."""

@@ -9,6 +9,8 @@ from typing import Any, Final, NamedTuple, Self
 import numpy as np
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Expr, Opaque, Unsupported, all_of, call
+from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.pandas import arithmetic, times
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -17,8 +19,6 @@ from zkp_nb.frontends.pandas.values import Values, labels_index
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic, literal
-from zkp_nb.plan.expressions import Expr, Opaque, Unsupported, all_of, call
-from zkp_nb.plan.operators import SortKey
 from zkp_nb.table.index import level_names, name_text
 
 MAX_LISTED: Final = 256

@@ -13,10 +13,10 @@ import pandas as pd
 from pandas.tseries.api import guess_datetime_format
 from pandas.tseries.frequencies import to_offset
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
-from zkp_nb.plan.expressions import Unsupported
 
 _DAY: Final = 86_400
 _MONTHS: Final = {"month": 1, "quarter": 3, "year": 12}

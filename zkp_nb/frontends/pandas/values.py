@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self, TypeVar
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 _OPERATOR: Any = None
 F = TypeVar("F", bound=Callable[..., Any])

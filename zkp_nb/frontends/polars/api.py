@@ -9,6 +9,7 @@ from typing import Any, Final
 
 import polars as pl
 
+from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.frontends.pandas import api as pandas
 from zkp_nb.frontends.pandas import table as pandas_table
 from zkp_nb.frontends.pandas.cols import Col
@@ -18,7 +19,6 @@ from zkp_nb.frontends.polars.joining import concat as concat
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source, Symbolic, ignore, refusal
-from zkp_nb.plan.expressions import Column, Unsupported
 
 
 def stand_in(source: Source) -> Table:

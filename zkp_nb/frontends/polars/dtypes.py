@@ -7,12 +7,12 @@ from typing import Any, Final
 
 import polars as pl
 
+from zkp_nb.formats.plan.expressions import NULL, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import times
 from zkp_nb.frontends.pandas.cols import Col, computed
 from zkp_nb.frontends.symbolic import CONTEXT
-from zkp_nb.plan.expressions import NULL, Unsupported
 
 _DEFAULTS: Final[dict[str, Any]] = {
     "int": pl.Int64,

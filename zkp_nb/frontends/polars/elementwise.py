@@ -9,11 +9,11 @@ from functools import partial
 from itertools import pairwise
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.polars import dtypes
-from zkp_nb.plan.expressions import Unsupported
 
 _MISSING: Final = object()
 

@@ -9,6 +9,7 @@ from typing import Any
 
 import polars as pl
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -17,7 +18,6 @@ from zkp_nb.frontends.pandas.values import Values, by_cases, invoked
 from zkp_nb.frontends.polars import elementwise, namespaces, sequences
 from zkp_nb.frontends.polars.values import Scope, Series, Value, combined, masked, sort_keys
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore
-from zkp_nb.plan.expressions import Unsupported
 
 
 class Expr(Symbolic):

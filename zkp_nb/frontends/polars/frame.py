@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Self
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
@@ -17,7 +18,6 @@ from zkp_nb.frontends.polars.series import Series
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Unknown, ignore
-from zkp_nb.plan.expressions import Unsupported
 
 _NUMERIC_ONLY = ("sum", "mean", "median", "std", "var", "quantile")
 _OF_EACH_COLUMN = (*_NUMERIC_ONLY, "min", "max", "count", "null_count", "shift", "fill_nan")

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.polars.expressions import evaluated, selection
 from zkp_nb.frontends.polars.functions import FUNCTIONS
@@ -13,7 +14,6 @@ from zkp_nb.frontends.polars.namespaces import offset_by, span, truncate
 from zkp_nb.frontends.polars.values import Scope, Series, Value
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.polars.frame import DataFrame

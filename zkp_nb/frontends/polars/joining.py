@@ -8,6 +8,8 @@ from datetime import timedelta
 from functools import reduce
 from typing import TYPE_CHECKING, Any
 
+from zkp_nb.formats.plan.expressions import NULL, Expr, Unsupported, all_of, call
+from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -18,8 +20,6 @@ from zkp_nb.frontends.polars.values import Value
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import ignore, refusal
-from zkp_nb.plan.expressions import NULL, Expr, Unsupported, all_of, call
-from zkp_nb.plan.operators import SortKey
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.polars.frame import DataFrame

@@ -11,12 +11,12 @@ from typing import Any, Final
 
 import polars as pl
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import strings, times
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.polars.dtypes import cast, resolved, typed
-from zkp_nb.plan.expressions import Unsupported
 
 _SECONDS: Final = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800}
 _MONTHS: Final = {"mo": 1, "q": 3, "y": 12}

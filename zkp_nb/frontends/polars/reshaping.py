@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.polars.expressions import selection
 from zkp_nb.frontends.polars.joining import stacked
 from zkp_nb.frontends.symbolic import CONTEXT
-from zkp_nb.plan.expressions import Unsupported
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.polars.frame import DataFrame

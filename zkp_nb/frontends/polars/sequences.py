@@ -7,13 +7,13 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.reductions import Over, reduced
 from zkp_nb.frontends.polars.elementwise import binned
 from zkp_nb.frontends.polars.values import Series, Value, combined, masked, sort_keys
-from zkp_nb.plan.expressions import Unsupported
 
 _NULL: Final = constant(None)
 _ONE: Final = constant(1)

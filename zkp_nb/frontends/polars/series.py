@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import polars as pl
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.polars import dtypes, elementwise
@@ -16,7 +17,6 @@ from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.polars.values import Value
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, ignore
-from zkp_nb.plan.expressions import Unsupported
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.polars.frame import DataFrame

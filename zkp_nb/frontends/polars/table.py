@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any, Self
 
+from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.numpy.arrays import as_array
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import frame as pandas_frame
@@ -15,7 +16,6 @@ from zkp_nb.frontends.polars.expressions import condition, evaluated
 from zkp_nb.frontends.polars.values import Scope, Value, masked, sort_keys
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Result, Symbolic, ignore
-from zkp_nb.plan.expressions import Expr, Unsupported
 
 
 class Table(Symbolic):

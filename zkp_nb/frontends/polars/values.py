@@ -9,13 +9,13 @@ from typing import Any
 
 import polars as pl
 
+from zkp_nb.formats.plan.expressions import NULL, Expr, Unsupported, call
+from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.reductions import Over
 from zkp_nb.frontends.polars.dtypes import dtype_of
 from zkp_nb.frontends.relations.rows import Rows, as_condition, ascending
-from zkp_nb.plan.expressions import NULL, Expr, Unsupported, call
-from zkp_nb.plan.operators import SortKey
 
 
 def masked(col: Col) -> Col:

@@ -7,7 +7,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any, Final, TypeAlias
 
-from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import Unsupported
 
 MAX_PATHS: Final = 128
 

@@ -13,12 +13,12 @@ from functools import reduce
 from itertools import islice
 from typing import Any, Final, TypeAlias
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python import live
 from zkp_nb.frontends.python.files import reads_a_file
 from zkp_nb.frontends.python.libraries import ASKED_OF_STAND_INS, BUILTINS, Library, attribute, stand_in
 from zkp_nb.frontends.python.scopes import Function, Scope
 from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, Unknown
-from zkp_nb.plan.expressions import Unsupported
 
 MAX_STEPS: Final = 50_000
 """Expressions that one statement of a cell may evaluate, and items of one loop."""

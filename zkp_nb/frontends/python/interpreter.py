@@ -7,13 +7,13 @@ from collections.abc import Iterable, Sequence
 from operator import delitem
 from typing import Any
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.branches import fails, in_a_row_function
 from zkp_nb.frontends.python.evaluator import OPERATORS, Evaluator, TooLong, operated
 from zkp_nb.frontends.python.libraries import Library
 from zkp_nb.frontends.python.scopes import Class, Scope
 from zkp_nb.frontends.python.slicing import changed_by
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
-from zkp_nb.plan.expressions import Unsupported
 
 
 class _Jump(BaseException):

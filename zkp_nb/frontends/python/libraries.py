@@ -8,8 +8,8 @@ from collections.abc import Callable
 from importlib import import_module
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown
-from zkp_nb.plan.expressions import Unsupported
 
 FRONT_ENDS: Final = {
     "pandas": "pandas.api",

@@ -10,9 +10,9 @@ from typing import Any, Final
 
 import numpy as np
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.libraries import Library, front_end
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
-from zkp_nb.plan.expressions import Unsupported
 
 MAX_ITEMS: Final = 1_000
 MAX_ARRAY: Final = 32

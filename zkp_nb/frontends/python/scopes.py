@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.symbolic import Symbolic
-from zkp_nb.plan.expressions import Unsupported
 
 
 @dataclass

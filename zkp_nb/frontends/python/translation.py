@@ -10,12 +10,12 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.python.evaluator import Evaluator, Site
 from zkp_nb.frontends.python.interpreter import Interpreter
 from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.python.slicing import Moment, Statement, needed, statements_of
 from zkp_nb.frontends.symbolic import CONTEXT, Context, Result, Source, Symbolic
-from zkp_nb.plan.expressions import Expr, Unsupported
 
 _GUESSES: Final = ((), (False,), (True, False), (False, False))
 """Outcomes to try for the first two conditions that depend on the data."""

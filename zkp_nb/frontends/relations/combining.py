@@ -6,13 +6,13 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Opaque, Unsupported, all_of, call, walk
+from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.deferred import Base, RowSet, stem_of
 from zkp_nb.frontends.relations.rows import Rows, as_condition, ascending, unused
 from zkp_nb.frontends.symbolic import CONTEXT, literal
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import NULL, Column, Expr, Opaque, Unsupported, all_of, call, walk
-from zkp_nb.plan.operators import Named, Plan, SortKey
 
 Columns: TypeAlias = Sequence[tuple[str, Expr]]
 """Expressions, each with the name that it should have in the plan. Names may repeat."""

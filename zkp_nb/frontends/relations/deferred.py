@@ -11,10 +11,10 @@ from dataclasses import dataclass, field
 from typing import Final, TypeAlias
 from weakref import WeakKeyDictionary
 
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, all_of, call, walk
+from zkp_nb.formats.plan.operators import Measure, Named, Plan, SortKey
 from zkp_nb.frontends.symbolic import CONTEXT, Context
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expressions import Column, Expr, Unsupported, all_of, call, walk
-from zkp_nb.plan.operators import Measure, Named, Plan, SortKey
 
 _JOINED: Final = 8
 """Tables in a run of inner joins, which the prover orders as a whole. A projection starts a new run."""

@@ -7,11 +7,11 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from typing import Any, Final
 
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Column, Expr, Unsupported, all_of, call, walk
+from zkp_nb.formats.plan.operators import Measure, Named, Scan, SortKey
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.deferred import Base, Groups, RowSet, Top, Where, define, row_set, stem_of
 from zkp_nb.frontends.symbolic import CONTEXT, Result, Source, literal
-from zkp_nb.plan.expressions import NULL, TRUE, Call, Column, Expr, Unsupported, all_of, call, walk
-from zkp_nb.plan.operators import Measure, Named, Scan, SortKey
 
 FALSE: Final = literal(False)
 _LARGE: Final = 40

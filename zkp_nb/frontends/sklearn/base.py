@@ -9,6 +9,7 @@ from typing import Any, ClassVar, Self
 import numpy as np
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.frontends.numpy.arrays import matrix_of
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
@@ -19,7 +20,6 @@ from zkp_nb.frontends.polars import api as polars
 from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, ignore, refusal
-from zkp_nb.plan.expressions import Column, Unsupported
 
 
 def features(value: Any) -> DataFrame:

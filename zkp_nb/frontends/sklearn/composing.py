@@ -8,11 +8,11 @@ from collections.abc import Callable, Sequence
 from functools import partial, reduce
 from typing import Any, ClassVar, Self
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
 from zkp_nb.frontends.sklearn.scaling import FunctionTransformer
 from zkp_nb.frontends.symbolic import Unknown, ignore, refusal
-from zkp_nb.plan.expressions import Unsupported
 
 
 def _estimator(step: Any) -> Estimator:

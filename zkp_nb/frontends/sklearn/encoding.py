@@ -8,6 +8,7 @@ from typing import Any, ClassVar
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -16,7 +17,6 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.relations.rows import ascending
 from zkp_nb.frontends.sklearn.base import Columnwise, holding
 from zkp_nb.frontends.symbolic import CONTEXT, literal
-from zkp_nb.plan.expressions import Unsupported
 
 
 class _Encoder(Columnwise):

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 import numpy as np
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, as_array, matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -16,7 +17,6 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
 from zkp_nb.frontends.symbolic import CONTEXT
-from zkp_nb.plan.expressions import Unsupported
 
 _NOT_LINEAR: Final = (
     "It is what a model predicts, and a proof would disclose the model."

@@ -11,6 +11,8 @@ from typing import Any, ClassVar, TypeAlias
 
 import pandas as pd
 
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
@@ -18,8 +20,6 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across, reduced
 from zkp_nb.frontends.sklearn.base import Columnwise, Estimator, features, holding
 from zkp_nb.frontends.symbolic import CONTEXT
-from zkp_nb.plan.expressions import Unsupported
-from zkp_nb.plan.operators import SortKey
 
 Statistic: TypeAlias = Callable[..., Col]
 """Takes the name of a reduction and its arguments."""

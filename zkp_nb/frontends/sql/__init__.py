@@ -11,13 +11,8 @@ from collections.abc import Mapping
 from typing import TypeAlias
 
 from zkp_nb.errors import ColumnMissing
-from zkp_nb.frontends.sql import functions, measures
-from zkp_nb.frontends.sql.casts import check_time_strings
-from zkp_nb.frontends.sql.queries import Translator
-from zkp_nb.frontends.sql.scopes import Context
-from zkp_nb.frontends.sql.syntax import parse, unsupported
-from zkp_nb.plan.expressions import Column, columns_of
-from zkp_nb.plan.operators import (
+from zkp_nb.formats.plan.expressions import Column, columns_of
+from zkp_nb.formats.plan.operators import (
     Join,
     Plan,
     Project,
@@ -28,6 +23,11 @@ from zkp_nb.plan.operators import (
     names_of,
     operators_of,
 )
+from zkp_nb.frontends.sql import functions, measures
+from zkp_nb.frontends.sql.casts import check_time_strings
+from zkp_nb.frontends.sql.queries import Translator
+from zkp_nb.frontends.sql.scopes import Context
+from zkp_nb.frontends.sql.syntax import parse, unsupported
 
 __all__ = ["plan_of", "translated"]
 

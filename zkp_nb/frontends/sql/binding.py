@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Literal
 
 from sqlglot import exp
 
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, all_of, call, columns_of
+from zkp_nb.formats.plan.operators import Aggregate, Filter, Measure, Named, Plan, Project, Sort, names_of
 from zkp_nb.frontends.sql.casts import check_time_strings
 from zkp_nb.frontends.sql.functions import ZERO
 from zkp_nb.frontends.sql.measures import Over
@@ -16,8 +18,6 @@ from zkp_nb.frontends.sql.scalars import operand, scalar
 from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, find
 from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, unsupported
 from zkp_nb.frontends.sql.windows import is_measure, measured
-from zkp_nb.plan.expressions import Call, Column, Expr, all_of, call, columns_of
-from zkp_nb.plan.operators import Aggregate, Filter, Measure, Named, Plan, Project, Sort, names_of
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator

@@ -9,10 +9,10 @@ from typing import Final
 
 from sqlglot import exp
 
+from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal, call, walk
 from zkp_nb.frontends.building import as_integer, of, string
 from zkp_nb.frontends.sql.kinds import NUMBERS
 from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupported
-from zkp_nb.plan.expressions import NULL, Call, Expr, Literal, call, walk
 
 _DATE: Final = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
 _TIME: Final = r"([ T][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?"

@@ -7,10 +7,10 @@ from functools import partial
 from typing import Any, Final
 from weakref import WeakKeyDictionary
 
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.polars.frame import DataFrame
 from zkp_nb.frontends.sql.running import run, with_parameters
 from zkp_nb.frontends.symbolic import CONTEXT, Context, Symbolic, Unknown, ignore, refusal
-from zkp_nb.plan.expressions import Unsupported
 
 _CREATE: Final = re.compile(
     r"\s*create\s+(?:or\s+replace\s+)?(?:temp(?:orary)?\s+)?(?:table|view)\s+(?:if\s+not\s+exists\s+)?\"?(\w+)\"?\s+as\b",

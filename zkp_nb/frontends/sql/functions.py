@@ -8,6 +8,8 @@ from functools import partial
 from inspect import signature
 from typing import Final
 
+from zkp_nb.formats.plan.expression_text import SQL_FUNCTIONS
+from zkp_nb.formats.plan.expressions import NULL, Expr, Literal, call
 from zkp_nb.frontends.building import (
     MONTHS,
     SECONDS,
@@ -20,8 +22,6 @@ from zkp_nb.frontends.building import (
     unless_null,
 )
 from zkp_nb.frontends.sql.syntax import unsupported
-from zkp_nb.plan.expression_text import SQL_FUNCTIONS
-from zkp_nb.plan.expressions import NULL, Expr, Literal, call
 
 ZERO: Final = number(0)
 ONE: Final = number(1)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from zkp_nb.plan.expressions import NULL, Call, Expr, Literal
-from zkp_nb.plan.operators import Measure
+from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal
+from zkp_nb.formats.plan.operators import Measure
 
 NUMBERS: Final = ("int", "decimal", "float64")
 """Kinds are named like those of column types. The empty string is an unknown kind."""

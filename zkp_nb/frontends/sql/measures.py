@@ -9,12 +9,12 @@ from functools import partial
 from inspect import signature
 from typing import Any, Final, TypeAlias
 
+from zkp_nb.formats.plan.expressions import NULL, Expr, Literal, call
+from zkp_nb.formats.plan.operators import Measure, SortKey
 from zkp_nb.frontends.building import ANY_ORDER, of, unless_null
 from zkp_nb.frontends.sql.functions import ONE, integer_of
 from zkp_nb.frontends.sql.scopes import Names
 from zkp_nb.frontends.sql.syntax import unsupported
-from zkp_nb.plan.expressions import NULL, Expr, Literal, call
-from zkp_nb.plan.operators import Measure, SortKey
 
 Frame: TypeAlias = tuple[int | None, int | None]
 WHOLE: Final[Frame] = (None, None)

@@ -6,13 +6,13 @@ from collections.abc import Mapping, Sequence
 
 from sqlglot import exp
 
+from zkp_nb.formats.plan.expressions import NULL, Column, Expr, all_of, call
+from zkp_nb.formats.plan.operators import Join, Measure, Plan, Project, Schemas, Union, Window
 from zkp_nb.frontends.building import ANY_ORDER
 from zkp_nb.frontends.sql.ordering import finished, slice_of, sort_keys
 from zkp_nb.frontends.sql.scopes import Context, Field, Names, Relation, Use, find
 from zkp_nb.frontends.sql.selects import Select
 from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
-from zkp_nb.plan.expressions import NULL, Column, Expr, all_of, call
-from zkp_nb.plan.operators import Join, Measure, Plan, Project, Schemas, Union, Window
 
 
 class Translator:

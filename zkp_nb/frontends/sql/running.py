@@ -12,6 +12,9 @@ import polars as pl
 from sqlglot import Dialect, TokenType
 from sqlglot.errors import SqlglotError
 
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expression_text import printed
+from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported
 from zkp_nb.frontends.building import ANY_ORDER, copies
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.polars.api import converted
@@ -21,9 +24,6 @@ from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.sql import translated
 from zkp_nb.frontends.sql.syntax import folded, table_names
 from zkp_nb.frontends.symbolic import CONTEXT, literal, refusal
-from zkp_nb.plan import operators as op
-from zkp_nb.plan.expression_text import printed
-from zkp_nb.plan.expressions import Column, Literal, Unsupported
 
 _KINDS: Final = {"int": "int", "float": "float64", "string": "text", "bool": "bool", "time": "timestamp"}
 _OF_VALUES: Final = (

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 
 from sqlglot import exp
 
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal, call
 from zkp_nb.frontends.building import FALSE, MONTHS, SECONDS, number, of, string
 from zkp_nb.frontends.sql import functions
 from zkp_nb.frontends.sql.casts import cast, target_of
@@ -24,7 +25,6 @@ from zkp_nb.frontends.sql.syntax import (
     unsupported,
     unsupported_node,
 )
-from zkp_nb.plan.expressions import NULL, TRUE, Call, Expr, Literal, call
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator

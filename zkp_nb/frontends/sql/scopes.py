@@ -6,10 +6,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
+from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, call
+from zkp_nb.formats.plan.operators import Measure, Named, Plan, Project
 from zkp_nb.frontends.sql.kinds import kind_of
 from zkp_nb.frontends.sql.syntax import Syntax, folded, unsupported
-from zkp_nb.plan.expressions import Column, Expr, Unsupported, call
-from zkp_nb.plan.operators import Measure, Named, Plan, Project
 
 Use: TypeAlias = Literal["result", "table", "exists", "scalar"]
 """What a query is translated for. `exists` includes IN."""

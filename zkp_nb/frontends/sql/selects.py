@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
+from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Unsupported, all_of, call, columns_of
+from zkp_nb.formats.plan.operators import Aggregate, Filter, Join, Measure, Named, SortKey, Window, names_of
 from zkp_nb.frontends.building import ANY_ORDER
 from zkp_nb.frontends.sql.binding import Binder, Subquery, correlation_keys
 from zkp_nb.frontends.sql.functions import ONE, ZERO
@@ -15,8 +17,6 @@ from zkp_nb.frontends.sql.ordering import finished, key_of, output_key, slice_of
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Use, find
 from zkp_nb.frontends.sql.syntax import Syntax, bare, expect, folded, identifier, only, terms, unsupported
 from zkp_nb.frontends.sql.tables import joined
-from zkp_nb.plan.expressions import NULL, Call, Column, Expr, Unsupported, all_of, call, columns_of
-from zkp_nb.plan.operators import Aggregate, Filter, Join, Measure, Named, SortKey, Window, names_of
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator

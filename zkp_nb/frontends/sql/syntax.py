@@ -11,7 +11,7 @@ from typing import Any, Final, TypeAlias
 from sqlglot import Dialect, TokenType, exp
 from sqlglot.errors import ParseError, SqlglotError
 
-from zkp_nb.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import Unsupported
 
 Syntax: TypeAlias = Any
 """A node of sqlglot's tree, whose arguments are untyped."""

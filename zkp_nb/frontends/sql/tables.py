@@ -8,12 +8,22 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from sqlglot import exp
 
+from zkp_nb.formats.plan.expressions import (
+    TRUE,
+    Call,
+    Column,
+    Expr,
+    Unsupported,
+    all_of,
+    call,
+    columns_of,
+    conjuncts,
+)
+from zkp_nb.formats.plan.operators import Join, Named, Plan, Project, Scan, names_of
 from zkp_nb.frontends.building import asof_join
 from zkp_nb.frontends.sql.binding import Binder
 from zkp_nb.frontends.sql.scopes import Context, Field, Relation, Scope, find
 from zkp_nb.frontends.sql.syntax import Syntax, expect, folded, identifier, only, unsupported
-from zkp_nb.plan.expressions import TRUE, Call, Column, Expr, Unsupported, all_of, call, columns_of, conjuncts
-from zkp_nb.plan.operators import Join, Named, Plan, Project, Scan, names_of
 
 if TYPE_CHECKING:
     from zkp_nb.frontends.sql.queries import Translator

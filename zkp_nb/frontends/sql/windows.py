@@ -7,6 +7,8 @@ from dataclasses import replace
 
 from sqlglot import exp
 
+from zkp_nb.formats.plan.expressions import Expr
+from zkp_nb.formats.plan.operators import SortKey
 from zkp_nb.frontends.sql import measures
 from zkp_nb.frontends.sql.measures import WHOLE, Frame, Over
 from zkp_nb.frontends.sql.scalars import Bind
@@ -21,8 +23,6 @@ from zkp_nb.frontends.sql.syntax import (
     unsupported,
     unsupported_node,
 )
-from zkp_nb.plan.expressions import Expr
-from zkp_nb.plan.operators import SortKey
 
 
 def is_measure(node: Syntax) -> bool:

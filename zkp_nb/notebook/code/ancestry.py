@@ -15,7 +15,7 @@ from typing import Final
 
 from zkp_nb.notebook.code.choosing import chosen_from
 from zkp_nb.notebook.code.lineage import read_statements
-from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.proving.project.committed_tables import VariableAt
 
 
 @dataclass(frozen=True, eq=False)

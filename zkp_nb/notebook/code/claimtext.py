@@ -1,7 +1,7 @@
 """Claims as people type them: `mean("income")`, `zkp.between("age", 0, 120)`.
 
 One reader for the magics and the command line. The function's name is looked up among the claims of
-`zkp_nb.statements.claims` and nowhere else; how an argument gets its value is the caller's choice,
+`zkp_nb.proving.claims` and nowhere else; how an argument gets its value is the caller's choice,
 so the command line takes constants only and never runs what is in a string.
 """
 
@@ -14,7 +14,8 @@ from difflib import get_close_matches
 from typing import Any, Final
 
 from zkp_nb.errors import StatementError, ZkpError
-from zkp_nb.statements import Claim, claims
+from zkp_nb.proving import claims
+from zkp_nb.proving.claim import Claim
 
 Evaluate = Callable[[ast.expr], Any]
 

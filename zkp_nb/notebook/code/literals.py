@@ -20,11 +20,11 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.disclosure.written import Spread, Written
 from zkp_nb.notebook.code.lineage import statements_of, written_by
 from zkp_nb.notebook.code.module_constants import imported_literals
 from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
-from zkp_nb.project.committed_tables import VariableAt
+from zkp_nb.proving.disclosure.written import Spread, Written
+from zkp_nb.proving.project.committed_tables import VariableAt
 
 RUN_TIME: Final = "  # from: "
 """Ends a line `name = value` that holds a value from run time. The expression that gave the value follows."""

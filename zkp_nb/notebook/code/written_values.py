@@ -7,7 +7,7 @@ from datetime import date, datetime, timedelta
 
 import numpy as np
 
-from zkp_nb.table import scalars
+from zkp_nb.formats.cells import scalars
 
 
 def plain(value: object) -> object:

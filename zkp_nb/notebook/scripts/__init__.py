@@ -9,7 +9,6 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
-from zkp_nb.disclosure.report import Disclosure
 from zkp_nb.notebook.scripts.files import FileCall
 from zkp_nb.notebook.scripts.outputs import Input, Output, saved
 from zkp_nb.notebook.scripts.running import INTERRUPTED, run_script
@@ -19,6 +18,7 @@ from zkp_nb.notebook.shell import follow_script
 from zkp_nb.notebook.tracking import TrackingStatus, tracker
 from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import progress_bar
+from zkp_nb.verification.disclosure.report import Disclosure
 
 
 @dataclass(frozen=True)

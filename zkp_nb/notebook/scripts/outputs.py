@@ -7,15 +7,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from zkp_nb.circuits.exactness import unproven_columns
 from zkp_nb.errors import ZkpError
-from zkp_nb.ledger.receipt import SUFFIX
-from zkp_nb.ledger.records import AssertedEntry
+from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.formats.records import AssertedEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.versions import State, Version
-from zkp_nb.provenance import trace
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.statements.exactness import unproven_columns
 from zkp_nb.verification.openings import SUFFIX as OPENING
+from zkp_nb.verification.provenance import trace
 from zkp_nb.verification.verdict import made_by, verify
 
 

@@ -18,8 +18,9 @@ from functools import cache
 from importlib.resources import files
 from typing import TYPE_CHECKING, Any, Final
 
+from zkp_nb.circuits.naming import printable
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry
 from zkp_nb.ledger.log import AnyEntry
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, minified, prose, table, to_html
 from zkp_nb.notebook.views.summary import Summary, summary_of
 from zkp_nb.notebook.views.words import (
@@ -36,13 +37,12 @@ from zkp_nb.notebook.views.words import (
     type_words,
 )
 from zkp_nb.receipt import Dataset, Receipt, Timings
-from zkp_nb.statements.naming import printable
 from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.verdict import Verdict, shape_of
 
 if TYPE_CHECKING:
-    from zkp_nb.disclosure.report import Disclosure
-    from zkp_nb.project import LogLine
+    from zkp_nb.proving.project import LogLine
+    from zkp_nb.verification.disclosure.report import Disclosure
 
 RECEIPT_TYPE: Final = "application/vnd.zkp.receipt+json"
 """MIME type of a receipt document."""

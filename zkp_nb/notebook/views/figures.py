@@ -12,10 +12,10 @@ from decimal import Context
 from fractions import Fraction
 from typing import Final
 
+from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, percent_of
+from zkp_nb.circuits.wording import listed, quoted, value_text
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, prose, table
-from zkp_nb.results import ResultTable, Value
-from zkp_nb.statements.expressions.number_format import MEASURE_DIGITS, percent_of
-from zkp_nb.statements.wording import listed, quoted, value_text
+from zkp_nb.verification.results import ResultTable, Value
 
 MAX_ROWS: Final = 12
 """Rows, or columns of a cross table, that are shown unfolded."""

@@ -17,8 +17,8 @@ from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.verdict import Verdict
 
 if TYPE_CHECKING:
-    from zkp_nb.auditing import Audit
-    from zkp_nb.provenance import Trace
+    from zkp_nb.verification.auditing import Audit
+    from zkp_nb.verification.provenance import Trace
 
 
 def register_formatters(shell: Any) -> None:
@@ -27,14 +27,14 @@ def register_formatters(shell: Any) -> None:
     for shown, bundle in _CARDS:
         formatter.for_type(shown, bundle)
     # Named, so that nobody pays for what few ask for.
-    formatter.for_type_by_name("zkp_nb.provenance.tables", "Trace", _trace_bundle)
-    formatter.for_type_by_name("zkp_nb.auditing.findings", "Audit", _audit_bundle)
+    formatter.for_type_by_name("zkp_nb.verification.provenance.tables", "Trace", _trace_bundle)
+    formatter.for_type_by_name("zkp_nb.verification.auditing.findings", "Audit", _audit_bundle)
 
 
 def show_in_marimo() -> None:
     """Lets marimo show these types as cards: it asks the objects themselves."""
-    from zkp_nb.auditing import Audit
-    from zkp_nb.provenance import Trace
+    from zkp_nb.verification.auditing import Audit
+    from zkp_nb.verification.provenance import Trace
 
     for shown, bundle in (*_CARDS, (Trace, _trace_bundle), (Audit, _audit_bundle)):
         shown._repr_html_ = lambda self, bundle=bundle: bundle(self)["text/html"]  # type: ignore[attr-defined]

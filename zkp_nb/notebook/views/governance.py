@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from zkp_nb.circuits.wording import count_of, listed, name_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.views.markup import Content, Element, element, prose, table
 from zkp_nb.notebook.views.summary import summarize
-from zkp_nb.provenance import Trace
-from zkp_nb.provenance.words import SHORT, answers
-from zkp_nb.statements.wording import count_of, listed, name_of
+from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.provenance.words import SHORT, answers
 
 _SHOWN: Final = 12
 """Pieces of evidence that one point lists."""

@@ -11,23 +11,23 @@ from functools import cached_property
 from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, Final, Literal
 
+from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
+from zkp_nb.circuits.lineage import Step, broken
+from zkp_nb.circuits.naming import printable
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.wording import listed, names_of, quoted
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
-from zkp_nb.ledger.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
-from zkp_nb.statements.exactness import Chain, opens_rows, picks_rows, weakness_of
-from zkp_nb.statements.lineage import Step, broken
-from zkp_nb.statements.naming import printable
-from zkp_nb.statements.statement import Statement, parse
-from zkp_nb.statements.wording import listed, names_of, quoted
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import made_by, sentence_of
 
 if TYPE_CHECKING:
+    from zkp_nb.formats.plan.operators import Plan
     from zkp_nb.ledger.log import LoggedEntry
     from zkp_nb.notebook.versions import Version
-    from zkp_nb.plan.operators import Plan
-    from zkp_nb.project import Project
+    from zkp_nb.proving.project import Project
 
 State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]
 Lineage = Literal["unbroken", "partial", "broken"]
@@ -171,9 +171,9 @@ def operations_of(statements: Iterable[Statement]) -> str:
 
 
 def _plan_operations(plan: Plan) -> list[str]:
-    from zkp_nb.plan.expressions import Column
-    from zkp_nb.plan.expressions import columns_of as read_by
-    from zkp_nb.plan.operators import Scan, Sort, operators_of
+    from zkp_nb.formats.plan.expressions import Column
+    from zkp_nb.formats.plan.expressions import columns_of as read_by
+    from zkp_nb.formats.plan.operators import Scan, Sort, operators_of
 
     operators = [*operators_of(plan)]
     positions = {each.position for each in operators if isinstance(each, Scan)}

@@ -14,11 +14,11 @@ from textwrap import wrap
 from typing import Final
 from unicodedata import east_asian_width
 
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.notebook.views.graph import Graph, Lineage, Node, unlinked_words
 from zkp_nb.notebook.views.layout import Point, laid_out
 from zkp_nb.notebook.views.markup import Element, element, minified, without_fences
 from zkp_nb.notebook.views.words import SHAPES, grade_words
-from zkp_nb.statements.wording import count_of
 
 WIDTH: Final = 172
 HEIGHT: Final = 62

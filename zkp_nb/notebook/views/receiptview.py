@@ -11,8 +11,10 @@ from collections.abc import Collection, Iterable
 from itertools import islice
 from typing import Any, Final
 
-from zkp_nb.ledger.receipt import ReceiptFile
-from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.circuits.naming import printable
+from zkp_nb.circuits.wording import quoted
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.notebook.views.cards import MAX_COLUMNS, caveats, receipt_facts
 from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.notebook.views.words import (
@@ -25,11 +27,9 @@ from zkp_nb.notebook.views.words import (
     type_words,
 )
 from zkp_nb.receipt import Receipt
-from zkp_nb.results import Results
-from zkp_nb.results.result import json_value
-from zkp_nb.statements.naming import printable
-from zkp_nb.statements.wording import quoted
 from zkp_nb.util.version import package_version
+from zkp_nb.verification.results import Results
+from zkp_nb.verification.results.result import json_value
 from zkp_nb.verification.verdict import verify
 
 MAX_RESULTS: Final = 200

@@ -11,10 +11,9 @@ from os import PathLike
 from pathlib import Path, PurePath
 from typing import Final
 
-from zkp_nb.auditing import Audit, Endorsement, Finding
-from zkp_nb.disclosure.report import Disclosure
-from zkp_nb.ledger.receipt import SUFFIX
-from zkp_nb.ledger.records import AssertedEntry
+from zkp_nb.circuits.wording import count_of, listed, name_of
+from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.formats.records import AssertedEntry
 from zkp_nb.notebook.views.cards import Bundle, card, disclosed_rows, head, quiet, style, warnings
 from zkp_nb.notebook.views.folding import opening_graph
 from zkp_nb.notebook.views.governance import check_notes, governance
@@ -24,12 +23,13 @@ from zkp_nb.notebook.views.picture import legend, page_svg
 from zkp_nb.notebook.views.summary import summarize
 from zkp_nb.notebook.views.traceview import trace_graph, weakest_origin
 from zkp_nb.notebook.views.words import limits, origin_words
-from zkp_nb.provenance import Table, Trace
-from zkp_nb.provenance.words import answers, remarks
-from zkp_nb.statements.wording import count_of, listed, name_of
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
+from zkp_nb.verification.auditing import Audit, Endorsement, Finding
+from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.verification.provenance.words import answers, remarks
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import shape_of
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from zkp_nb.circuits.sentences import sentence_with_notes
+from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
 from zkp_nb.notebook.views.figures import figure
 from zkp_nb.notebook.views.markup import Content, Element, element, prose
-from zkp_nb.results import Results
-from zkp_nb.results.readers import READERS, results_of
-from zkp_nb.statements.sentences import sentence_with_notes
-from zkp_nb.statements.statement import Records, Statement
-from zkp_nb.statements.wording import count_of, listed, name_of, names_of, quoted
+from zkp_nb.verification.results import Results
+from zkp_nb.verification.results.readers import READERS, results_of
 
 _SHORT: Final = 200
 """Characters of a sentence about bounds or nulls that is easier to read than a table."""

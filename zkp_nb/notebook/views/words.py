@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
-    from zkp_nb.disclosure.report import Disclosure
-    from zkp_nb.project import LogLine
+    from zkp_nb.proving.project import LogLine
     from zkp_nb.receipt import Receipt
+    from zkp_nb.verification.disclosure.report import Disclosure
     from zkp_nb.verification.verdict import Verdict
 
 _MAX_ASSUMPTIONS: Final = 12

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
-from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.distributed.tables import RemoteTable
 from zkp_nb.proving.distributed.worker import with_rows
-from zkp_nb.statements import BoundTable, Claim, Statement
-from zkp_nb.statements.row_local import of_all_rows
+from zkp_nb.proving.row_local import of_all_rows
 from zkp_nb.table import Table
 
 

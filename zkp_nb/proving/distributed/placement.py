@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.statements.programs.program import Extent
+from zkp_nb.circuits.programs.program import Extent
 
 Lanes: TypeAlias = tuple[int, ...]
 """Numbers of lanes, ascending."""

@@ -10,8 +10,11 @@ from typing import Any, Final, TypeVar
 import distributed
 
 from zkp_nb import _core
+from zkp_nb.circuits.programs.program import Extent, Program
+from zkp_nb.circuits.programs.ranges import has_multiplicities
 from zkp_nb.errors import WorkersError
-from zkp_nb.ledger.records import Layout
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.records import Layout
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.distributed import worker as on_worker
 from zkp_nb.proving.distributed.cluster import Cluster, Future, WorkerLost
@@ -21,12 +24,9 @@ from zkp_nb.proving.distributed.setup_files import provide_setup
 from zkp_nb.proving.distributed.tables import RemoteTable
 from zkp_nb.proving.local import LocalProver, share_of, translated
 from zkp_nb.proving.protocol import CommittedTable, Task
+from zkp_nb.proving.row_local import is_row_local
 from zkp_nb.srs import MAX_DEPTH, check_grid, table_depth
-from zkp_nb.statements.programs.program import Extent, Program
-from zkp_nb.statements.programs.ranges import has_multiplicities
-from zkp_nb.statements.row_local import is_row_local
 from zkp_nb.table import Table
-from zkp_nb.table.cells import Cells
 
 T = TypeVar("T")
 

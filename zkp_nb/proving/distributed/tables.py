@@ -15,15 +15,15 @@ from typing import Any, ClassVar, Final, NamedTuple
 
 import numpy as np
 
+from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.columns import Label, Part
+from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.proving.distributed.cluster import Cluster, Future
 from zkp_nb.proving.distributed.placement import Lanes
 from zkp_nb.proving.distributed.worker import rows_of_table
 from zkp_nb.srs import table_depth
-from zkp_nb.statements.programs.program import Extent
 from zkp_nb.table import Column, ColumnType, Table
-from zkp_nb.table.cells import Cells
-from zkp_nb.table.columns import Label, Part
 from zkp_nb.table.texts import Texts
 
 _TAG: Final = b"zkp_nb/dask/v1\x00"

@@ -13,15 +13,15 @@ import distributed
 import numpy as np
 
 from zkp_nb import _core
-from zkp_nb.ledger.records import DatasetRecord, Layout
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.program import Extent
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.formats.cells.columns import Part
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.records import DatasetRecord, Layout
 from zkp_nb.proving.distributed.placement import Lanes, rows_in
 from zkp_nb.srs import table_depth
-from zkp_nb.statements import Statement
-from zkp_nb.statements.programs.builder import Builder
-from zkp_nb.statements.programs.program import Extent
 from zkp_nb.table import Column, Table
-from zkp_nb.table.cells import Cells
-from zkp_nb.table.columns import Part
 from zkp_nb.verification.openings import column_label
 
 

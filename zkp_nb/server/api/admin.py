@@ -9,7 +9,7 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, ValidationError, field_validator
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.records import check_time, first_complaint, is_printable
+from zkp_nb.formats.records import check_time, first_complaint, is_printable
 from zkp_nb.server.auth import Role, new_api_key
 from zkp_nb.server.http import FRESH, Admin, Auditor, answer_json, created, node_of, read_body
 from zkp_nb.server.problems import Problem, responses

@@ -12,10 +12,10 @@ from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import Response
 from pydantic import BaseModel, Field
 
+from zkp_nb.formats.records import DatasetEntry, DatasetRecord, Entry, ProofEntry, UnreadableEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import LoggedEntry, UnknownDataset
-from zkp_nb.ledger.records import DatasetEntry, DatasetRecord, Entry, ProofEntry, UnreadableEntry
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.http import (
     FRESH,

@@ -10,7 +10,7 @@ from fastapi.responses import Response
 from pydantic import BaseModel
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.note import Checkpoint
+from zkp_nb.formats.note import Checkpoint
 from zkp_nb.server.cluster.members import Condition, Member
 from zkp_nb.server.http import FRESH, Credentials, Watcher, allow, answer_json, created, node_of
 from zkp_nb.server.metrics import MEDIA_TYPE

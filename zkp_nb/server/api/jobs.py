@@ -19,7 +19,7 @@ from fastapi.responses import Response, StreamingResponse
 from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from zkp_nb.errors import LedgerError, SetupError, StatementError
-from zkp_nb.ledger.records import first_complaint, named_datasets
+from zkp_nb.formats.records import first_complaint, named_datasets
 from zkp_nb.server import tus
 from zkp_nb.server.http import FRESH, IdempotencyKey, Prover, answer_json, node_of, once, read_body
 from zkp_nb.server.jobs.memory import memory_of

@@ -12,10 +12,10 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from zkp_nb.errors import LedgerError, SetupError
+from zkp_nb.formats.merkle import leaf_hash
+from zkp_nb.formats.note import NoteError, decode_base64
+from zkp_nb.formats.records import DatasetEntry, Entry, ProofEntry, first_complaint
 from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, UnknownDataset
-from zkp_nb.ledger.merkle import leaf_hash
-from zkp_nb.ledger.note import NoteError, decode_base64
-from zkp_nb.ledger.records import DatasetEntry, Entry, ProofEntry, first_complaint
 from zkp_nb.server.http import IdempotencyKey, Submitter, node_of, once, read_body
 from zkp_nb.server.namespaces import Access, Namespace
 from zkp_nb.server.node import Node

@@ -15,7 +15,7 @@ from typing import Any, Final
 import psycopg
 from psycopg import sql
 
-from zkp_nb.ledger.note import VerifierKey
+from zkp_nb.formats.note import VerifierKey
 from zkp_nb.ledger.rows import LogRows
 from zkp_nb.server.backups.logs import StoredLog
 from zkp_nb.storage.sql import Rows

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from zkp_nb.errors import LedgerInconsistent
+from zkp_nb.formats.note import Checkpoint, VerifierKey
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.fsck import check_log
-from zkp_nb.ledger.note import Checkpoint, VerifierKey
 from zkp_nb.ledger.sqlite import SqliteStore
 from zkp_nb.ledger.store import LogReader
 from zkp_nb.server.backup import log_folders

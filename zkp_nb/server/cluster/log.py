@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.note import Signer, VerifierKey
+from zkp_nb.formats.note import Signer, VerifierKey
 from zkp_nb.ledger.rows import LogRows, begin_log, damaged
 from zkp_nb.ledger.store import LogReader, LogWriter
 from zkp_nb.storage.sql import Connection, Database

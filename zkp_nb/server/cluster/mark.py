@@ -13,10 +13,10 @@ from __future__ import annotations
 from typing import Final
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.known import LogView, check_continues
-from zkp_nb.ledger.note import Checkpoint, VerifierKey
+from zkp_nb.formats.note import Checkpoint, VerifierKey
 from zkp_nb.server.cluster.coordination import Coordination
 from zkp_nb.storage.sql import Connection, Database, Schema
+from zkp_nb.verification.known import LogView, check_continues
 
 _KEY: Final = "checkpoint"
 

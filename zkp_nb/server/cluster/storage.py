@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from zkp_nb.formats.note import Signer
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.identity import derive_signer, read_signer
-from zkp_nb.ledger.note import Signer
 from zkp_nb.ledger.rows import SCHEMA as LOG
 from zkp_nb.server.backups.resume import resume_if_marked
 from zkp_nb.server.cluster.coordination import Coordination, Kept

@@ -11,8 +11,8 @@ from zkp_nb.server.jobs.model import AnyRequest, CommitRequest, OpenRequest, Pro
 from zkp_nb.srs import MAX_DEPTH
 
 if TYPE_CHECKING:
-    from zkp_nb.ledger.records import DatasetRecord
-    from zkp_nb.statements.programs.program import Program
+    from zkp_nb.circuits.programs.program import Program
+    from zkp_nb.formats.records import DatasetRecord
 
 _JOB: Final = 64 * 2**20
 """What a job takes however small it is."""
@@ -39,8 +39,8 @@ def memory_of(request: AnyRequest, uses_dask: bool = False) -> int:
     alike = _JOB + _COPIES * _tables(request) + setup_of(request, uses_dask)
     if not isinstance(request, ProveRequest):
         return alike
-    from zkp_nb.statements import parse
-    from zkp_nb.statements.row_local import is_row_local
+    from zkp_nb.circuits.statement import parse
+    from zkp_nb.proving.row_local import is_row_local
 
     records = {record.id: record for record in request.records}
     statement = parse(dict(request.statement))

@@ -15,7 +15,7 @@ from typing import Annotated, Any, Final, Literal, Protocol, TypeAlias
 
 from pydantic import BaseModel, ConfigDict, Field, JsonValue, SecretStr, field_serializer, field_validator
 
-from zkp_nb.ledger.records import DatasetRecord
+from zkp_nb.formats.records import DatasetRecord
 
 State = Literal["waiting", "queued", "running", "succeeded", "failed", "cancelled"]
 

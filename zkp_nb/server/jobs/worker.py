@@ -38,7 +38,7 @@ from zkp_nb.server.problems import of_error
 from zkp_nb.server.spans import note, span
 
 if TYPE_CHECKING:
-    from zkp_nb.ledger.records import DatasetRecord
+    from zkp_nb.formats.records import DatasetRecord
     from zkp_nb.progress import Progress
     from zkp_nb.proving.protocol import CommittedTable, Prover
     from zkp_nb.server.tracing import Tracing
@@ -283,8 +283,8 @@ class Workers:
         return {"commitments": [{part: point.hex() for part, point in each.items()} for each in points]}
 
     def _prove(self, request: ProveRequest, claimed: Claimed, report: Progress) -> dict[str, Any]:
+        from zkp_nb.circuits.statement import parse
         from zkp_nb.proving.protocol import Task
-        from zkp_nb.statements import parse
 
         tables = {record.id: _held(record, claimed, number) for number, record in enumerate(request.records)}
         statement = parse(dict(request.statement))

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import TableError
-from zkp_nb.table.types import ColumnType
+from zkp_nb.formats.cells.types import ColumnType
 
 CHARACTERS: Final = {
     "comma": ",",

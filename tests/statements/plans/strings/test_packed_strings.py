@@ -18,13 +18,9 @@ from tests.statements.plans.building import K, S, T, select, string, where
 from tests.statements.plans.checking import holds, run
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import proven
-from zkp_nb.errors import StatementFalse
-from zkp_nb.frontends.sql import plan_of
-from zkp_nb.plan.expressions import Unsupported, call
-from zkp_nb.plan.operators import tables_of
-from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.statements.plans.statement import evaluated
-from zkp_nb.statements.plans.strings import (
+from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.circuits.plans.statement import evaluated
+from zkp_nb.circuits.plans.strings import (
     acceptors,
     ascii_case,
     encodings,
@@ -34,9 +30,14 @@ from zkp_nb.statements.plans.strings import (
     programs,
     symbols,
 )
-from zkp_nb.statements.plans.strings.runs import Runs
-from zkp_nb.table import ColumnType, from_frame, packed
-from zkp_nb.verifiers import verify_all
+from zkp_nb.circuits.plans.strings.runs import Runs
+from zkp_nb.errors import StatementFalse
+from zkp_nb.formats.cells import packed
+from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.formats.plan.operators import tables_of
+from zkp_nb.frontends.sql import plan_of
+from zkp_nb.table import ColumnType, from_frame
+from zkp_nb.verification.verifiers import verify_all
 
 EDGES = ["", "\0", "a", "a\0", " a,é€😀 ", "x" * 31, "x" * 32, "x" * 30 + "é,b", "x" * 62, "a", None]
 FRAMES = {

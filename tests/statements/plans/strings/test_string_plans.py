@@ -15,14 +15,14 @@ from tests.statements.plans.building import K, S, T, grouped, measure, number, o
 from tests.statements.plans.checking import check, holds
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import proven
+from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
+from zkp_nb.circuits.plans.statement import evaluated
+from zkp_nb.circuits.plans.strings import memory, order, sha256, sha256_trace
+from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
 from zkp_nb.errors import StatementFalse
-from zkp_nb.plan.expressions import Unsupported, call
-from zkp_nb.statements.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.statements.plans.statement import evaluated
-from zkp_nb.statements.plans.strings import memory, order, sha256, sha256_trace
-from zkp_nb.statements.plans.strings.transducers import Steps, Transducer
+from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.table import Column, Table, from_frame, to_ints
-from zkp_nb.verifiers import verify_all
+from zkp_nb.verification.verifiers import verify_all
 
 
 def circuit_of(plan, inputs, result):
@@ -245,7 +245,7 @@ def test_a_run_that_changes_its_state(start, kind, monkeypatch):
 @pytest.mark.parametrize("result", ["ax", "a", "ayy"])
 def test_another_result_than_the_run_writes(result, monkeypatch):
     monkeypatch.setattr(
-        "zkp_nb.statements.plans.strings.functions.written_strings", lambda *_: [result.encode()]
+        "zkp_nb.circuits.plans.strings.functions.written_strings", lambda *_: [result.encode()]
     )
     assert violated(REPLACED, table(a=[result]), {"t": table(s=["ax"])}) == [Balance]
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from zkp_nb.plan.expressions import Literal, Unsupported, call
-from zkp_nb.statements.plans.circuit import Circuit
-from zkp_nb.statements.plans.relation import Relation
-from zkp_nb.statements.plans.rows import Rows
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.relation import Relation
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, call
 
 
 def compile_all(patterns):

@@ -13,9 +13,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.plan.expressions import Unsupported
-from zkp_nb.statements.plans.strings import parsing, programs
-from zkp_nb.statements.plans.strings.runs import register_totals, written_strings
+from zkp_nb.circuits.plans.strings import parsing, programs
+from zkp_nb.circuits.plans.strings.runs import register_totals, written_strings
+from zkp_nb.formats.plan.expressions import Unsupported
 
 TEXTS = st.lists(st.text("abA ,\0\n1é€😀Я", max_size=9), min_size=8, max_size=20)
 

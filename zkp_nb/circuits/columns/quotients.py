@@ -1,0 +1,268 @@
+"""The quotient of two columns, rounded: `df["speed"] = (df.distance / df.hours).round(1)`.
+
+Let `x` and `y` be the cells of dividend and divisor, and `z` that of the rounded quotient. In units of the
+last kept digit, the exact quotient is `A x / B y` and the rounded one is `k z`. So `2 A x - 2 B k z y` lies
+between `-B y` and `B y`. Its distances from both ends are proven non-negative; their sum is `2 B y`, so no
+divisor is negative. That no divisor is 0 is proven by its inverse, or by a range check where 32 bits suffice,
+which is faster.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from fractions import Fraction
+from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
+
+import numpy as np
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.columns.scaling import MAX_DIGITS, check_exact, half_unit, rounding
+from zkp_nb.circuits.expressions.columns import Name
+from zkp_nb.circuits.expressions.literals import exact_number, number_literal
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, in_range, ranged
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.gadgets.bits import any_null
+from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.programs.witness import inverses, words
+from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.wording import name_of, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, blocks, to_ints
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+
+_NARROW: Final = 32
+_HALF: Final = 1 << _NARROW - 1
+
+
+class Rounding(NamedTuple):
+    """What cells are multiplied by where a quotient is rounded: `-over y <= front x - back z y <= over y`."""
+
+    front: int
+    back: int
+    over: int
+
+    @classmethod
+    def of(cls, factor: Fraction, digits: int, ours: SourceColumn) -> Rounding:
+        """For `factor` times `x / y` in units of so many digits.
+
+        Raises:
+            StatementError: the column has more digits, or the constants are too large.
+        """
+        multiple = Fraction(10) ** digits / ours.unit
+        if multiple.denominator != 1:
+            raise StatementError(f"Column {ours.name!r} has more digits than are claimed.")
+        front, over = 2 * factor.numerator, factor.denominator
+        back = 2 * over * multiple.numerator
+        if max(abs(front), back) << 2 * MAX_WIDTH > FIELD_MODULUS >> 8:
+            raise StatementError(f"The constants for {quoted(ours.name)} are too large for a proof.")
+        return cls(front, back, over)
+
+
+class _Ratio(NamedTuple):
+    """The columns, and what their cells are multiplied by, as in `Rounding`.
+
+    Attributes:
+        width: bits of the distances from both ends.
+        low: the least rounded quotient, in cells.
+        high: the greatest.
+    """
+
+    left: SourceColumn
+    right: SourceColumn
+    ours: SourceColumn
+    front: int
+    back: int
+    over: int
+    width: int
+    low: int
+    high: int
+
+
+@register
+class Quotient(Statement):
+    """The rows of the input in the same order, with a column that is `multiply * left / right`, rounded.
+
+    Attributes:
+        left, right: of the input; the divisor is above 0 in every row in which neither is null.
+        into: of the output, null where one of them is; all others are the input's.
+        multiply: a constant.
+        digits: to which it is rounded, after the point; a value just between two may go either way.
+        narrow: whether divisors and quotients are so small that 32 bits suffice, which halves the work; everybody sees
+            that. Else they take what their types allow.
+    """
+
+    kind: ClassVar[str] = "quotient"
+    strength: ClassVar[int] = 12
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+
+    left: Name
+    right: Name
+    into: Name
+    multiply: Any
+    digits: Annotated[int, Field(ge=0, le=MAX_DIGITS)]
+    narrow: bool
+
+    @model_validator(mode="after")
+    def _multiplied(self) -> Self:
+        exact_number(self.multiply)
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        times = "" if self.multiply == 1 else f" * {self.multiply}"
+        return (
+            f"{output} has the rows of {source} in the same order, with {quoted(self.into)} = {quoted(self.left)} / "
+            f"{quoted(self.right)}{times} {rounding('nearest', self.digits)}."
+        )
+
+    @property
+    def rounds(self) -> frozenset[str]:
+        return frozenset({self.into})
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        return {self.into: half_unit(self.digits)}
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        source, output = (tables[each] for each in (*self.inputs, *self.outputs))
+        ratio = self.ratio(source.source, output.source)
+        largest = in_range(ratio.low, ratio.high)
+        divisors = ratio.back * largest + ratio.over
+        equation = source.cells(self.left) * ratio.front + source.cells(self.right) * divisors
+        return {self.into: ranged(ratio.ours, equation, largest)}
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        return [self._divided, self._above, self._below, self._small]
+
+    def _divided(self, builder: Builder) -> None:
+        """No divisor is 0; a quotient is null where a column is, and all other columns are the input's."""
+        ratio, missing = self._told(builder)
+        source, output = (builder.table(each) for each in (*self.inputs, *self.outputs))
+        equations = Equations(builder, source, output)
+        equations.carried({self.into})
+        equations.close()
+        builder.require(output, builder.null(ratio.ours) - missing)
+        builder.require(output, missing * builder.column(ratio.ours))
+        present, y = builder.negated(missing), builder.column(ratio.right)
+        if self.narrow:
+            builder.nonnegative(source, y - 1, _NARROW, present)
+            return
+        inverse = builder.aux(
+            source, "inverse/divisor", lambda: inverses(words(cells_of(ratio.right)), True, [0])
+        )
+        builder.require(source, present * (y * inverse - 1))
+
+    def _above(self, builder: Builder) -> None:
+        self._distance(builder, *self._told(builder), 1)
+
+    def _below(self, builder: Builder) -> None:
+        self._distance(builder, *self._told(builder), -1)
+
+    def _small(self, builder: Builder) -> None:
+        """The quotient lies where its type has it, so that all of this holds among integers."""
+        ratio, missing = self._told(builder)
+        z, width = builder.column(ratio.ours), (ratio.high - ratio.low).bit_length()
+        builder.nonnegative(ratio.ours.source, z - ratio.low, width, builder.negated(missing))
+
+    def _told(self, builder: Builder) -> tuple[_Ratio, Expr]:
+        """The columns, and the bit of the rows that have no quotient."""
+        source, output = (builder.table(each) for each in (*self.inputs, *self.outputs))
+        ratio = self.ratio(source, output)
+        return ratio, any_null(builder, [ratio.left, ratio.right])
+
+    @staticmethod
+    def _distance(builder: Builder, ratio: _Ratio, missing: Expr, sign: int) -> None:
+        x, y, z = (builder.column(each) for each in (ratio.left, ratio.right, ratio.ours))
+        between = x * ratio.front - z * y * ratio.back
+        distance = y * ratio.over + between * sign
+        builder.nonnegative(ratio.left.source, distance, ratio.width, builder.negated(missing))
+
+    def ratio(self, source: Source, output: Source) -> _Ratio:
+        """What is claimed, in cells.
+
+        Raises:
+            StatementError: a column is no number of at most 64 bits, or the constants are too large.
+        """
+        left, right, ours = source.column(self.left), source.column(self.right), output.column(self.into)
+        check_exact(left)
+        check_exact(right)
+        check_exact(ours, self.digits)
+        for column in (left, right, ours):
+            if column.type.wide:
+                raise StatementError(
+                    f"Column {column.name!r} is {column.type.describe()}, and quotients are of at most 64 bits."
+                )
+        factor = exact_number(self.multiply) * Fraction(10) ** self.digits * right.unit / left.unit
+        front, back, over = Rounding.of(factor, self.digits, ours)
+        if self.narrow:
+            return _Ratio(left, right, ours, front, back, over, _NARROW, -_HALF, _HALF - 1)
+        # As far as the divisor's type lets them go and proofs have them.
+        width = min(MAX_WIDTH, (2 * over * interval(right)[1]).bit_length())
+        return _Ratio(left, right, ours, front, back, over, width, *interval(ours))
+
+
+def state_quotient(
+    parent: BoundTable, child: BoundTable, left: str, right: str, into: str, multiply: object, digits: int
+) -> Quotient:
+    """States that a column of the child is the rounded quotient of two of the parent's.
+
+    Raises:
+        StatementFalse: it is something else, or another column is not the parent's.
+        StatementError: the tables cannot be compared, the columns are no exact numbers, or a divisor is not above 0, or
+            too large.
+    """
+    if type(digits) is not int or not 0 <= digits <= MAX_DIGITS:
+        raise StatementError(f"`digits` must be an integer from 0 to {MAX_DIGITS}.")
+    statement = Quotient(
+        inputs=(parent.dataset_id,),
+        outputs=(child.dataset_id,),
+        left=left,
+        right=right,
+        into=into,
+        multiply=number_literal(multiply),
+        digits=digits,
+        narrow=False,
+    )
+    source, output = source_of(parent), source_of(child)
+    aligned(source, output)
+    ratio = statement.ratio(source, output)
+    check_follows(parent, child, {into: _wrong(ratio)})
+    divisors, quotients = cells_of(ratio.right), cells_of(ratio.ours)
+    narrow = (
+        2 * ratio.over * int(divisors.max(initial=0)) < 1 << _NARROW
+        and -_HALF <= int(quotients.min(initial=0)) <= int(quotients.max(initial=0)) < _HALF
+    )
+    statement = statement.model_copy(update={"narrow": narrow})
+    statement.programs(records_of(parent, child))
+    return statement
+
+
+def _wrong(ratio: _Ratio) -> Mask:
+    """In which rows the column holds another value."""
+    there = present_of(ratio.left) & present_of(ratio.right)
+    cells = [cells_of(each) for each in ratio[:3]]
+    a, b, c = (max(-int(each.min(initial=0)), int(each.max(initial=0))) for each in cells)
+    # Above that 64-bit arithmetic is not exact.
+    largest = max(a, 1) * abs(ratio.front) + max(b, 1) * (max(c, 1) * ratio.back + ratio.over)
+    exact = largest.bit_length() < 63
+    x, y, z = (each.astype(np.int64) if exact else np.array(to_ints(each), object) for each in cells)
+    least, greatest = int(y[there].min(initial=1)), int(y[there].max(initial=1))
+    if least <= 0 or (2 * ratio.over * greatest).bit_length() > ratio.width:
+        why, todo = (
+            ("divisors that are not above 0", "Leave out these rows before, or set them to null.")
+            if least <= 0
+            else ("too large divisors for these constants", "Give the factor fewer digits.")
+        )
+        raise StatementError(f"Column {ratio.right.name!r} holds {why}.", todo=todo)
+    wrong: Mask = there != present_of(ratio.ours)
+    for block in blocks(len(x)):
+        between = x[block] * ratio.front - z[block] * y[block] * ratio.back
+        wrong[block] |= there[block] & (np.abs(between) > y[block] * ratio.over).astype(np.bool_)
+    return wrong

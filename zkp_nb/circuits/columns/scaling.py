@@ -1,0 +1,420 @@
+"""Numbers scaled by public constants and rounded by a stated rule, row by row; remainders of a division.
+
+Let `N` be the exact value times a public divisor `T`. The rounded value is the integer `q` for which `N - T
+q` lies in a stated interval. Modulo r some q satisfies this for any difference, so q is also proven to lie in
+the range that the types allow; `T` times that range stays far below r.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from fractions import Fraction
+from functools import partial
+from math import lcm
+from typing import Annotated, Any, ClassVar, Final, TypeAlias
+from typing import Literal as OneOf
+
+import numpy as np
+import numpy.typing as npt
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.expressions.columns import Name
+from zkp_nb.circuits.expressions.literals import exact_number, number_literal
+from zkp_nb.circuits.expressions.number_format import unit_text
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.gadgets.equations import Equations, check_follows
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.programs.witness import Words
+from zkp_nb.circuits.statement import DocumentModel, Records, Statement, register
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+
+Rule = OneOf["nearest", "down", "up", "remainder"]
+
+MAX_DIGITS: Final = 18
+
+_WORDS: Final[Mapping[Rule, str]] = {
+    "nearest": "rounded to the nearest multiple of {} (ties either way)",
+    "down": "rounded down to a multiple of {}",
+    "up": "rounded up to a multiple of {}",
+}
+_EXACT_BITS: Final = 61
+"""Below so many bits 64-bit arithmetic is exact."""
+
+Numbers: TypeAlias = "npt.NDArray[Any]"
+"""Integers of one row each, int64 or, where these could overflow, Python's own."""
+
+
+class Scaled(DocumentModel):
+    """A column of the output that follows from one of the input.
+
+    Attributes:
+        column: of the input, of numbers.
+        into: of the output: `column * multiply + add`, divided by `divide`, then rounded.
+        digits: to which it is rounded, after the point; -2 are hundreds.
+        rule: how it is rounded. `nearest` leaves open which way a value just between two goes, so it covers what
+            pandas, numpy and polars do with such ties. `remainder` is what a division rounded down to a whole
+            number leaves; it has no `multiply`, no `add` and no digits.
+    """
+
+    column: Name
+    into: Name
+    multiply: Any
+    add: Any
+    divide: Any
+    digits: Annotated[int, Field(ge=-MAX_DIGITS, le=MAX_DIGITS)]
+    rule: Rule
+
+    @model_validator(mode="after")
+    def _divides(self) -> Scaled:
+        multiply, add, divide = (exact_number(each) for each in (self.multiply, self.add, self.divide))
+        if divide <= 0 or multiply == 0:
+            raise StatementError("The factor is 0, or the divisor is not positive.")
+        if self.rule == "remainder" and not (multiply == 1 and add == 0 == self.digits):
+            raise StatementError("A remainder cannot be combined with a factor, an offset or digits.")
+        return self
+
+    @property
+    def is_nearest(self) -> bool:
+        """Whether it rounds to the nearest, with ties either way or, by adding half a unit, up."""
+        offset = exact_number(self.add) * Fraction(10) ** self.digits / exact_number(self.divide)
+        return self.rule == "nearest" or (self.rule == "down" and offset == Fraction(1, 2))
+
+    def __str__(self) -> str:
+        text, into = quoted(self.column), quoted(self.into)
+        if self.rule == "remainder":
+            return f"{into} = the remainder of {text} / {self.divide}"
+        if self.multiply != 1:
+            text = f"{text} * {self.multiply}"
+        if self.add != 0:
+            text = f"{text} - {str(self.add)[1:]}" if str(self.add)[0] == "-" else f"{text} + {self.add}"
+        if self.divide != 1:
+            text = f"({text}) / {self.divide}" if " " in text else f"{text} / {self.divide}"
+        return f"{into} = {text} {rounding(self.rule, self.digits)}"
+
+
+def rounding(rule: Rule, digits: int) -> str:
+    """How a sentence says that something is rounded."""
+    return _WORDS[rule].format(unit_text(digits))
+
+
+def half_unit(digits: int) -> Bound:
+    """The bound of a rounding to the nearest in which a tie may go either way."""
+    return Bound(float(f"5e{-digits - 1}"))
+
+
+def can_tie(factor: Fraction, offset: Fraction = Fraction(0)) -> bool:
+    """Whether `factor * x + offset` lies halfway between two integers for some integer `x`."""
+    return ((offset - Fraction(1, 2)) * factor.denominator).denominator == 1
+
+
+@dataclass(frozen=True)
+class Division:
+    """What is claimed, in cells: `0 <= front * x + shift - divisor * q <= most`, with `q` in `[low, high]`.
+
+    Attributes:
+        step: of a rounded value `y = step * q`; of a remainder `step * y = front * x - divisor * q`.
+    """
+
+    theirs: SourceColumn
+    ours: SourceColumn
+    rule: Rule
+    front: int
+    shift: int
+    divisor: int
+    step: int
+    most: int
+    low: int
+    high: int
+
+    @property
+    def width(self) -> int:
+        """Bits of the interval of q."""
+        return (self.high - self.low).bit_length()
+
+    def quotients(self) -> Numbers:
+        """q on every row, as an honest prover has it."""
+        if self.rule == "remainder":
+            return self._front(_numbers(self.theirs, self.front)) // self.divisor
+        return _numbers(self.ours, self.divisor) // self.step
+
+    def rests(self) -> Numbers:
+        """`front * x + shift - divisor * q` on every row."""
+        x, q = self._front(_numbers(self.theirs, self.front)), self.quotients()
+        if x.dtype == object or q.dtype == object:
+            x, q = x.astype(object), q.astype(object)
+        found: Numbers = x - q * self.divisor
+        return found
+
+    def wrong(self) -> Mask:
+        """In which rows the output holds another value."""
+        present, rests = present_of(self.theirs), self.rests()
+        if self.rule == "remainder":
+            differs = rests != _numbers(self.ours, self.step) * self.step
+        else:
+            differs = (rests < 0) | (rests > self.most) | (_numbers(self.ours, 1) % self.step != 0)
+        wrong: Mask = (present != present_of(self.ours)) | (present & differs.astype(np.bool_))
+        return wrong
+
+    def _front(self, x: Numbers) -> Numbers:
+        if x.dtype != object and abs(self.shift).bit_length() > _EXACT_BITS:
+            x = x.astype(object)
+        moved: Numbers = x * self.front + self.shift
+        return moved
+
+
+def _numbers(column: SourceColumn, factor: int) -> Numbers:
+    """The cells, in a form in which multiples by the factor are exact."""
+    cells = cells_of(column)
+    largest = max(-int(cells.min(initial=0)), int(cells.max(initial=0)))
+    if cells.ndim == 1 and (largest * abs(factor)).bit_length() <= _EXACT_BITS:
+        return cells.astype(np.int64)
+    return np.array(to_ints(cells), object)
+
+
+def _words(numbers: Numbers) -> Words:
+    if numbers.dtype == object:
+        return np.array([each % 2**64 for each in numbers.tolist()], np.uint64)
+    return numbers.view(np.uint64)
+
+
+@register
+class Scaling(Statement):
+    """Columns of the output are columns of the input, scaled and rounded; nulls stay, other columns are carried.
+
+    Attributes:
+        columns: what is calculated. The output has all columns of the input, and those.
+    """
+
+    kind: ClassVar[str] = "scaled"
+    strength: ClassVar[int] = 12
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+
+    columns: Annotated[tuple[Scaled, ...], Field(min_length=1, max_length=64)]
+
+    @model_validator(mode="after")
+    def _each_once(self) -> Scaling:
+        if len({each.into for each in self.columns}) != len(self.columns):
+            raise StatementError("A column is calculated twice.")
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        return f"{output} has the rows of {source} in the same order, with {listed(map(str, self.columns))}."
+
+    @property
+    def rounds(self) -> frozenset[str]:
+        return frozenset(each.into for each in self.columns if each.is_nearest)
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        source, found = Source(self.inputs[0], records[self.inputs[0]]), {}
+        for scaled in self.columns:
+            units = Fraction(10) ** scaled.digits / exact_number(scaled.divide)
+            factor = exact_number(scaled.multiply) * units / source.column(scaled.column).unit
+            if scaled.rule == "nearest" and can_tie(factor, exact_number(scaled.add) * units):
+                found[scaled.into] = half_unit(scaled.digits)
+        return found
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        source, output = (tables[each] for each in (*self.inputs, *self.outputs))
+        found: dict[str | None, ValueBound] = {}
+        for at, each in enumerate(self.columns):
+            division = self.division(source.source, output.source, at)
+            quotient = in_range(division.low, division.high)
+            rest = abs(division.shift) + division.most + division.divisor * quotient
+            equation = source.cells(each.column) * division.front + ValueBound(rest)
+            largest = division.most // division.step if each.rule == "remainder" else division.step * quotient
+            found[each.into] = ranged(division.ours, equation, largest)
+        return found
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        pairs = [(partial(self._left_over, at), partial(self._whole, at)) for at in range(len(self.columns))]
+        return [task for pair in pairs for task in pair]
+
+    def _left_over(self, at: int, builder: Builder) -> None:
+        """What the quotient leaves, or the remainder, lies in its interval; other columns are carried."""
+        source, output = (builder.table(each) for each in (*self.inputs, *self.outputs))
+        division = self.division(source, output, at)
+        equations = Equations(builder, source, output)
+        if at == 0:
+            equations.carried({each.into for each in self.columns})
+        equations.same_nulls(division.ours, division.theirs)
+        equations.close()
+        x, y, present = self._values(builder, division)
+        if division.rule == "remainder":
+            # Not step * y: that y is a whole number of cells is part of the claim.
+            builder.within(source, y, 0, division.most // division.step, present)
+            return
+        q = _quotient(builder, division, y)
+        rest = x * division.front + division.shift - q * division.divisor
+        builder.known(rest, lambda: _words(division.rests()))
+        builder.within(source, rest, 0, division.most, present)
+
+    def _whole(self, at: int, builder: Builder) -> None:
+        """The quotient is a small integer: how small matters little, as the rest leaves it one value."""
+        source, output = (builder.table(each) for each in (*self.inputs, *self.outputs))
+        division = self.division(source, output, at)
+        x, y, present = self._values(builder, division)
+        if division.rule == "remainder":
+            q = builder.aux(source, f"quotient/{at}", lambda: division.quotients().astype(np.int64))
+            builder.require(source, x * division.front - q * division.divisor - y * division.step)
+        else:
+            q = _quotient(builder, division, y)
+        builder.nonnegative(
+            source,
+            q - division.low,
+            division.width,
+            present,
+            lambda: _words(division.quotients()) - np.uint64(division.low % 2**64),
+        )
+
+    @staticmethod
+    def _values(builder: Builder, division: Division) -> tuple[Expr, Expr, Expr]:
+        """Both columns, and the bit of the rows that are not null."""
+        x, null = builder.value(division.theirs)
+        y = builder.column(division.ours)
+        builder.require(division.theirs.source, null * y)
+        return x, y, builder.negated(null)
+
+    def division(self, source: Source, output: Source, at: int) -> Division:
+        """What is claimed of the column of that number, in cells.
+
+        Raises:
+            StatementError: the columns are no numbers of at most 64 bits, or the constants are too large.
+        """
+        each = self.columns[at]
+        theirs, ours = source.column(each.column), output.column(each.into)
+        check_exact(theirs)
+        check_exact(ours, None if each.rule == "remainder" else each.digits)
+        m, a, d = (exact_number(every) for every in (each.multiply, each.add, each.divide))
+        if each.rule == "remainder":
+            # x, y and the divisor as multiples of one unit.
+            unit = lcm(theirs.unit, ours.unit, d.denominator)
+            front, shift, divisor, step = unit // theirs.unit, 0, int(d * unit), unit // ours.unit
+            most = divisor - 1
+        else:
+            m, a = (every * Fraction(10) ** each.digits / d for every in (m / theirs.unit, a))
+            divisor = lcm(m.denominator, a.denominator)
+            front, shift, most = int(m * divisor), int(a * divisor), divisor - 1
+            if each.rule == "up":
+                shift += divisor - 1
+            elif each.rule == "nearest":
+                front, shift, divisor = 2 * front, 2 * shift + divisor, 2 * divisor
+                most = divisor
+            # All values may happen to need fewer digits than are claimed: then one of their cells is several q.
+            step, several = (Fraction(ours.unit) / Fraction(10) ** each.digits).as_integer_ratio()
+            divisor *= several
+        ends = sorted(front * bound + shift for bound in interval(theirs))
+        low, high = -((most - ends[0]) // divisor), ends[1] // divisor
+        if each.rule != "remainder":
+            # An honest y lies within its type.
+            least, greatest = interval(ours)
+            low, high = max(low, -(-least // step)), min(high, greatest // step)
+            if low > high:
+                raise StatementError(f"Column {ours.name!r} cannot hold what is claimed of it.")
+        division = Division(theirs, ours, each.rule, front, shift, divisor, step, most, low, high)
+        largest = max(divisor << division.width, -ends[0], ends[1])
+        if max(division.width, most.bit_length()) > MAX_WIDTH or largest > FIELD_MODULUS >> 8:
+            raise StatementError(
+                f"The constants for {quoted(each.into)} are too large, or have too many digits, for a proof.",
+                todo="Round them, or declare a smaller width for the column.",
+            )
+        return division
+
+
+def check_exact(column: SourceColumn, digits: int | None = None) -> None:
+    """Refuses to calculate with what is no exact number; floats are to be rounded to so many digits."""
+    name = column.name
+    if column.type.kind == "float64":
+        raise StatementError(
+            f"Column {name!r} of `{column.source.record.name}` holds floats that are not exact decimals "
+            "and cannot be scaled, divided or rounded exactly.",
+            todo=column.how_exact(digits),
+        )
+    if column.type.kind not in ("int", "decimal"):
+        raise StatementError(
+            f"Column {name!r} is {column.type.describe()}, and cannot be scaled, divided or rounded.",
+            todo="Name a column of numbers.",
+        )
+
+
+def _quotient(builder: Builder, division: Division, y: Expr) -> Expr:
+    return y if division.step == 1 else y * builder.inverse(builder.constant(division.step))
+
+
+def state_scaled(parent: BoundTable, child: BoundTable, columns: Sequence[Scaled]) -> Scaling:
+    """States that columns of the child are scaled and rounded ones of the parent.
+
+    Raises:
+        StatementFalse: they are not, or another column is not the parent's.
+        StatementError: the tables or constants do not fit, or not into proofs of 1,024 bytes.
+    """
+    statement = Scaling(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=tuple(columns))
+    statement.programs(records_of(parent, child))
+    source, output = source_of(parent), source_of(child)
+    masks = {
+        each.into: statement.division(source, output, at).wrong() for at, each in enumerate(statement.columns)
+    }
+    check_follows(parent, child, masks)
+    return statement
+
+
+def state_rounded(
+    parent: BoundTable, child: BoundTable, names: Sequence[str], digits: int, rule: Rule
+) -> Scaling:
+    """States that columns of the child are the parent's, rounded; all that have more digits where none is named.
+
+    Raises as `state_scaled`.
+    """
+    columns = source_of(parent).columns
+    finer = [each.name for each in columns if each.type.kind == "decimal" and (each.type.scale or 0) > digits]
+    # Floats without a last digit are refused, with advice.
+    chosen = names or finer or [each.name for each in columns if each.type.kind == "float64"]
+    if not chosen:
+        raise StatementError(
+            f"No column of `{parent.name}` has more than {digits} digits.", todo="Name columns."
+        )
+    return state_scaled(
+        parent, child, [scaled_column(name, None, digits=digits, rule=rule) for name in chosen]
+    )
+
+
+def scaled_column(
+    column: str,
+    into: str | None,
+    multiply: object = 1,
+    add: object = 0,
+    divide: object = 1,
+    *,
+    digits: int = 0,
+    rule: Rule,
+) -> Scaled:
+    """The part of a document for constants that a user gave.
+
+    Raises:
+        StatementError: a constant is no finite number, or the rule is none.
+    """
+    if rule not in (*_WORDS, "remainder"):
+        raise StatementError(f"There is no rule {rule!r}.", todo=f"Known are {', '.join(_WORDS)}.")
+    if type(digits) is not int or not -MAX_DIGITS <= digits <= MAX_DIGITS:
+        raise StatementError(f"`digits` must be an integer from -{MAX_DIGITS} to {MAX_DIGITS}.")
+    return Scaled(
+        column=column,
+        into=into or column,
+        multiply=number_literal(multiply),
+        add=number_literal(add),
+        divide=number_literal(divide),
+        digits=digits,
+        rule=rule,
+    )

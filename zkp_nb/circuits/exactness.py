@@ -1,0 +1,262 @@
+"""Grades proven steps. Every view of a receipt, a trace or a log takes its grade from `Chain`.
+
+A step is *exact* if its inputs determine its result, within bounds that are small beside each value. Otherwise it is
+*weak*. The row order of a result may be open, which makes weak only the later steps that read it. Facts about a table
+are always exact. docs/specification/exactness.md has the definition.
+
+Everything here reads statements that were verified.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from enum import Enum, auto
+from typing import Any, Final
+
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.statement import Records, Statement, parse
+from zkp_nb.circuits.unique_keys import UniqueKeys
+from zkp_nb.circuits.wording import listed, name_of, names_of, quoted
+from zkp_nb.formats.records import ProofEntry
+
+Document = Mapping[str, Any]
+
+
+class Order(Enum):
+    """What a kind of step does with the order of rows."""
+
+    KEPT = auto()
+    """The order of the output follows from that of the inputs."""
+    OPEN = auto()
+    """The output may be in any order."""
+    READ = auto()
+    """The order is kept, and the values or rows of the output depend on it."""
+
+
+_KINDS: Final = {
+    Order.KEPT: """append asof-join cast choice clip codes concat cut derive fill-nulls flagged key-flagged
+        labelled-concat magnitude melt one-hot parsed place-lag quotient rank replace root scaled time-floor
+        time-part with-totals""",
+    Order.OPEN: """drop-duplicates drop-nulls filter folds group-table inner-join left-join many-to-many-join
+        outer-join pivot plan right-join rows-of rows-without same-rows sample semi-join split stratified-split
+        unstack""",
+    Order.READ: "extreme-in-groups fill-along in-groups running-extreme running-sum shift side-by-side slice",
+}
+
+ORDER_OF: Final = {kind: order for order, kinds in _KINDS.items() for kind in kinds.split()}
+"""Every kind of statement that has outputs. One that is missing here counts as weak."""
+
+
+def parts_of(document: Document) -> Sequence[Document]:
+    """The claims of a conjunction or of a statement about partitions; of any other statement, itself."""
+    if document["kind"] == "partitioned":
+        return [each["claim"] for each in document["parameters"]["claims"]]
+    return document["parameters"]["claims"] if document["kind"] == "all" else [document]
+
+
+def weakness_of(freedoms: Iterable[Freedom]) -> str:
+    """Why a step with these freedoms is weak; "" if it has none."""
+    return " ".join(freedom.sentence for freedom in freedoms)
+
+
+def opens_rows(freedoms: Iterable[Freedom]) -> bool:
+    """Whether they are more than that some columns are only asserted."""
+    return any(freedom.cause is not Cause.ASSERTED for freedom in freedoms)
+
+
+def picks_rows(freedoms: Iterable[Freedom]) -> bool:
+    """Whether nothing says which rows a step has. Any other weak derivation, such as a split, says more."""
+    return any(freedom.cause is Cause.ROWS for freedom in freedoms)
+
+
+def order_read_by(step: Statement, records: Records) -> Collection[str]:
+    """The inputs on whose row order the rows or values of a step depend."""
+    if step.kind == "plan":
+        return _positions(step, records)[0]
+    breaks_ties = step.kind == "rank" and dict(step)["method"] == "first"
+    reads = breaks_ties or step.kind == "sample" or ORDER_OF.get(step.kind) is Order.READ
+    return step.inputs if reads else ()
+
+
+def order_taken_from(step: Statement, records: Records) -> Collection[str] | None:
+    """The inputs whose row order determines that of the output; None if the step leaves it open anyway."""
+    if step.kind == "plan":
+        return _positions(step, records)[1]
+    if ORDER_OF.get(step.kind, Order.OPEN) is Order.OPEN or dict(step).get("ordered") is False:
+        return None
+    return step.inputs if step.kind in ("concat", "labelled-concat", "side-by-side") else step.inputs[:1]
+
+
+def _positions(step: Statement, records: Records) -> tuple[Collection[str], Collection[str] | None]:
+    # Imported here: building the classes of plans takes time, and most receipts have none.
+    from zkp_nb.circuits.plans.statement import PlanStatement
+
+    assert isinstance(step, PlanStatement)
+    return step.positions(records)
+
+
+class Chain:
+    """Follows steps from the sources on, and knows of which tables the prover chose the order.
+
+    Args:
+        facts: what is proven of the tables; only `sorted` and `unique` matter.
+        records, names: of the tables, by id.
+    """
+
+    def __init__(self, facts: Iterable[Statement], records: Records, names: Mapping[str, str]) -> None:
+        self._records, self._names = records, names
+        self._unique, facts = UniqueKeys(), [fact for fact in facts if not fact.outputs]
+        for fact in facts:
+            self._unique.add(fact)
+        self._sorted = _totally_sorted(facts, self._unique, records)
+        self._is_exact: dict[str, bool] = {}
+        """For each table that a step made, whether that step is exact."""
+        self._open: dict[str, str] = {}
+        """For each table in unproven order, the first table that was in this order."""
+        self._coarse: dict[str, tuple[Freedom, ...]] = {}
+        """For each copy of floats that was made for a fact, what a step that derives a table from it inherits."""
+
+    @property
+    def open(self) -> set[str]:
+        """The tables in unproven order."""
+        return {*self._open}
+
+    def freedoms(self, step: Statement, unordered: Collection[str] = ()) -> tuple[Freedom, ...]:
+        """What a step would leave to the prover after those that were added; nothing if it is exact.
+
+        Args:
+            unordered: inputs whose order is open according to the step's entry.
+        """
+        found = [*self._of_rows(step, unordered)] if step.made else []
+        if step.made and not self._is_copy(step):
+            found += self._of_bounds(step)
+        if step.unproven:
+            columns = f"{listed(map(quoted, step.unproven))} of {self._called(step.outputs)}"
+            found.append(Freedom(Cause.ASSERTED, f"The values of {columns} are only asserted."))
+        return tuple(found)
+
+    def add(self, step: Statement, unordered: Collection[str] = ()) -> tuple[Freedom, ...]:
+        """Takes the next step, and gives its `freedoms`. Of the steps that make a table, the first exact one counts."""
+        found = self.freedoms(step, unordered)
+        self._unique.add(step)
+        for table in step.made:
+            if table not in self._is_exact or not (self._is_exact[table] or found):
+                self._is_exact[table] = not found
+                self._open.pop(table, None)
+                if first := self._opened(step, table):
+                    self._open[table] = first
+                self._coarse[table] = tuple(self._of_bounds(step)) if self._is_copy(step) else ()
+        return found
+
+    def _of_rows(self, step: Statement, declared: Collection[str]) -> Iterator[Freedom]:
+        kind = step.kind
+        output, source = self._called(step.outputs), self._called(step.inputs)
+        if kind not in ORDER_OF:
+            yield Freedom(Cause.ROWS, f"It is not known whether {source} determines {output}.")
+        is_untied = self._unique.exclude_ties(step)
+        for freedom in step.freedoms(self._records, self._names):
+            if not (is_untied and freedom.cause is Cause.TIES):
+                yield freedom
+        for table in step.inputs:
+            yield from self._coarse.get(table, ())
+        if unordered := self._unordered(step, declared):
+            yield Freedom(
+                Cause.SPLIT if kind == "sample" else Cause.ORDER,
+                f"{output} depends on the row order of {self._called(unordered)}, which is not proven: "
+                "the prover could pick it.",
+            )
+
+    def _of_bounds(self, step: Statement) -> Iterator[Freedom]:
+        loose: dict[str, list[str]] = {}
+        for name, bound in step.bounds(self._records).items():
+            if not bound.is_tight:
+                loose.setdefault(str(bound), []).append(quoted(name))
+        for bound_text, columns in loose.items():
+            yield Freedom(
+                Cause.TOLERANCE,
+                f"The values of {listed(columns)} of {self._called(step.outputs)} are proven only to within "
+                f"{bound_text}, which may not be small beside each of them.",
+            )
+
+    def _is_copy(self, step: Statement) -> bool:
+        """Whether it only rounds floats for a fact, whose sentence names the unit and which a policy must accept."""
+        if step.kind != "plan" or not (copy := self._records[step.outputs[0]]).made_for_a_proof:
+            return False
+        from zkp_nb.circuits.plans.fixed_point import SUFFIX, rounding_of
+
+        # By its name, no policy can take it for the table itself.
+        return copy.name.endswith(SUFFIX) and rounding_of(step, self._records[step.inputs[0]]) is not None
+
+    def _unordered(self, step: Statement, declared: Collection[str]) -> list[str]:
+        """The inputs whose order the step depends on, and the prover chose."""
+        firsts = {table: self._open.get(table, table if table in declared else None) for table in step.inputs}
+        if not any(firsts.values()):
+            return []
+        if step.kind == "side-by-side" and len({*firsts.values()}) == 1:
+            return []  # All are in the same order, whichever it is.
+        read = order_read_by(step, self._records)
+        return [table for table, first in firsts.items() if first and table in read]
+
+    def _opened(self, step: Statement, output: str) -> str | None:
+        """The first table that was in the unproven order of an output; None if its order is determined."""
+        if self._rows(output) <= 1 or output in self._sorted:
+            return None
+        sources = order_taken_from(step, self._records)
+        if sources is None:
+            return output
+        firsts = [self._open[table] for table in sources if table in self._open]
+        keeps_rows = step.kind not in ("plan", "concat", "labelled-concat")
+        return (firsts[0] if keeps_rows else output) if firsts else None
+
+    def _rows(self, table: str) -> int:
+        return self._records[table].n_rows
+
+    def _called(self, tables: Sequence[str]) -> str:
+        return listed(name_of(self._names, table) for table in tables)
+
+
+def _totally_sorted(facts: Iterable[Statement], unique: UniqueKeys, records: Records) -> set[str]:
+    """The tables that are sorted by columns in which no two different rows agree."""
+
+    def is_total(table: str, keys: set[str]) -> bool:
+        columns = records[table].columns
+        # `unique` says nothing of rows with a null.
+        present = keys - {column.name for column in columns if column.nullable}
+        is_unique = any(key <= present for key in unique.of(table))
+        return is_unique or keys >= {column.name for column in columns}
+
+    sorts = ((fact.inputs[0], {*dict(fact)["columns"]}) for fact in facts if fact.kind == "sorted")
+    return {table for table, keys in sorts if is_total(table, keys)}
+
+
+def _followed(
+    entries: Iterable[object], records: Records, names: Mapping[str, str]
+) -> tuple[Chain, list[tuple[Freedom, ...]]]:
+    proofs = [entry for entry in entries if isinstance(entry, ProofEntry)]
+    parts = [(part, entry.unordered) for entry in proofs for part in parse(entry.statement).parts]
+    chain = Chain((part for part, _ in parts), records, names)
+    return chain, [chain.add(part, declared) for part, declared in parts if part.outputs]
+
+
+def weaknesses(entries: Iterable[object], records: Records) -> tuple[str, ...]:
+    """Why the proven steps of a receipt are weak, one text per step; empty if all are exact.
+
+    Args:
+        entries: the first step first.
+        records: of every table that they name, by id.
+    """
+    proofs = [entry for entry in entries if isinstance(entry, ProofEntry)]
+    if not any(entry.statement["outputs"] for entry in proofs):
+        return ()
+    return tuple(weakness_of(found) for found in _followed(proofs, records, names_of(records))[1] if found)
+
+
+def unordered(entries: Iterable[object], records: Records) -> set[str]:
+    """Ids of the tables whose row order the proven steps leave to the prover. Arguments as for `weaknesses`."""
+    return _followed(entries, records, {})[0].open
+
+
+def unproven_columns(entries: Iterable[object]) -> tuple[str, ...]:
+    """The output columns that the proven steps only assert."""
+    parts = (part for each in entries if isinstance(each, ProofEntry) for part in parts_of(each.statement))
+    return tuple(name for each in parts if each["kind"] == "plan" for name in parse(each).unproven)

@@ -1,0 +1,223 @@
+"""Range analysis: the bounds that proofs imply for the values of calculated columns.
+
+Equations are proven modulo r. The compiler sees one statement and its column types, and rejects it if values
+of these types could overflow. Entries of format version 1 do not prove that a calculated cell is of its type,
+so their values can grow from step to step until they exceed r, and then a false sum has a proof. Given all
+steps, this module propagates the bounds through them.
+
+Bounds refer to the values that sentences state, not to cells: half of 3 is 3/2, whichever cell encodes it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from functools import reduce
+from math import gcd, lcm
+from operator import or_
+from typing import TYPE_CHECKING, Final
+
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+
+if TYPE_CHECKING:
+    from zkp_nb.circuits.statement import Statement
+
+_DAY: Final = 86_400
+
+_LIMBS: Final = 21
+"""Bits by which the range of a sign may be wider than asked for: it ends with a whole limb."""
+
+_NEAR: Final = 1 << 86
+"""What a range can take two numbers to be apart is less."""
+
+_WIDEST: Final = 66
+"""Bits of three limbs of 22, the widest range of 64."""
+
+Found = Mapping[str | None, "ValueBound"]
+"""By column; under None what is calculated on the way and stands in no column."""
+
+
+@dataclass(frozen=True)
+class ValueBound:
+    """A bound on some values: each is an integer divided by `unit` and by a divisor specific to its row.
+
+    Attributes:
+        largest: the greatest absolute value of the integers.
+        divisor: the greatest divisor that a row can have; 1 if there is none.
+    """
+
+    largest: int
+    unit: int = 1
+    divisor: int = 1
+
+    def __add__(self, other: ValueBound) -> ValueBound:
+        unit = lcm(self.unit, other.unit)
+        ours = self.largest * (unit // self.unit) * other.divisor
+        theirs = other.largest * (unit // other.unit) * self.divisor
+        return ValueBound(ours + theirs, unit, self.divisor * other.divisor)
+
+    def __mul__(self, other: ValueBound | int) -> ValueBound:
+        if isinstance(other, int):
+            return ValueBound(self.largest * abs(other), self.unit, self.divisor)
+        return ValueBound(self.largest * other.largest, self.unit * other.unit, self.divisor * other.divisor)
+
+    def __or__(self, other: ValueBound) -> ValueBound:
+        """The bound on values that may be of either kind."""
+        unit = lcm(self.unit, other.unit)
+        largest = max(each.largest * (unit // each.unit) for each in (self, other))
+        return ValueBound(largest, unit, max(self.divisor, other.divisor))
+
+    def nearer(self, other: ValueBound) -> ValueBound:
+        """The tighter of two bounds on the same values."""
+        return other if self.goes_beyond(other) else self
+
+    def goes_beyond(self, other: ValueBound) -> bool:
+        """Whether these numbers may be larger than others, or have more digits after the point, or other fractions."""
+        finer = self.divisor > other.divisor or self.unit > other.unit
+        return finer or self.largest * other.unit > other.largest * self.unit
+
+    def summed(self, rows: int) -> ValueBound:
+        """The bound on sums over that many rows. Fractions with arbitrary divisors can sum to anything modulo r."""
+        return self * (rows if self.divisor == 1 else FIELD_MODULUS)
+
+    @property
+    def comes_round(self) -> bool:
+        """Whether these values can overflow: two of them can be r apart in their unit, and so count as equal, or so
+        nearly r apart that one seems to follow the other, because range checks also hold only modulo r.
+        """
+        return (self + self).largest >= FIELD_MODULUS - _NEAR
+
+
+class TableBounds:
+    """Bounds on the values of a table, by column.
+
+    Args:
+        found: the known bounds; other columns have the bounds of their types.
+    """
+
+    def __init__(self, source: Source, found: Mapping[str, ValueBound] | None = None) -> None:
+        self.source = source
+        self.rows = source.extent.rows
+        self._found = {} if found is None else dict(found)
+
+    def __getitem__(self, name: str) -> ValueBound:
+        return self._found.get(name) or typed(self.source.column(name))
+
+    def __contains__(self, name: str) -> bool:
+        return name in self.source.names
+
+    @property
+    def grown(self) -> bool:
+        """Whether a column may hold more than its type allows."""
+        return any(self[column.name].goes_beyond(typed(column)) for column in self.source.columns)
+
+    def cells(self, name: str) -> ValueBound:
+        """The bound on the cells of a column, which count its units."""
+        found, unit = self[name], self.source.column(name).unit
+        common = gcd(found.unit, unit)
+        return ValueBound(found.largest * (unit // common), found.unit // common, found.divisor)
+
+    def total(self, *names: str, result: str) -> ValueBound:
+        """The bound on the sum of a column, or of a product of columns, and on the value that a statement gives for
+        it.
+        """
+        product = reduce(ValueBound.__mul__, map(self.cells, names))
+        return product.summed(self.rows) + ValueBound(decimal_digits(result))
+
+    def narrowed(self, found: Mapping[str, ValueBound]) -> TableBounds:
+        """A copy with the tighter bounds that are proven for some columns."""
+        nearer = {name: self[name].nearer(each) for name, each in found.items()}
+        return TableBounds(self.source, self._found | nearer)
+
+    def widened(self, other: TableBounds) -> TableBounds:
+        """A copy widened to cover the bounds of `other`; the object itself if they are no wider."""
+        further = {
+            name: self[name] | other[name]
+            for name in self.source.names
+            if other[name].goes_beyond(self[name])
+        }
+        return TableBounds(self.source, self._found | further) if further else self
+
+
+def decimal_digits(result: str) -> int:
+    """The absolute value, in cells, of a statement's result, which has all digits of its column."""
+    return int(re.sub(r"[^0-9]", "", result))
+
+
+def typed(column: SourceColumn) -> ValueBound:
+    """The bound that a column's type implies; hashes are not numbers."""
+    return of_cells(column, *(column.type.interval() or (0, 0)))
+
+
+def of_cells(column: SourceColumn, *ends: int) -> ValueBound:
+    """The bound of a column whose cells lie between these values."""
+    # Times are seconds, and so are dates, which may become times.
+    return ValueBound(max(map(abs, ends)) * (_DAY if column.type.kind == "date" else 1), column.unit)
+
+
+def in_range(low: int, high: int) -> int:
+    """The largest absolute value that a program accepts as lying from `low` to `high`, for at most 64 bits."""
+    return max(abs(low), abs(high)) + (1 << min((high - low).bit_length() + _LIMBS, _WIDEST))
+
+
+def ranged(column: SourceColumn, equation: ValueBound, largest: int | None = None) -> ValueBound:
+    """The bound of a calculated column whose cells are proven to lie in a range.
+
+    Args:
+        equation: the bound of its equation; if that overflows, a value within the range may still be false.
+        largest: the maximum that the range allows; by default that of the column's type. A forger may declare
+            a type that says less than is proven.
+    """
+    if equation.comes_round:
+        return equation
+    return of_cells(column, in_range(*(column.type.interval() or (0, 0))) if largest is None else largest)
+
+
+def of_any(*found: ValueBound) -> ValueBound:
+    """The bound on values that may satisfy any of these bounds."""
+    return reduce(or_, found)
+
+
+def distance(one: TableBounds, names: Sequence[str], other: TableBounds, others: Sequence[str]) -> ValueBound:
+    """The greatest distance between compared values of two tables, in the finer of their units."""
+    return of_any(
+        *(
+            one[name]
+            + other[another]
+            + ValueBound(0, lcm(one.source.column(name).unit, other.source.column(another).unit))
+            for name, another in zip(names, others, strict=True)
+        )
+    )
+
+
+def follow(
+    statement: Statement, tables: Mapping[str, TableBounds]
+) -> tuple[dict[str, TableBounds], list[str | None]]:
+    """Propagates bounds through a proven statement.
+
+    Args:
+        tables: the bounds of every input, and those that the types of every output imply, by dataset id.
+
+    Returns:
+        The bounds of each output, and the columns that may have overflowed (None for values in no column).
+        Such columns then get the bounds of their types, so an overflow is reported once.
+    """
+    found = statement.reaches(tables)
+    inputs = [tables[each] for each in statement.inputs]
+    passed = [name for name, each in found.items() if each.comes_round]
+    outputs = {}
+    for each in statement.outputs:
+        output, columns = tables[each], {}
+        for name in output.source.names:
+            carried = [table[name] for table in inputs if name in table]
+            # A statement that does not say what a new column holds has not made more of it than there was.
+            anything = (table[other] for table in inputs for other in table.source.names)
+            reach = found[name] if name in found else of_any(*(carried or anything), output[name])
+            if (reach | output[name]).comes_round:
+                passed.append(name)
+            else:
+                columns[name] = reach
+        outputs[each] = TableBounds(output.source, columns)
+    return outputs, list(dict.fromkeys(passed))

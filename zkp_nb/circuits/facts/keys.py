@@ -1,0 +1,164 @@
+"""Keys: no value occurs twice, and every value of one table occurs in another."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Annotated, ClassVar
+
+import numpy as np
+from pydantic import Field
+
+from zkp_nb.circuits.expressions.columns import Fact, Name, Names, distinct
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, distance
+from zkp_nb.circuits.gadgets.distinct import SMALLER_KEY, Key, compile_distinct
+from zkp_nb.circuits.gadgets.matching import keyed, present
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.program import ProgramTooLarge
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+
+
+@register
+class Unique(Fact):
+    """No two rows have the same values in the columns; rows with a null in one of them are left out.
+
+    Attributes:
+        columns: the key.
+    """
+
+    kind: ClassVar[str] = "unique"
+    result_fields: ClassVar[frozenset[str]] = frozenset()
+
+    columns: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        table = name_of(names, self.inputs[0])
+        if len(self.columns) == 1:
+            return f"No value of {quoted(self.columns[0])} occurs twice in {table}, nulls aside."
+        columns = listed(map(quoted, self.columns))
+        return f"No two rows of {table} have the same {columns}, rows with a null there aside."
+
+    def compile(self, builder: Builder) -> None:
+        source, columns = self.columns_of(builder, self.columns)
+        compile_distinct(builder, source, columns)
+
+
+def state_unique(subject: BoundTable, names: Sequence[str]) -> Unique:
+    """States that no key occurs twice.
+
+    Raises:
+        StatementFalse: some do.
+        StatementError: the columns are too wide for one proof, or two texts have hashes with the same start.
+    """
+    columns = distinct(source_of(subject), names)
+    statement = Unique(inputs=(subject.dataset_id,), columns=tuple(names))
+    try:
+        statement.programs(records_of(subject))
+    except ProgramTooLarge as error:
+        raise StatementError(
+            f"The key {listed(names)} is too wide for one proof of 1,024 bytes.",
+            why=error.what,
+            todo=error.todo or SMALLER_KEY,
+        ) from None
+    key = Key(columns)
+    repeated = key.repeated
+    if not repeated:
+        return statement
+    (hashes,) = hash_rows([columns])
+    whole = hashes[key.active]
+    really = vectors.repeated(whole)
+    if not really:
+        raise StatementError(
+            "Two different texts have hashes that start with the same 64 bits.",
+            why="The proof tells texts apart by these bits. Of tables of a million texts, one in 30 million has such.",
+            todo="Name one more column.",
+        )
+    raise StatementFalse(
+        f"{count_of(really, 'row')} of `{subject.name}` {'repeats' if really == 1 else 'repeat'} the "
+        f"{listed(names)} of another row.",
+        why="A key occurs once.",
+    )
+
+
+@register
+class InKey(Statement):
+    """A foreign key: the values of every row of the first input occur in the second, ignoring rows with a null.
+
+    The second table's columns need not be a key; `unique` says whether they are.
+
+    Attributes:
+        columns: of the first input.
+        key: of the second, in the same order.
+    """
+
+    kind: ClassVar[str] = "in-key"
+    shape: ClassVar[tuple[int, int, int] | None] = (2, 0, 0)
+
+    columns: Names
+    key: Names
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        table, other = (name_of(names, each) for each in self.inputs)
+        one = len(self.columns) == 1
+        what, complete = ("value", "is not null") if one else ("combination of values", "has no null")
+        where = f"{listed(map(quoted, self.key))} of {other}"
+        return f"Every {what} of {listed(map(quoted, self.columns))} in {table} that {complete} occurs in {where}."
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        first, second = (tables[each] for each in self.inputs)
+        return {None: distance(first, self.columns, second, self.key)}
+
+    def compile(self, builder: Builder) -> None:
+        source, other = (builder.table(each) for each in self.inputs)
+        columns, key = matched(source, self.columns, other, self.key)
+        family = builder.family()
+        left, right = builder.fingerprints([columns, key], family.alpha)
+        family.left(source, left, present(builder, columns))
+        family.among(other, right, "occurrences", lambda: _occurrences(columns, key))
+
+
+def matched(
+    source: Source, names: Sequence[str], other: Source, key: Sequence[str]
+) -> tuple[list[SourceColumn], list[SourceColumn]]:
+    """The columns of two tables that are compared.
+
+    Raises:
+        StatementError: they are not as many, or one does not exist.
+    """
+    if len(names) != len(key):
+        raise StatementError(
+            "The foreign key and the key that it refers to have different numbers of columns."
+        )
+    return distinct(source, names), distinct(other, key)
+
+
+def _occurrences(columns: Sequence[SourceColumn], key: Sequence[SourceColumn]) -> Cells:
+    """How often each row of the key is looked up; of equal rows the first."""
+    hashes, keys = hash_rows([columns, key])
+    hashes = keyed(hashes, columns)
+    return vectors.occurrences(keys, hashes)
+
+
+def state_in_key(subject: BoundTable, names: Sequence[str], other: BoundTable, key: Sequence[str]) -> InKey:
+    """States that every value occurs in another table's columns.
+
+    Raises:
+        StatementFalse: some do not.
+        StatementError: the columns cannot be compared.
+    """
+    columns, keys = matched(source_of(subject), names, source_of(other), key)
+    hashes, there = hash_rows([columns, keys])
+    absent = int(np.count_nonzero(~vectors.known(there, keyed(hashes, columns))))
+    if absent:
+        raise StatementFalse(
+            f"{count_of(absent, 'value')} of {listed(names)} in `{subject.name}` "
+            f"{'is' if absent == 1 else 'are'} not among {listed(key)} of `{other.name}`.",
+            why="Every value that is not null must occur.",
+        )
+    return InKey(inputs=(subject.dataset_id, other.dataset_id), columns=tuple(names), key=tuple(key))

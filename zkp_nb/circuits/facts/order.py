@@ -1,0 +1,177 @@
+"""Sortedness: no row precedes the one above it in the order of some columns.
+
+A row is compared as a lexicographic tuple: for each column, its null flag and its value. The prover gives the
+position (the level) at which the next row is greater, and the difference. The tuple up to that level is
+compared with the next row's, keyed by row number; the rest is unconstrained.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from functools import cached_property, reduce
+from math import prod
+from operator import mul
+from typing import Annotated, ClassVar, Self
+
+import numpy as np
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.expressions.columns import Fact, Names, distinct
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.witness import Words, words
+from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+
+
+@register
+class Sorted(Fact):
+    """The rows are in lexicographic order of some columns; nulls come last.
+
+    Attributes:
+        descending: of each column whether it goes from the greatest value to the least.
+    """
+
+    kind: ClassVar[str] = "sorted"
+    result_fields: ClassVar[frozenset[str]] = frozenset()
+
+    columns: Names
+    descending: Annotated[tuple[bool, ...], Field(min_length=1)]
+
+    @model_validator(mode="after")
+    def _paired(self) -> Self:
+        if len(self.columns) != len(self.descending):
+            raise StatementError("The number of sort directions differs from the number of columns.")
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        order = ", then ".join(
+            f"{'descending' if down else 'ascending'} order of {quoted(name)}"
+            for name, down in zip(self.columns, self.descending, strict=True)
+        )
+        return f"The rows of {name_of(names, self.inputs[0])} are in {order}, nulls last."
+
+    def compile(self, builder: Builder) -> None:
+        source = builder.table(self.inputs[0])
+        columns = distinct(source, self.columns)
+        width = max((high - low).bit_length() for low, high in map(interval, columns))
+        order = _Order(columns, self.descending)
+        rows = source.extent.rows
+        # All rows but the last, and but the first.
+        before, after = builder.first(source, rows - 1), builder.negated(builder.first(source, 1))
+
+        def product(factors: Iterable[Expr]) -> Expr:
+            return reduce(mul, factors, builder.constant(1))
+
+        numbers: list[tuple[Expr, int]] = []
+        for column, down in zip(columns, self.descending, strict=True):
+            value, null = builder.value(column)
+            numbers += [*([(null, 1)] if column.nullable else []), (value, -1 if down else 1)]
+        gap = builder.number(source, width, before, lambda: order.gaps)
+        left, right = builder.index(source) + 1, builder.index(source)
+        family = builder.family()
+        powers = iter(builder.powers(family.alpha, len(numbers) + 2)[1:])
+        last = len(numbers) - 1
+        level = above = builder.constant(0)
+        if last:
+            level = builder.aux(source, "level", lambda: order.levels)
+            above = builder.aux(source, "level above", lambda: np.roll(order.levels, 1))
+            builder.require(source, product(level - at for at in range(last + 1)))
+            power = next(powers)
+            left, right = left + power * level, right + power * above
+        for at, (value, way) in enumerate(numbers):
+            power = next(powers)
+            # 0 where the level is before this number, and what is added is 0 where it is behind.
+            known, same = (product(each - before for before in range(at)) for each in (level, above))
+            up = product(level - behind for behind in range(at + 1, last + 1)) * (gap + int(at < last))
+            factor = prod(at - behind for behind in range(at + 1, last + 1))
+            left = left + power * (known * (factor * value + way * up))
+            right = right + power * (same * (factor * value))
+        family.left(source, left, before)
+        family.right(source, right, after)
+
+
+class _Order:
+    """How each row differs from the next one; needs the data."""
+
+    def __init__(self, columns: Sequence[SourceColumn], descending: Sequence[bool]) -> None:
+        self._columns, self._descending = columns, descending
+
+    @property
+    def levels(self) -> Cells:
+        """The number at which the next row differs, or the last of all; 0 for the last row."""
+        return self._compared[0]
+
+    @property
+    def gaps(self) -> Words:
+        """How far that number goes up, less 1 unless it is the last of all."""
+        return self._compared[1]
+
+    @property
+    def inversions(self) -> int:
+        """How many rows are followed by one that belongs before them."""
+        return self._compared[2]
+
+    @cached_property
+    def _compared(self) -> tuple[Cells, Words, int]:
+        numbers: list[tuple[Cells, bool]] = []
+        for column, down in zip(self._columns, self._descending, strict=True):
+            null = [(~present_of(column), False)] if column.nullable else []
+            numbers += [*null, (cells_of(column), down)]
+        rows = len(numbers[0][0])
+        levels, gaps, wrong = np.zeros(rows, np.uint16), np.zeros(rows, np.uint64), 0
+        same = np.ones(rows - 1, np.bool_)
+        for at, (cells, down) in enumerate(numbers):
+            low, high = (cells[1:], cells[:-1]) if down else (cells[:-1], cells[1:])
+            is_last = at + 1 == len(numbers)
+            here = same if is_last else same & (low != high)
+            levels[:-1][here] = at
+            with np.errstate(over="ignore"):
+                gaps[:-1][here] = (words(high) - words(low))[here] - np.uint64(not is_last)
+            wrong += int(np.count_nonzero(here & (high < low)))
+            same = same & (low == high)
+        return levels, gaps, wrong
+
+
+def longest_order(subject: BoundTable, names: Sequence[str], descending: Sequence[bool]) -> Sorted:
+    """The order of all columns; or of the first ones, where the others have none or a proof has no room for them.
+
+    Raises as `state_sorted` does of the first column.
+    """
+    for size in range(len(names), 1, -1):
+        with suppress(StatementError):
+            found = state_sorted(subject, names[:size], descending[:size])
+            found.programs(records_of(subject))
+            return found
+    return state_sorted(subject, names[:1], descending[:1])
+
+
+def state_sorted(subject: BoundTable, names: Sequence[str], descending: bool | Sequence[bool]) -> Sorted:
+    """States that the rows are in the order of some columns.
+
+    Args:
+        descending: for all of them, or for each.
+
+    Raises:
+        StatementFalse: they are not.
+        StatementError: a column has no order.
+    """
+    columns = distinct(source_of(subject), names)
+    ways = (descending,) * len(names) if isinstance(descending, bool) else tuple(descending)
+    statement = Sorted(inputs=(subject.dataset_id,), columns=tuple(names), descending=ways)
+    for column in columns:
+        interval(column)
+    if wrong := _Order(columns, ways).inversions:
+        raise StatementFalse(
+            f"`{subject.name}` is out of the order of {listed(map(repr, names))} in {count_of(wrong, 'place')}.",
+            why="Nulls come last.",
+            todo="Sort the frame first.",
+        )
+    return statement

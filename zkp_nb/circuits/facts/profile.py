@@ -1,0 +1,67 @@
+"""The profile of a table: its basic statistics, as several claims in one statement."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+
+from zkp_nb.circuits.conjunctions import MAX_CLAIMS, conjunction
+from zkp_nb.circuits.expressions.columns import check_squares, distinct
+from zkp_nb.circuits.expressions.values import present_of
+from zkp_nb.circuits.facts.extremes import state_min_max
+from zkp_nb.circuits.facts.keys import state_unique
+from zkp_nb.circuits.facts.sums import state_nulls, state_variances
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+def state_profile(
+    subject: BoundTable,
+    names: Sequence[str],
+    of_floats: Callable[[BoundTable, Sequence[SourceColumn]], Sequence[Statement]],
+) -> Statement:
+    """States what is known of columns: nulls; least and greatest values; means and deviations; distinctness.
+
+    Each where it exists or holds; distinctness of as many columns as one receipt has room for.
+
+    Args:
+        names: the columns; all where none is named.
+        of_floats: states the means and deviations of those columns that hold floats.
+
+    Raises:
+        StatementError: a column does not exist.
+    """
+    source = source_of(subject)
+    columns = distinct(source, names or source.names)
+    statements: list[Statement] = [state_nulls(subject, [column.name for column in columns])]
+    ordered = [column.name for column in columns if _has_ends(subject, column.name)]
+    if ordered:
+        statements.append(state_min_max(subject, ordered))
+    numbers = [column.name for column in columns if _has_spread(column)]
+    if numbers:
+        statements.append(state_variances(subject, numbers, 1, "standard deviation"))
+    statements += of_floats(subject, columns)
+    for column in columns:
+        if len(statements) < MAX_CLAIMS:
+            with suppress(StatementError):
+                statements.append(state_unique(subject, [column.name]))
+    return conjunction(statements)
+
+
+def _has_ends(subject: BoundTable, name: str) -> bool:
+    try:
+        state_min_max(subject, [name])
+    except StatementError:
+        return False
+    return True
+
+
+def _has_spread(column: SourceColumn) -> bool:
+    """Whether the column is of numbers whose squares add up, at least two of them."""
+    try:
+        check_squares(column)
+    except StatementError:
+        return False
+    return column.type.kind != "bool" and int(present_of(column).sum()) >= 2

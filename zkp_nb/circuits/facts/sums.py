@@ -1,0 +1,426 @@
+"""Facts about the columns of one table: sums, means, variances, null counts.
+
+Any number of sums take one operand, the columns combined by powers of a challenge that is drawn after
+the results are fixed: 448 bytes. Nulls count as nothing: their cells are 0.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
+from fractions import Fraction
+from functools import partial
+from types import MappingProxyType
+from typing import Annotated, ClassVar, Final, Self
+from typing import Literal as OneOf
+
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.decimals import decimal_text
+from zkp_nb.circuits.expressions.columns import (
+    Fact,
+    Name,
+    check_numeric,
+    check_squares,
+    distinct,
+    square_cell,
+    square_text,
+)
+from zkp_nb.circuits.expressions.literals import number_cell, number_text
+from zkp_nb.circuits.expressions.number_format import grouped, root, shown, unit_of
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
+from zkp_nb.circuits.facts.float_sums import require_sum, scale_of
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF
+from zkp_nb.circuits.programs.size_classes import SizedTask
+from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn
+from zkp_nb.circuits.programs.witness import integer_sum, power_sums
+from zkp_nb.circuits.statement import ColumnSum, DocumentModel, FormatVersion, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+Number = Annotated[str, Field(pattern=r"^-?[0-9]{1,120}(\.[0-9]{1,80})?( s)?$")]
+"""A decimal number as text, durations with their unit."""
+
+_NO_FLOATS: Final[Mapping[str, str]] = MappingProxyType({})
+
+
+class Total(DocumentModel):
+    """The sum of a column."""
+
+    column: Name
+    sum: Number
+
+
+class Average(DocumentModel):
+    """Sum and number of the values of a column that are not null."""
+
+    column: Name
+    sum: Number
+    count: Annotated[int, Field(gt=0)]
+
+    @property
+    def mean(self) -> Fraction:
+        """The mean, exactly (of a duration: in seconds)."""
+        return Fraction(self.sum.removesuffix(" s")) / self.count
+
+
+class Spread(Average):
+    """Sum, sum of squares and number of the values of a column that are not null."""
+
+    squares: Number
+
+    def variance(self, ddof: int) -> Fraction:
+        """The variance with divisor count - ddof, exactly."""
+        total = Fraction(self.sum)
+        return (Fraction(self.squares) - total * total / self.count) / (self.count - ddof)
+
+
+class NullCount(DocumentModel):
+    """How many values of a column are null."""
+
+    column: Name
+    nulls: Annotated[int, Field(ge=0)]
+
+
+class _Summed(Fact):
+    """A fact with a sum for each column.
+
+    Attributes:
+        floats: the float64 columns. Their sums are rounded to the digits that they are written with.
+    """
+
+    columns: tuple[Total, ...] | tuple[Average, ...]
+    floats: tuple[Name, ...] = Field(default=(), exclude_if=lambda floats: not floats)
+
+    @model_validator(mode="after")
+    def _floats_are_columns(self) -> Self:
+        if self.floats and self.floats != tuple(it.column for it in self._of_floats):
+            raise StatementError("The floats of the statement are not among its columns, in order.")
+        return self
+
+    @property
+    def _of_floats(self) -> list[Total | Average]:
+        floats = {*self.floats}
+        return [it for it in self.columns if it.column in floats]
+
+    @property
+    def _exact(self) -> list[Total | Average]:
+        floats = {*self.floats}
+        return [it for it in self.columns if it.column not in floats]
+
+    @property
+    def format_version(self) -> FormatVersion:
+        return 5 if self.floats else 1
+
+    @property
+    def has_size_classes(self) -> bool:
+        return bool(self.floats)
+
+    @property
+    def proof_limit(self) -> int:
+        return MAX_LARGE_PROOF if self.floats else MAX_PROOF
+
+    @property
+    def rounding(self) -> Decimal | None:
+        return max(filter(None, map(self.rounding_of, self.columns)), default=None)
+
+    def rounding_of(self, result: Total | Average) -> Decimal | None:
+        """The unit to which one of its sums is rounded; None if it is exact."""
+        return Decimal(f"1e-{scale_of(result.sum)}") if result.column in self.floats else None
+
+    def _rounding_notes(self) -> str:
+        return "".join(
+            f" The sum of {quoted(it.column)} is rounded, "
+            f"and proven to within {decimal_text(51, scale_of(it.sum) + 2)}."
+            for it in self._of_floats
+        )
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        return (
+            ColumnSum((it.column,), it.sum, it.count if isinstance(it, Average) else None)
+            for it in self._exact
+        )
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        table = tables[self.inputs[0]]
+        return {it.column: table.total(it.column, result=it.sum) for it in self._exact}
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        if not self.floats:
+            return (self.compile,)
+        rows = builder.table(self.inputs[0]).extent.rows
+        return [SizedTask(rows, partial(self._float_sum, it)) for it in self._of_floats]
+
+    def _float_sum(self, result: Total | Average, builder: Builder) -> None:
+        require_sum(builder, builder.table(self.inputs[0]).column(result.column), result.sum)
+        if result.column == self.floats[0]:  # By itself it may have no constraint, and so no program.
+            self.compile(builder)
+
+    def compile(self, builder: Builder) -> None:
+        """The exact sums, and the numbers of values."""
+        source, columns = self.columns_of(builder, [it.column for it in self.columns])
+        cells, totals = list[Cell](), list[int]()
+        for at, column in enumerate(columns):
+            result = self.columns[at]
+            if column.name not in self.floats:
+                cells.append(column.cell())
+                totals.append(number_cell(result.sum, column.type))
+            if isinstance(result, Average):
+                counted(source, column, result.count, cells, totals)
+        if cells:
+            combined_sum(builder, source, cells, totals)
+
+
+@register
+class Sums(_Summed):
+    """Sums of columns."""
+
+    kind: ClassVar[str] = "sum"
+
+    columns: tuple[Total, ...]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        table, notes = name_of(names, self.inputs[0]), self._rounding_notes()
+        if len(self.columns) == 1:
+            (total,) = self.columns
+            return f"The sum of {quoted(total.column)} in {table} is {grouped(total.sum)}.{notes}"
+        parts = (f"{quoted(each.column)} {grouped(each.sum)}" for each in self.columns)
+        return f"The sums of columns of {table} are: {listed(parts)}.{notes}"
+
+
+@register
+class Means(_Summed):
+    """Means of columns, as sums and numbers of values."""
+
+    kind: ClassVar[str] = "mean"
+
+    columns: tuple[Average, ...]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        table, notes = name_of(names, self.inputs[0]), self._rounding_notes()
+        parts = [
+            f"{quoted(each.column)} {shown(each.mean)}{unit_of(each.sum)} (sum {grouped(each.sum)} over "
+            f"{count_of(each.count, 'value')})"
+            for each in self.columns
+        ]
+        if len(parts) == 1:
+            first = quoted(self.columns[0].column)
+            return f"The mean of {first} in {table} is {parts[0].removeprefix(f'{first} ')}.{notes}"
+        return f"The means of columns of {table} are: {listed(parts)}.{notes}"
+
+
+@register
+class NullCounts(Fact):
+    """Numbers of nulls of columns."""
+
+    kind: ClassVar[str] = "null-count"
+
+    columns: tuple[NullCount, ...]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        table = name_of(names, self.inputs[0])
+        parts = listed(f"{quoted(each.column)} has {count_of(each.nulls, 'null')}" for each in self.columns)
+        return f"In {table} {parts}."
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        return (ColumnSum((), str(each.nulls)) for each in self.columns)
+
+    def compile(self, builder: Builder) -> None:
+        source, columns = self.columns_of(builder, [each.column for each in self.columns])
+        cells: list[Cell] = []
+        totals: list[int] = []
+        for each, column in zip(self.columns, columns, strict=True):
+            counted(source, column, source.extent.rows - each.nulls, cells, totals)
+        # A table without any companion has no nulls by its record alone; what is left is a proof of 0 = 0.
+        combined_sum(builder, source, cells or [columns[0].cell(columns[0].parts[0])], totals or None)
+
+
+@register
+class Variances(Fact):
+    """Variances or standard deviations of columns, as sums, sums of squares and numbers of values.
+
+    Attributes:
+        measure: what is shown.
+        ddof: 1 of a sample, 0 of a population, as in pandas.
+    """
+
+    kind: ClassVar[str] = "variance"
+
+    measure: OneOf["variance", "standard deviation"]
+    ddof: Annotated[int, Field(ge=0, le=1)]
+    columns: tuple[Spread, ...]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        table, kind = name_of(names, self.inputs[0]), "sample" if self.ddof else "population"
+        parts = []
+        for each in self.columns:
+            variance = each.variance(self.ddof)
+            value = shown(variance) if self.measure == "variance" else root(variance)
+            parts.append(
+                f"{quoted(each.column)} {value} (sum {grouped(each.sum)}, sum of squares {grouped(each.squares)}, "
+                f"{count_of(each.count, 'value')})"
+            )
+        if len(parts) == 1:
+            first = quoted(self.columns[0].column)
+            return f"The {kind} {self.measure} of {first} in {table} is {parts[0].removeprefix(f'{first} ')}."
+        return f"The {kind} {self.measure}s of columns of {table} are: {listed(parts)}."
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for each in self.columns:
+            yield ColumnSum((each.column,), each.sum, each.count)
+            yield ColumnSum((each.column,) * 2, each.squares, each.count)
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        table = tables[self.inputs[0]]
+        return {
+            each.column: table.total(each.column, each.column, result=each.squares) for each in self.columns
+        }
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        self.columns_of(builder, [each.column for each in self.columns])
+        return [*(partial(self._moments, each) for each in self.columns), self._counts]
+
+    def _moments(self, each: Spread, builder: Builder) -> None:
+        """The sums of the column and of its squares."""
+        source = builder.table(self.inputs[0])
+        column = source.column(each.column)
+        check_squares(column)
+        if each.count <= self.ddof:
+            raise StatementError("There are too few values: a variance needs more values than `ddof`.")
+        total, squares = number_cell(each.sum, column.type), square_cell(each.squares, column)
+        if each.variance(0) < 0:
+            # Sums are proven modulo r: cells that are no numbers have such squares.
+            raise StatementError("No numbers have the sum and the sum of squares of the statement.")
+        x, alpha = builder.column(column), builder.challenge("fact/alpha")
+        builder.sum(source, x + alpha * (x * x), total + alpha * squares)
+
+    def _counts(self, builder: Builder) -> None:
+        """The numbers of nulls."""
+        source, columns = self.columns_of(builder, [each.column for each in self.columns])
+        cells: list[Cell] = []
+        totals: list[int] = []
+        for each, column in zip(self.columns, columns, strict=True):
+            counted(source, column, each.count, cells, totals)
+        if cells:
+            combined_sum(builder, source, cells, totals)
+
+
+def combined_sum(
+    builder: Builder, source: Source, cells: Sequence[Cell], totals: Sequence[int] | None
+) -> None:
+    """sum_k alpha^k f_k adds up to sum_k alpha^k S_k; without totals, 0 times the first column to 0."""
+    if totals is None:
+        with builder.copying([cells[0].of]):
+            builder.sum(source, 0 * builder.operand("sum", [(1, cells[0])]), builder.constant(0))
+        return
+    alpha = builder.challenge("fact/alpha") if len(cells) > 1 else builder.constant(1)
+    powers = builder.powers(alpha, len(cells))
+    value = builder.constant(0)
+    for power, total in zip(powers, totals, strict=True):
+        value = value + power * total
+    builder.sum(source, builder.operand("sum", list(zip(powers, cells, strict=True))), value)
+
+
+def counted(source: Source, column: SourceColumn, count: int, cells: list[Cell], totals: list[int]) -> None:
+    """Appends the null companion and the number of its ones, where the column has a companion.
+
+    Raises:
+        StatementError: it has none, and yet the count is not that of the rows.
+    """
+    nulls = source.extent.rows - count
+    if column.null is not None:
+        cells.append(column.null)
+        totals.append(nulls)
+    elif nulls:
+        raise StatementError(f"Column {column.name!r} is not nullable, but the statement counts nulls in it.")
+
+
+# -- results from the data ------------------------------------------------------------------------
+
+
+def state_sums(subject: BoundTable, names: Sequence[str], floats: Mapping[str, str] = _NO_FLOATS) -> Sums:
+    """Computes and states sums. Raises StatementError for columns without one.
+
+    Args:
+        floats: the rounded sums of float64 columns, by name.
+    """
+    columns = distinct(source_of(subject), names)
+    return Sums(
+        inputs=(subject.dataset_id,),
+        columns=tuple(Total(column=it.name, sum=floats.get(it.name) or _sum(subject, it)) for it in columns),
+        floats=tuple(name for name in names if name in floats),
+    )
+
+
+def state_means(subject: BoundTable, names: Sequence[str], floats: Mapping[str, str] = _NO_FLOATS) -> Means:
+    """As `state_sums`, for means."""
+    sums, source = state_sums(subject, names, floats), source_of(subject)
+    return Means(
+        inputs=sums.inputs,
+        columns=tuple(
+            Average(column=it.column, sum=it.sum, count=_values(subject, source.column(it.column), least=1))
+            for it in sums.columns
+        ),
+        floats=sums.floats,
+    )
+
+
+def state_variances(
+    subject: BoundTable, names: Sequence[str], ddof: int, measure: OneOf["variance", "standard deviation"]
+) -> Variances:
+    """Computes and states variances or standard deviations. Raises StatementError for columns without one."""
+    if ddof not in (0, 1):
+        raise StatementError("ddof must be 1 for a sample or 0 for a population.")
+    columns = _numeric(subject, names)
+    spreads = []
+    for column in columns:
+        check_squares(column)
+        total, squares = power_sums(subject.table.columns[column.number].data[0], 2)
+        spreads.append(
+            Spread(
+                column=column.name,
+                sum=number_text(total, column.type),
+                squares=square_text(squares, column),
+                count=_values(subject, column, least=1 + ddof),
+            )
+        )
+    return Variances(inputs=(subject.dataset_id,), measure=measure, ddof=ddof, columns=tuple(spreads))
+
+
+def state_nulls(subject: BoundTable, names: Sequence[str]) -> NullCounts:
+    """Counts and states nulls; of every column where none is named."""
+    source = source_of(subject)
+    return NullCounts(
+        inputs=(subject.dataset_id,),
+        columns=tuple(
+            NullCount(column=column.name, nulls=subject.table.n_rows - _values(subject, column, least=0))
+            for column in distinct(source, names or source.names)
+        ),
+    )
+
+
+def _numeric(subject: BoundTable, names: Sequence[str]) -> list[SourceColumn]:
+    columns = distinct(source_of(subject), names)
+    for column in columns:
+        check_numeric(column)
+    return columns
+
+
+def _sum(subject: BoundTable, column: SourceColumn) -> str:
+    check_numeric(column)
+    return number_text(integer_sum(subject.table.columns[column.number].data[0]), column.type)
+
+
+def _values(subject: BoundTable, column: SourceColumn, least: int) -> int:
+    null = subject.table.columns[column.number].null
+    count = subject.table.n_rows - (0 if null is None else int(null.sum()))
+    if count < least:
+        raise StatementFalse(
+            f"Column {column.name!r} of `{subject.name}` has {count_of(count, 'value')} that "
+            f"{'is' if count == 1 else 'are'} not null.",
+            why=f"The claim needs at least {least}.",
+        )
+    return count

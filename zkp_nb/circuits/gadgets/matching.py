@@ -1,0 +1,239 @@
+"""Which keys of one table another one has: the part of joins that is hard to prove.
+
+That a key occurs is a lookup. That it does not is proven by a witness table that holds each key once, marked
+with its side. No key can be on both sides, because no key occurs twice. Rows with a null in their key match
+nothing.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Final, TypeAlias
+from weakref import ref
+
+import numpy as np
+
+from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.sources import SourceColumn, common_units
+from zkp_nb.errors import StatementError, TableError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.vectors import Places, Words, groups, known, occurrences, taken
+from zkp_nb.table import Table
+from zkp_nb.table.natural import cast
+
+__all__ = [
+    "SIDE",
+    "Places",
+    "absent",
+    "active",
+    "different",
+    "found_among",
+    "key_table",
+    "keyed",
+    "known_in",
+    "marked_keys",
+    "occurrences",
+    "present",
+    "taken_by_key",
+]
+
+SIDE: Final = "side"
+"""Name of the mark's column in a table of keys: the last one."""
+
+
+def active(columns: Sequence[SourceColumn]) -> Mask:
+    """Rows whose key has no null."""
+    found: Mask = np.logical_and.reduce([present_of(column) for column in columns])
+    return found
+
+
+def keyed(hashes: Words, columns: Sequence[SourceColumn]) -> Words:
+    """The given rows whose key has no null."""
+    return taken(hashes, active(columns))
+
+
+def present(builder: Builder, columns: Sequence[SourceColumn]) -> Expr:
+    """The bit of the rows whose key has no null."""
+    bit = builder.constant(1)
+    for column in columns:
+        bit = builder.both(bit, builder.negated(builder.null(column)))
+    return bit
+
+
+def marked_keys(
+    builder: Builder, dataset: str, keys: Sequence[SourceColumn], more: int = 0
+) -> tuple[list[SourceColumn], list[SourceColumn], SourceColumn]:
+    """The table of keys: its key columns, `more` further ones, and its mark.
+
+    Raises:
+        StatementError: it does not have these columns.
+    """
+    table = builder.table(dataset)
+    *columns, side = table.columns
+    key, rest = columns[: len(keys)], columns[len(keys) :]
+    if len(columns) != len(keys) + more or any(each.nullable for each in (*key, side)):
+        raise StatementError("The table of keys does not have the columns that its statement needs.")
+    if side.type != ColumnType("bool"):
+        raise StatementError("The marker column in the table of keys is not boolean.")
+    return key, rest, side
+
+
+def found_among(
+    builder: Builder,
+    looked_up: Sequence[tuple[Sequence[SourceColumn], Expr | int]],
+    keys: Sequence[SourceColumn],
+    side: SourceColumn,
+) -> None:
+    """Looks up the keys of each table, with that table's mark, in the table of keys; null keys are skipped."""
+    family = builder.family()
+    tables = [*(columns for columns, _ in looked_up), keys]
+    units = [common_units(columns) for columns in zip(*tables, strict=True)]
+    (free,) = builder.powers_after(keys, family.alpha, 1)
+    for at, (columns, mark) in enumerate(looked_up):
+        value = builder.fingerprint(columns, family.alpha, [unit[at] for unit in units])
+        family.left(columns[0].source, value + free * mark, present(builder, columns))
+
+    def counts() -> Cells:
+        *hashes, known = hash_rows(tables)
+        rows = zip(looked_up, hashes, strict=True)
+        return occurrences(known, np.concatenate([keyed(each, columns) for (columns, _), each in rows]))
+
+    # The mark takes the power after the key's.
+    marked = builder.fingerprint([*keys, side], family.alpha, [*(unit[-1] for unit in units), 1])
+    family.among(keys[0].source, marked, "occurrences", counts)
+
+
+def taken_by_key(
+    builder: Builder,
+    looked_up: tuple[Sequence[SourceColumn], Sequence[SourceColumn]],
+    known: tuple[Sequence[SourceColumn], Sequence[SourceColumn]],
+) -> None:
+    """Constrains each row to hold the values for its key from a table with distinct keys, or nulls if its key
+    has a null.
+
+    Args:
+        looked_up, known: the key columns and the other columns, of the rows and of that table.
+    """
+    keys, columns = looked_up
+    ours, theirs = [*keys, *columns], [*known[0], *known[1]]
+    family = builder.family()
+    left, right = builder.copies([ours, theirs], family.alpha, len(keys))
+    there = present(builder, keys)
+    family.left(ours[0].source, left, there)
+
+    def counts() -> Cells:
+        mine, its = hash_rows([ours, theirs])
+        return occurrences(its, keyed(mine, keys))
+
+    family.among(theirs[0].source, right, "matches", counts)
+    if there.kind != "c":
+        absent(builder, columns, builder.negated(there))
+
+
+def absent(builder: Builder, columns: Sequence[SourceColumn], where: Expr) -> None:
+    """Constrains all of the columns to be null on the rows that the bit marks."""
+    slots = sum(len(column.parts) + 1 for column in columns)
+    powers = iter(builder.powers(builder.challenge("join/nulls"), slots))
+    terms, missing = [], builder.constant(0)
+    for column in columns:
+        terms += [(next(powers), column.cell(part)) for part in column.parts]
+        power = next(powers)
+        missing = missing + power
+        if column.null is not None:
+            terms.append((0 - power, column.null))
+    with builder.copying(columns):  # it sets their cells, and reads none
+        builder.require(columns[0].source, where * (builder.operand("nulls", terms) + missing))
+
+
+def key_table(
+    sides: Sequence[Sequence[SourceColumn]], rows: Sequence[Places], extra: Sequence[Column] = ()
+) -> Table:
+    """Rows of two tables, concatenated, with a mark that is true for those of the second.
+
+    Args:
+        sides: the key columns of both tables.
+        rows: which rows to take from each.
+        extra: further columns of the same length.
+
+    Raises:
+        StatementError: a key column of one table cannot be converted to the type of the other.
+    """
+    columns = [stacked(f"key{at}", pair, rows) for at, pair in enumerate(zip(*sides, strict=True))]
+    side = np.concatenate(
+        [np.full(len(taken), mark) for mark, taken in zip((False, True), rows, strict=True)]
+    )
+    return Table(len(side), (*columns, *extra, Column.of(SIDE, ColumnType("bool"), (side,), None)))
+
+
+def stacked(name: str, columns: Sequence[SourceColumn], rows: Sequence[Places]) -> Column:
+    """Rows of several columns, concatenated; nullable if one of these rows is null.
+
+    Raises:
+        StatementError: no column has a type to which the others can be converted.
+    """
+    common_units(columns)
+    data = _in_one_type(columns)
+    vectors = [[vector[taken] for vector in column.data] for column, taken in zip(data, rows, strict=True)]
+    cells = tuple(np.ascontiguousarray(np.concatenate(each)) for each in zip(*vectors, strict=True))
+    null = np.concatenate([~present_of(column)[taken] for column, taken in zip(columns, rows, strict=True)])
+    return Column.of(name, data[0].type, cells, null if null.any() else None)
+
+
+def _in_one_type(columns: Sequence[SourceColumn]) -> list[Column]:
+    """The data of the columns in the type of the first that can hold all of them."""
+    for type_ in dict.fromkeys(column.type for column in columns):
+        with suppress(TableError):
+            return [cast(data_of(column), type_) for column in columns]
+    first, *_, other = columns
+    raise StatementError(
+        f"The columns {first.name!r} of `{first.source.record.name}` and {other.name!r} of "
+        f"`{other.source.record.name}` have no common type.",
+        todo="Commit both with the same type.",
+    )
+
+
+def different(columns: Sequence[SourceColumn], rows: Mask) -> Places:
+    """The first row of each key among some rows."""
+    (hashes,) = hash_rows([columns])
+    first = groups(taken(hashes, rows)).first
+    return first if rows.all() else np.flatnonzero(rows)[first].astype(np.int64)
+
+
+def known_in(columns: Sequence[SourceColumn], others: Sequence[SourceColumn]) -> Mask:
+    """Which rows have a key without null that the other table has too.
+
+    The checks, witness tables and witnesses of a join repeat the same few calls, so the last results are
+    cached.
+    """
+    asked = _identity(columns), _identity(others)
+    for before, answer in tuple(_lately):
+        if before == asked:
+            return answer
+    ours, theirs = hash_rows([columns, others])
+    found: Mask = known(keyed(theirs, others), ours) & active(columns)
+    found.flags.writeable = False
+    _lately.append((asked, found))
+    return found
+
+
+_Identity: TypeAlias = tuple[tuple[ref[Table], int, ColumnType], ...]
+
+_lately: Final[deque[tuple[tuple[_Identity, _Identity], Mask]]] = deque(maxlen=4)
+"""What was asked, and the answer, which takes a byte for each row."""
+
+
+def _identity(columns: Sequence[SourceColumn]) -> _Identity:
+    """A cache key for loaded columns: a reference to a table that was freed equals no new one."""
+    tables = [column.source.table for column in columns]
+    return tuple(
+        (ref(table), column.number, column.type)
+        for table, column in zip(tables, columns, strict=True)
+        if table is not None
+    )

@@ -1,0 +1,81 @@
+"""Comparisons that also prove their column's type (specification, statements: near columns).
+
+A comparison range-checks the distance between each cell and the threshold. If that range is narrow enough, every cell
+that passes is in the type. The column then needs no type proof, which would cost about half as much as a filter.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Collection
+from typing import Final
+
+from zkp_nb.circuits.expressions.resolved import AtLeast, Tree, Within, atoms
+from zkp_nb.circuits.expressions.values import data_of
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.types import ColumnType
+
+FEWEST_ROWS: Final = 1 << 16
+"""A shorter table keeps its type proofs: they are cheap, and verifiers of earlier formats read its receipts."""
+
+
+def thresholds_of(tree: Tree) -> dict[SourceColumn, set[int]]:
+    """The constants that each column is compared with by order."""
+    found: dict[SourceColumn, set[int]] = {}
+    for atom in atoms(tree):
+        if isinstance(atom, AtLeast):
+            found.setdefault(atom.column, set()).add(atom.threshold)
+        elif isinstance(atom, Within):
+            found.setdefault(atom.column, set()).update((atom.first, atom.last))
+    return found
+
+
+def width_of(type_: ColumnType) -> int | None:
+    """Bits of the distances in a near column; None if the type has none.
+
+    Whether all cells are in the window `[-2^(w-1), 2^(w-1))` is public, so it is wider than ordinary data.
+    """
+    if type_.kind in ("int", "decimal") and type_.interval() == (-(2**63), 2**63 - 1):
+        return 48
+    if type_.kind in ("timestamp", "duration") and type_.unit == "us":
+        return 62
+    return 30 if type_.kind == "date" else None
+
+
+def near_width(column: SourceColumn, thresholds: Collection[int]) -> int:
+    """The width w of a near column. For each threshold c, `[c - 2^w, c + 2^w)` lies in the column's type.
+
+    Raises:
+        StatementError: there is no threshold, one is outside the window, or the type is not eligible.
+    """
+    width = width_of(column.type)
+    if width is None or not thresholds or not _in_window(thresholds, width):
+        raise StatementError(f"The comparisons of column {column.name!r} cannot prove its type.")
+    return width
+
+
+def near_columns(tree: Tree) -> tuple[str, ...]:
+    """The columns whose comparisons a prover lets prove their types; needs the data.
+
+    Raises:
+        StatementError: `$ZKP_NB_TYPE_PROOFS` is not valid.
+    """
+    setting = os.environ.get("ZKP_NB_TYPE_PROOFS") or "auto"
+    if setting not in ("auto", "separate"):
+        raise StatementError("ZKP_NB_TYPE_PROOFS has an unknown value.", todo="Set it to auto or separate.")
+    found = thresholds_of(tree).items() if setting == "auto" else ()
+    return tuple(column.name for column, thresholds in found if _is_near(column, thresholds))
+
+
+def _is_near(column: SourceColumn, thresholds: Collection[int]) -> bool:
+    # The window does not move with the thresholds, or each filter would tell more about the extremes.
+    width = width_of(column.type)
+    if width is None or column.source.extent.rows < FEWEST_ROWS:
+        return False
+    cells = data_of(column).data[0]
+    return _in_window([*thresholds, int(cells.min()), int(cells.max())], width)
+
+
+def _in_window(cells: Collection[int], width: int) -> bool:
+    return -(1 << width - 1) <= min(cells) and max(cells) < 1 << width - 1

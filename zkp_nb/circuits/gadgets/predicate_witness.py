@@ -1,0 +1,156 @@
+"""The results of a predicate's tests, as bits.
+
+They are computed in one program if they fit. Otherwise they are committed as a witness table of bits: some
+programs prove the bits, and the last one proves what follows from them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Final, TypeVar
+
+import numpy as np
+
+from zkp_nb.circuits.expressions.formula import Predicate
+from zkp_nb.circuits.expressions.resolved import (
+    All,
+    Atom,
+    IsTrue,
+    Missing,
+    Tree,
+    atoms,
+    check_size,
+    holds,
+    resolve,
+    split_intervals,
+)
+from zkp_nb.circuits.gadgets.bits import Bits
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.program import ProgramTooLarge
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+from zkp_nb.proving.statements.witness_tables import WitnessTables
+from zkp_nb.table import Table
+
+S = TypeVar("S", bound=Statement)
+
+MAX_QUESTIONS: Final = 100
+"""Columns of a table of bits: their proofs have to fit into one entry of a log, and compiling them takes time."""
+
+
+def answered(
+    builder: Builder,
+    statement: Statement,
+    predicates: Sequence[Predicate],
+    conclude: Callable[..., None],
+    near: Sequence[str] = (),
+) -> list[Task]:
+    """The tasks that prove the bits of predicates, followed by the task that concludes from them.
+
+    Without a witness table there is one task. With a witness table of bits there is one for each test, and
+    the last task uses the committed bits.
+
+    Args:
+        builder: only for inspecting the tables.
+        statement: the predicates apply to its first input; its witnesses are empty or the table of bits.
+        conclude: adds the concluding constraints, given a builder, the bits, and the tree of each predicate.
+        near: see `Bits`.
+
+    Raises:
+        StatementError: the witness table does not have a bit for each test.
+    """
+
+    def at_once(builder: Builder) -> None:
+        source = builder.table(statement.inputs[0])
+        tree = _asked(predicates, source)
+        conclude(builder, Bits(builder, source, tree, near=near), *tree.terms)
+
+    if not statement.witnesses:
+        return [at_once]
+
+    def apart(builder: Builder) -> tuple[Source, All, list[tuple[Atom, SourceColumn]]]:
+        """The table, the predicates without intervals, and their tests with the columns of the bits."""
+        source, witness = (builder.table(each) for each in (statement.inputs[0], statement.witnesses[0]))
+        tree = _apart(_asked(predicates, source))
+        asked = questions(tree)
+        if len(asked) > MAX_QUESTIONS:
+            raise StatementError(
+                f"The predicate has too many conditions: the limit is {MAX_QUESTIONS}.",
+                todo="Filter in several steps.",
+            )
+        if witness.extent != source.extent or [(c.type, c.nullable) for c in witness.columns] != [
+            (ColumnType("bool"), False)
+        ] * len(asked):
+            raise StatementError("The table of bits does not fit the predicate.")
+        return source, tree, list(zip(asked, witness.columns, strict=True))
+
+    def answer(at: int, builder: Builder) -> None:
+        source, tree, asked = apart(builder)
+        atom, column = asked[at]
+        Bits(builder, source, tree, near=near).prove(atom, builder.committed_bit(column))
+
+    def follow(builder: Builder) -> None:
+        source, tree, asked = apart(builder)
+        given = {atom: builder.certified(builder.column(column)) for atom, column in asked}
+        conclude(builder, Bits(builder, source, tree, given), *tree.terms)
+
+    _, _, asked = apart(builder)
+    return [*(partial(answer, at) for at in range(len(asked))), follow]
+
+
+def _asked(predicates: Sequence[Predicate], source: Source) -> All:
+    """All predicates, each resolved on its own: none is simplified using another."""
+    check_size(predicates)
+    return All(tuple(resolve(each, source) for each in predicates))
+
+
+def _apart(trees: All) -> All:
+    """The same predicates without intervals."""
+    return All(tuple(map(split_intervals, trees.terms)))
+
+
+def questions(tree: Tree) -> list[Atom]:
+    """The atoms that need their own bit, once each, in order."""
+    return [atom for atom in dict.fromkeys(atoms(tree)) if not isinstance(atom, (IsTrue, Missing))]
+
+
+def with_bits(statement: S, predicates: Sequence[Predicate], asked: BoundTable, subject: BoundTable) -> S:
+    """The statement, with a table of bits as its witness where it does not fit into one proof.
+
+    Args:
+        asked: what the predicates apply to.
+        subject: what the claim is about; commits the bits.
+
+    Raises:
+        StatementError: it does not fit, and there is nothing that commits the bits.
+    """
+    try:
+        statement.programs(records_of(asked, subject))
+    except ProgramTooLarge as error:
+        if subject.commit is None:
+            raise StatementError(
+                "The predicate is too large for one proof of 1,024 bytes.",
+                why=error.what,
+                todo="Filter in two steps, each with a part of the predicate, and prove both.",
+            ) from None
+    else:
+        return statement
+    source = source_of(asked)
+    atoms_asked = questions(_apart(_asked(predicates, source)))
+    hidden = WitnessTables(subject)
+    hidden.add(_bit_table(atoms_asked, source.extent.rows), f"{subject.name}: bits")
+    return hidden.committed(statement.model_copy(update={"witnesses": hidden.ids}), asked)
+
+
+def _bit_table(asked: list[Atom], rows: int) -> Table:
+    columns = []
+    for number, atom in enumerate(asked):
+        cells = np.ascontiguousarray(holds(atom, rows))
+        columns.append(Column.of(f"bit{number}", ColumnType("bool"), (cells,), None))
+    return Table(rows, tuple(columns))

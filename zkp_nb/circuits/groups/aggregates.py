@@ -1,0 +1,246 @@
+"""One aggregate of a group: which column types can hold it, its range, and which values are wrong."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from fractions import Fraction
+from typing import Annotated, Final, NamedTuple, Self
+from typing import Literal as OneOf
+
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.columns.scaling import MAX_DIGITS, can_tie, half_unit, rounding
+from zkp_nb.circuits.expressions.columns import Name, check_numeric
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range
+from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.gadgets.matching import active
+from zkp_nb.circuits.groups.bounds import check_extreme, wrong_extremes
+from zkp_nb.circuits.groups.means import check_mean, wrong_means
+from zkp_nb.circuits.groups.medians import HALF, check_median, wrong_medians
+from zkp_nb.circuits.groups.published import Partition
+from zkp_nb.circuits.groups.variances import check_variance, wrong_variances
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
+from zkp_nb.circuits.statement import DocumentModel
+from zkp_nb.circuits.wording import quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import to_ints
+
+Function = OneOf["sum", "count", "mean", "median", "size", "min", "max", "var", "quantile"]
+Taken = Function | Fraction
+"""What is taken of a column; a share of 1 stands for that quantile."""
+
+EXTREMES: Final = ("min", "max")
+ADDED: Final = ("sum", "count", "size")
+ROUNDED: Final = ("mean", "median", "var", "quantile")
+MEDIANS: Final = ("median", "quantile")
+
+
+class Aggregate(DocumentModel):
+    """A column of the output.
+
+    Attributes:
+        name: its name.
+        function: `sum`, `count` (values that are not null), `mean`, `median`, `size` (rows), `min`, `max`, `var` (of a
+            sample), `quantile`.
+        column: of the input; None for `size`.
+        digits: to which a mean, median or variance is rounded, after the point; None of other totals, of exact medians,
+            and of exact means of columns without nulls.
+        share: of a quantile, which one: 0.9 is what a tenth of the values exceeds. 0.5 is a median.
+    """
+
+    name: Name
+    function: Function
+    column: Name | None
+    digits: Annotated[int, Field(ge=0, le=MAX_DIGITS)] | None = Field(
+        default=None, exclude_if=lambda digits: digits is None
+    )
+    share: Annotated[str, Field(pattern=r"^0\.\d{0,2}[1-9]$")] | None = Field(
+        default=None, exclude_if=lambda share: share is None
+    )
+
+    @model_validator(mode="after")
+    def _quotients_alone(self) -> Self:
+        if self.digits is None:
+            if self.function == "var":
+                raise StatementError(
+                    "The statement does not name the digits to which the variance is rounded."
+                )
+        elif self.function not in ROUNDED:
+            raise StatementError(
+                "Digits are given for an aggregate that is not rounded; only means, medians and variances are."
+            )
+        if (self.share is None) != (self.function != "quantile") or self.share == "0.5":
+            raise StatementError("A quantile needs a share other than 0.5, and other aggregates take none.")
+        return self
+
+    @property
+    def part(self) -> Fraction:
+        """The share of a quantile or median."""
+        return HALF if self.share is None else Fraction(self.share)
+
+    def __str__(self) -> str:
+        names = {"var": "sample variance", "quantile": f"{self.share} quantile"}
+        function = names.get(self.function, self.function)
+        what = "the number of rows" if self.column is None else f"{function} of {quoted(self.column)}"
+        how = "" if self.digits is None else f" {rounding('nearest', self.digits)}"
+        return f"{quoted(self.name)} = {what}{how}"
+
+
+class AggregateColumns(NamedTuple):
+    """An aggregate with its columns."""
+
+    function: Function
+    column: SourceColumn | None
+    total: SourceColumn
+    digits: int | None
+    share: Fraction
+
+    @classmethod
+    def of(cls, aggregate: Aggregate, source: Source, output: Source) -> AggregateColumns:
+        column = None if aggregate.column is None else source.column(aggregate.column)
+        total = output.column(aggregate.name)
+        return cls(aggregate.function, column, total, aggregate.digits, aggregate.part)
+
+    @property
+    def apart(self) -> bool:
+        """Whether it is proven separately from the sums."""
+        return self.function in (*EXTREMES, *MEDIANS) or self.digits is not None
+
+
+def check_aggregate(aggregate: AggregateColumns) -> None:
+    """Rejects an input column that has no such aggregate, or an output column that cannot hold it."""
+    function, column, total, digits, _ = aggregate
+    if (column is None) != (function == "size"):
+        raise StatementError(
+            "A sum, count, mean or extreme needs a column, and the number of rows takes none."
+        )
+    if column is not None and function in EXTREMES:
+        check_extreme(column, total)
+        return
+    of_times = function == "median" and total.type.kind == "timestamp"
+    if total.nullable or not (of_times or total.type.kind in ("int", "decimal", "duration")):
+        raise StatementError(
+            f"Column {total.name!r} of the output is {total.type.describe()}{' with nulls' if total.nullable else ''}, "
+            "which cannot hold an exact aggregate.",
+            why="" if function in ("count", "size") else "Floats that were added up or divided are rounded.",
+            todo=f"Round the sums to the digits of the column: g[{total.name!r}].round({column.type.scale or 0})."
+            if function == "sum" and column is not None
+            else total.how_exact()
+            if total.type.kind == "float64"
+            else "Drop the nulls in a step before.",
+        )
+    if column is not None and function in MEDIANS:
+        if not of_times:
+            check_numeric(column)
+        check_median(column, total, digits)
+        return
+    if digits is not None:
+        assert column is not None
+        check_numeric(column)
+        (check_variance if function == "var" else check_mean)(column, total, digits)
+        return
+    if function in ("sum", "mean") and column is not None:
+        check_numeric(column)
+        if column.type.kind != "bool":
+            common_units([column, total], column.source.extent.rows)
+        if function == "mean" and column.nullable:
+            raise StatementError(
+                f"Column {column.name!r} has nulls, so that its mean is claimed by sum and count."
+            )
+    if function in ("count", "size") and total.unit != 1:
+        raise StatementError(f"Column {total.name!r} holds counts, but is not an integer column.")
+
+
+def units_of(column: SourceColumn, total: SourceColumn) -> tuple[int, ...]:
+    """Factors that bring a value and an aggregate to one unit; a bool counts as 0 or 1."""
+    return (total.unit, 1) if column.type.kind == "bool" else common_units([column, total])
+
+
+def wrong_totals(
+    by: Sequence[SourceColumn], keys: Sequence[SourceColumn], aggregate: AggregateColumns
+) -> int:
+    """How many totals are other ones."""
+    function, column, total, digits, share = aggregate
+    if column is not None and function in EXTREMES:
+        return wrong_extremes(by, keys, column, total, lower=function == "min")
+    if column is not None and function in MEDIANS:
+        return wrong_medians(by, keys, column, total, digits, share)
+    if column is not None and digits is not None:
+        return (wrong_variances if function == "var" else wrong_means)(by, keys, column, total, digits)
+    rows = active(by)
+    theirs, ours = hash_rows([by, keys])
+    partition = Partition(theirs[rows])
+    hashes = theirs[rows][partition.first]
+    sizes = partition.sizes()
+    factors = (1, 1) if column is None or function == "count" else units_of(column, total)
+    if column is None:
+        wanted = sizes
+    else:
+        cells = present_of(column) if function == "count" else data_of(column).data[0]
+        wanted = [each * factors[0] for each in partition.sums(cells[rows])]
+    found = dict(zip(ours.tolist(), to_ints(data_of(total).data[0]), strict=True))
+    wrong = 0
+    for key, exact, size in zip(hashes.tolist(), wanted, sizes, strict=True):
+        wrong += key not in found or exact != found.pop(key) * factors[1] * (
+            size if function == "mean" else 1
+        )
+    return wrong + sum(map(bool, found.values()))
+
+
+def rounding_bounds(aggregates: Sequence[Aggregate], source: Source) -> dict[str, Bound]:
+    """The bounds of the rounded aggregates that can lie halfway between two results."""
+    # Means divide by a count `c`, and variances by `c (c - 1)`. Only their powers of two make a tie.
+    largest_power = 1 << max(source.extent.rows.bit_length() - 1, 0)
+    found = {}
+    for aggregate in aggregates:
+        if aggregate.column is None or aggregate.digits is None:
+            continue
+        unit = source.column(aggregate.column).unit ** (2 if aggregate.function == "var" else 1)
+        divisor = aggregate.part.denominator if aggregate.function in MEDIANS else largest_power
+        if can_tie(Fraction(10**aggregate.digits, unit * divisor)):
+            found[aggregate.name] = half_unit(aggregate.digits)
+    return found
+
+
+def totalled(aggregates: Sequence[Aggregate], source: TableBounds) -> Found:
+    """How far totals of groups can go. What type they have says nothing: it may be that of a witness table."""
+    return {each.name: _totalled(each, source) for each in aggregates}
+
+
+def _totalled(aggregate: Aggregate, source: TableBounds) -> ValueBound:
+    if aggregate.column is None or aggregate.function == "count":
+        return ValueBound(source.rows)
+    value, rows, parts = source[aggregate.column], source.rows, aggregate.part.denominator
+    if aggregate.function in EXTREMES:
+        return value
+    if aggregate.digits is not None:
+        return _rounded(aggregate.function, aggregate.digits, parts, source, aggregate.column)
+    if aggregate.function in MEDIANS:
+        two = value + value  # between which it lies, so many parts of the way
+        return ValueBound(two.largest * parts, two.unit * parts, two.divisor)
+    added = value.summed(rows)
+    # A mean that is not rounded is a fraction, of which nothing says that its column can hold it.
+    return added if aggregate.function == "sum" else ValueBound(added.largest, added.unit, rows)
+
+
+def _rounded(function: Function, digits: int, parts: int, source: TableBounds, name: str) -> ValueBound:
+    """The bound of a rounded aggregate: that of a value or, for a variance, twice its square."""
+    value, cells, rows = source[name], source.cells(name), source.rows
+    if function == "var":
+        value = value * value * 2
+    unit = source.source.column(name).unit ** (2 if function == "var" else 1)
+    front, over = (2 * each for each in Fraction(10**digits, unit).as_integer_ratio())
+    # The total itself is in a range of 64 bits at most.
+    rest = over * (10**digits * in_range(0, 2**64 - 1) + 1)
+    if function == "mean":
+        equation = cells.summed(rows) * front + ValueBound(rows * rest)
+    elif function == "var":
+        added = cells.summed(rows)
+        equation = added * added * (2 * front) + ValueBound(rows**2 * rest)
+    else:
+        equation = (cells * (3 * front) + ValueBound(rest)) * parts
+    if equation.comes_round:
+        return equation
+    return ValueBound(value.largest * 10**digits // value.unit + 1, 10**digits)

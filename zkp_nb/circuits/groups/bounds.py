@@ -1,0 +1,101 @@
+"""Minima and maxima of groups, as columns of a committed table of groups.
+
+Each row with a value is given the bound of its group, a row of the output; no value lies beyond its bound. One row of
+each group is marked, and its value is equal to it: so every bound is attained.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+import numpy as np
+
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
+from zkp_nb.circuits.gadgets.matching import active, keyed, occurrences, present
+from zkp_nb.circuits.groups.published import Partition
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.sources import SourceColumn, common_units
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.encoding import Cells, to_ints
+
+Columns = Sequence[SourceColumn]
+
+
+def check_extreme(column: SourceColumn, total: SourceColumn) -> None:
+    """Raises StatementError where a column of the output cannot hold the extremes of the input's."""
+    interval(column)
+    interval(total)
+    common_units([column, total])
+    if total.nullable:
+        raise StatementError(
+            f"Column {total.name!r} of the output is nullable, but a minimum or maximum must not be null.",
+            why="A group whose values are all null has none.",
+            todo="Drop the nulls in a step before.",
+        )
+
+
+def extreme(
+    builder: Builder, by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, *, lower: bool
+) -> None:
+    """No value exceeds the output's extreme for its key, and that extreme is one of the values."""
+    source, output = column.source, total.source
+    units = [common_units(pair) for pair in zip([*by, column], [*keys, total], strict=True)]
+    scale, (low, high) = units[-1][0], interval(column)
+    there = present(builder, [*by, column])
+    value = scale * builder.column(column)
+    width = (scale * (high - low)).bit_length()
+    cells = partial(_bounds, by, keys, column, total, units[-1][1])
+    bound = builder.bound(source, value, width, there, cells, lower=lower)
+    family = builder.family()
+    (free,) = builder.powers_after(by, family.alpha, 1)
+    ours = builder.fingerprint(by, family.alpha, [unit[0] for unit in units[:-1]]) + free * bound
+    theirs = builder.fingerprint([*keys, total], family.alpha, [unit[1] for unit in units])
+
+    def met() -> Cells:
+        values, ends = hash_rows([[*by, column], [*keys, total]])
+        return occurrences(values, ends)
+
+    def counts() -> Cells:
+        looked_up, known = hash_rows([by, keys])
+        return occurrences(known, keyed(looked_up, [*by, column]))
+
+    # Where it is not 0 the value is the bound.
+    marked = builder.aux(source, "met", met)
+    builder.require(source, marked * (value - bound))
+    number = builder.aux(output, "values", counts)
+    delta = builder.challenge("group/delta")
+    family.tally(source, ours, there * (1 + delta * marked), left=True)
+    family.tally(output, theirs, number + delta, left=False)
+
+
+def _bounds(by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, scale: int) -> Cells:
+    """The output's value for each row's key, in the common unit; 0 where it has none."""
+    theirs, ours = hash_rows([by, keys])
+    kind = np.int64 if cells_of(column).dtype == np.int64 else np.uint64
+    values = cells_of(total).astype(kind) * kind(scale)
+    partition = Partition(theirs)
+    groups = theirs[partition.first]
+    rows = vectors.places(ours, groups)
+    found = np.where(ours[rows] == groups, values[rows], kind(0))
+    cells: Cells = found[partition.of]
+    return cells
+
+
+def wrong_extremes(
+    by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, *, lower: bool
+) -> int:
+    """How many values of the output are not the extremes of their groups; those without any count."""
+    units = common_units([column, total])
+    rows = active([*by, column])
+    theirs, ours = hash_rows([by, keys])
+    partition = Partition(theirs[rows])
+    ends = partition.extremes(data_of(column).data[0][rows])[0 if lower else 1]
+    hashes = theirs[rows][partition.first].tolist()
+    wanted = dict(zip(hashes, (end * units[0] for end in ends), strict=True))
+    found = zip(ours.tolist(), to_ints(data_of(total).data[0]), strict=True)
+    missing = int(np.count_nonzero(~present_of(total)))
+    return missing + sum(1 for key, value in found if wanted.get(key) != value * units[1])

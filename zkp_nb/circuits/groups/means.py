@@ -1,0 +1,124 @@
+"""Means of groups, as columns of a committed table of groups. They are rounded, as most are not finite
+decimals.
+
+With `S` the sum of a group's `n` values and `z` its mean, in cells, this is a quotient as in `quotients`: the
+remainder `2 A S - 2 B k z n` lies between `-B n` and `B n`. One equation fixes all `n` and `S`, by comparing
+the sums over the rows of each key with the output's values for that key.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from fractions import Fraction
+from functools import cache, partial
+
+import numpy as np
+import numpy.typing as npt
+
+from zkp_nb.circuits.columns.quotients import Rounding
+from zkp_nb.circuits.columns.scaling import MAX_DIGITS
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of
+from zkp_nb.circuits.gadgets.matching import active, present
+from zkp_nb.circuits.groups.published import Partition
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.sources import Cell, SourceColumn, common_units
+from zkp_nb.circuits.programs.witness import inverses, words
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import Cells, to_ints, wide_from_ints
+
+Columns = Sequence[SourceColumn]
+
+
+def check_mean(column: SourceColumn, total: SourceColumn, digits: int) -> Rounding:
+    """How the cells of both are compared.
+
+    Raises:
+        StatementError: the column of the output cannot hold rounded means of the input's.
+    """
+    if digits > MAX_DIGITS:
+        raise StatementError(
+            f"Column {total.name!r} has {digits} digits after the point, and a mean at most {MAX_DIGITS}."
+        )
+    if column.type.kind != "bool":
+        common_units([column, total])
+    interval(column)
+    interval(total)
+    return Rounding.of(Fraction(10**digits, column.unit), digits, total)
+
+
+def rounded_mean(
+    builder: Builder, by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int
+) -> None:
+    """The output's value for each key is the mean of the input's, rounded."""
+    source, output = column.source, total.source
+    front, back, over = check_mean(column, total, digits)
+    family = builder.family()
+    theirs, ours = builder.fingerprints([by, keys], family.alpha)
+    groups = cache(partial(_groups, by, keys, column, total, digits))
+    count = builder.aux(output, "values", lambda: groups()[0])
+    inverse = builder.aux(output, "inverse/values", lambda: inverses(words(groups()[0]), True, [0]))
+    builder.require(output, count * inverse - 1)
+    rest = builder.aux(output, "rest", lambda: groups()[1])
+    _, power = builder.powers(builder.challenge("group/delta"), 2)
+    terms: list[tuple[Expr, Cell]] = [(power * front, column.cell())]
+    if column.null is not None:
+        terms.append((builder.constant(-1), column.null))
+    family.tally(source, theirs, present(builder, by) * (1 + builder.operand("amounts", terms)), left=True)
+    family.tally(output, ours, count + power * (back * builder.column(total) * count + rest), left=False)
+    width = (2 * over * source.extent.rows).bit_length()
+    below = lambda: words(groups()[0]) * np.uint64(over) + words(groups()[1])  # noqa: E731
+    above = lambda: words(groups()[0]) * np.uint64(over) - words(groups()[1])  # noqa: E731
+    builder.nonnegative(output, count * over + rest, width, cells=below)
+    builder.nonnegative(output, count * over - rest, width, cells=above)
+
+
+def whole_quotient(builder: Builder, total: SourceColumn, *, negative: bool) -> None:
+    """Range-checks a mean or variance against its type, so that the equations hold over the integers.
+
+    Args:
+        negative: whether it may be below 0. No variance is: but cells that are no numbers, such as a root of -1, would
+            have one.
+    """
+    low, high = interval(total)
+    least = low if negative else 0
+    builder.nonnegative(total.source, builder.column(total) - least, (high - least).bit_length())
+
+
+def wrong_means(by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int) -> int:
+    """How many values of the output are not the rounded means of their groups.
+
+    Raises:
+        StatementError: a group has no values.
+    """
+    over = check_mean(column, total, digits).over
+    counts, rests = _groups(by, keys, column, total, digits)
+    if not counts.all():
+        raise StatementError(
+            f"A group has no values in column {column.name!r}, and so no mean.",
+            todo="Drop the nulls in a step before.",
+        )
+    pairs = zip(to_ints(rests), counts.tolist(), strict=True)
+    return sum(abs(rest) > over * count for rest, count in pairs)
+
+
+def _groups(
+    by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int
+) -> tuple[npt.NDArray[np.int64], Cells]:
+    """For each key of the output: its number of input values, and the remainder of their sum after the mean."""
+    front, back, _ = check_mean(column, total, digits)
+    theirs, ours = hash_rows([by, keys])
+    rows = active([*by, column])
+    partition = Partition(theirs[rows])
+    groups = theirs[rows][partition.first].tolist()
+    added = zip(partition.sizes(), partition.sums(cells_of(column)[rows]), strict=True)
+    found = dict(zip(groups, added, strict=True))
+    of_keys = [found.get(key, (0, 0)) for key in ours.tolist()]
+    means = to_ints(cells_of(total))
+    rests = [
+        front * amount - back * mean * count for (count, amount), mean in zip(of_keys, means, strict=True)
+    ]
+    narrow = max(map(abs, rests)) < 1 << 63
+    return np.array([count for count, _ in of_keys]), np.array(rests) if narrow else wide_from_ints(rests)

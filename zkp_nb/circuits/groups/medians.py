@@ -1,0 +1,406 @@
+"""Medians and other quantiles of groups as columns of a committed table of groups.
+
+A group's values are split into a lower and an upper side of equal size; with an odd count, the lower has one
+more. `low` is the maximum of the lower side, `high` the minimum of the upper side, and the median is their
+midpoint. For another quantile the lower side has another share of the values, and the result is interpolated
+between `low` and `high`, as in pandas. There are two witness tables: one holds `low` and `high` for each
+group; the other gives each row's side and the bound that applies to it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from fractions import Fraction
+from functools import cache, cached_property, partial
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.columns.quotients import Rounding
+from zkp_nb.circuits.columns.scaling import MAX_DIGITS
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of
+from zkp_nb.circuits.gadgets.matching import active, present
+from zkp_nb.circuits.groups.published import Partition
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
+from zkp_nb.circuits.programs.witness import Words, words
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import Cells, to_ints
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.vectors import Places
+from zkp_nb.table import Table
+
+Columns = Sequence[SourceColumn]
+
+HALF: Final = Fraction(1, 2)
+"""The share of a median."""
+
+_OF_GROUP: Final = ("low", "high", "odd", "rest")
+_OF_ROW: Final = ("bound", "lower")
+
+
+class Hidden(NamedTuple):
+    """The columns of the two witness tables for a median.
+
+    Attributes:
+        low, high: of each group, the greatest value of the lower side, and the least of the upper one.
+        odd: whether the lower side has one value more; then `high` is `low`. Of other quantiles, whether one value is
+            that.
+        rest: of other quantiles, how many of the parts into which the share is divided lie between `low` and it.
+        bound: of each row, that of the two which is its side's; its own value where it has no group.
+        lower: whether it is on the lower side.
+    """
+
+    low: SourceColumn
+    high: SourceColumn
+    odd: SourceColumn
+    rest: SourceColumn | None
+    bound: SourceColumn
+    lower: SourceColumn
+
+    @classmethod
+    def of(
+        cls, groups: Source, rows: Source, number: int, shares: Sequence[Fraction], column: SourceColumn
+    ) -> Hidden:
+        """Those of the quantile of that number.
+
+        Args:
+            shares: which ones there are.
+
+        Raises:
+            StatementError: the tables have other columns.
+        """
+        widths = [len(_of_group(share)) for share in shares]
+        if len(groups.columns) != sum(widths) or len(rows.columns) != len(_OF_ROW) * len(shares):
+            raise _strange()
+        start, flag = sum(widths[:number]), ColumnType("bool")
+        low, high, odd, *rest = groups.columns[start : start + widths[number]]
+        bound, lower = rows.columns[len(_OF_ROW) * number :][: len(_OF_ROW)]
+        found = [low, high, odd, bound, lower, *rest]
+        types = [column.type, column.type, flag, column.type, flag, *(ColumnType.integer() for _ in rest)]
+        if any(each.nullable for each in found) or [each.type for each in found] != types:
+            raise _strange()
+        return cls(low, high, odd, rest[0] if rest else None, bound, lower)
+
+
+def _of_group(share: Fraction) -> Sequence[str]:
+    return _OF_GROUP[:3] if share == HALF else _OF_GROUP
+
+
+def _strange() -> StatementError:
+    return StatementError("A witness table of the statement does not have the columns that it needs.")
+
+
+def check_median(column: SourceColumn, total: SourceColumn, digits: int | None) -> None:
+    """Raises StatementError where a column of the output cannot hold the medians of the input's."""
+    if column.type.kind == "bool":
+        raise StatementError(
+            f"Column {column.name!r} is true or false, and has no median.",
+            todo="Convert it to whole numbers in a step before.",
+        )
+    interval(column)
+    interval(total)
+    if digits is not None and digits > MAX_DIGITS:
+        raise StatementError(
+            f"Column {total.name!r} has {digits} digits after the point, and a median at most {MAX_DIGITS}."
+        )
+    common_units([column, total])
+    relation(column, total, digits)
+
+
+def relation(column: SourceColumn, total: SourceColumn, digits: int | None) -> Rounding:
+    """What both values in the middle together, and twice the median, are multiplied by, and half of how far they may be
+    apart then.
+    """
+    if digits is None:
+        front, back = common_units([column, total], 2)
+        return Rounding(front, back, 0)
+    return Rounding.of(Fraction(10**digits, column.unit), digits, total)
+
+
+def may_be_half(column: SourceColumn, total: SourceColumn, digits: int | None) -> bool:
+    """Whether nothing else shows that the output's value is a number of its type."""
+    _, back, over = relation(column, total, digits)
+    return over > 0 or back > 1
+
+
+def on_its_side(builder: Builder, column: SourceColumn, hidden: Hidden) -> None:
+    """No value of the lower side is above its bound, and no value of the upper side is below its bound."""
+    low, high = interval(column)
+    lower = builder.committed_bit(hidden.lower)
+    distance = _distance(builder, column, hidden)
+    builder.nonnegative(column.source, (2 * lower - 1) * distance, (high - low).bit_length())
+
+
+def _distance(builder: Builder, column: SourceColumn, hidden: Hidden) -> Expr:
+    distance = builder.operand("distance", [(1, hidden.bound.cell()), (-1, column.cell())])
+    builder.known(distance, lambda: words(cells_of(hidden.bound)) - words(cells_of(column)))
+    return distance
+
+
+def in_halves(
+    builder: Builder,
+    by: Columns,
+    keys: Columns,
+    column: SourceColumn,
+    hidden: Hidden,
+    share: Fraction = HALF,
+) -> None:
+    """Rows carry the bounds of their groups, and each side has as many values as the quantile needs. One value on
+    each side equals its bound; with an odd count, none on the upper side needs to.
+    """
+    source, output = column.source, keys[0].source
+    units = [common_units(pair) for pair in zip(by, keys, strict=True)]
+    family = builder.family()
+    (free,) = builder.powers_after([*by, hidden.bound], family.alpha, 1)
+    row = builder.fingerprint(
+        [*by, hidden.bound, hidden.lower], family.alpha, [*(unit[0] for unit in units), 1, 1]
+    )
+    low, high = (
+        builder.fingerprint([*keys, end], family.alpha, [*(unit[1] for unit in units), 1])
+        for end in (hidden.low, hidden.high)
+    )
+    halves = cache(partial(Halves, by, keys, column, share))
+    met = builder.aux(source, "met", lambda: halves().met)
+    builder.require(source, met * _distance(builder, column, hidden))
+    upper = builder.aux(output, "upper", lambda: halves().of_keys(halves().above))
+    delta = builder.challenge("group/delta")
+    family.tally(source, row, present(builder, [*by, column]) * (1 + delta * met), left=True)
+    odd = builder.column(hidden.odd)
+    below = upper + odd
+    if hidden.rest is not None:
+        # Of `n` values, `share * (n - 1)` lie below, whole ones and a rest.
+        parts = share.numerator * upper - builder.column(hidden.rest)
+        below = 1 + parts * builder.inverse(builder.constant(share.denominator - share.numerator))
+    family.tally(output, low + free, below + delta, left=False)
+    family.tally(output, high, upper + delta * (1 - odd), left=False)
+
+
+def in_the_middle(
+    builder: Builder, column: SourceColumn, total: SourceColumn, digits: int | None, hidden: Hidden
+) -> None:
+    """The output's value is the midpoint of `low` and `high`, and `low <= high`."""
+    output = total.source
+    low, high, odd = hidden.low, hidden.high, builder.committed_bit(hidden.odd)
+    least, greatest = interval(column)
+    front, back, over = relation(column, total, digits)
+    # The half of an odd number is no number of the output's type, but one modulo r: no range has it.
+    above = total if (front, back, over) == (1, 1, 0) else high
+    gap = builder.operand("gap", [(1, above.cell()), (-1, low.cell())])
+    builder.known(gap, lambda: words(cells_of(above)) - words(cells_of(low)))
+    builder.require(output, odd * gap)
+    builder.nonnegative(output, gap, (greatest - least).bit_length())
+    rest = builder.operand("rest", [(front, low.cell()), (front, high.cell()), (-2 * back, total.cell())])
+    if not over:
+        builder.require(output, rest)
+        return
+    builder.known(rest, lambda: _rests(front, back, low, high, total))
+    builder.within(output, rest, -2 * over, 2 * over)
+
+
+def on_its_way(
+    builder: Builder,
+    column: SourceColumn,
+    total: SourceColumn,
+    digits: int | None,
+    hidden: Hidden,
+    share: Fraction,
+) -> None:
+    """The output's value is interpolated `rest` parts of the way from `low` to `high`, and `low <= high`."""
+    assert hidden.rest is not None
+    output, parts = total.source, share.denominator
+    low, high, odd = hidden.low, hidden.high, builder.committed_bit(hidden.odd)
+    least, greatest = interval(column)
+    front, back, over = relation(column, total, digits)
+    rest = builder.column(hidden.rest)
+    builder.within(output, rest, 0, parts - 1)
+    builder.require(output, odd * rest)
+    gap = builder.operand("gap", [(1, high.cell()), (-1, low.cell())])
+    builder.known(gap, lambda: words(cells_of(high)) - words(cells_of(low)))
+    builder.require(output, odd * gap)
+    builder.nonnegative(output, gap, (greatest - least).bit_length())
+    apart = builder.operand("rest", [(parts * front, low.cell()), (-parts * back, total.cell())])
+    apart = apart + front * (rest * gap)
+    if not over:
+        builder.require(output, apart)
+        return
+    builder.known(apart, lambda: _apart(parts, front, back, hidden, total))
+    builder.within(output, apart, -parts * over, parts * over)
+
+
+def _apart(parts: int, front: int, back: int, hidden: Hidden, total: SourceColumn) -> Words:
+    assert hidden.rest is not None
+    low, high, rest, found = (words(cells_of(each)) for each in (hidden.low, hidden.high, hidden.rest, total))
+    ours = low * np.uint64(parts) + rest * (high - low)
+    apart: Words = ours * np.uint64(front % 2**64) - found * np.uint64(parts * back % 2**64)
+    return apart
+
+
+def _rests(front: int, back: int, low: SourceColumn, high: SourceColumn, total: SourceColumn) -> Words:
+    ends = words(cells_of(low)) + words(cells_of(high))
+    rests: Words = ends * np.uint64(front % 2**64) - words(cells_of(total)) * np.uint64(2 * back % 2**64)
+    return rests
+
+
+class Halves:
+    """The values of each group, split at the median or at another quantile.
+
+    Args:
+        first: of the output's first key alone.
+
+    Attributes:
+        sizes: how many values each group has.
+        above: how many of them are on the upper side.
+        low, high: the one or two next to the cut of each.
+        rests: how many parts of the way from the one to the other the quantile lies.
+    """
+
+    def __init__(
+        self,
+        by: Columns,
+        keys: Columns,
+        column: SourceColumn,
+        share: Fraction = HALF,
+        *,
+        first: bool = False,
+    ) -> None:
+        hashes, self._keys = hash_rows([by, keys])
+        there = active([*by, column])
+        if first:
+            self._keys = self._keys[:1]
+            there &= hashes == self._keys
+        rows, self._cells = np.flatnonzero(there), cells_of(column)
+        partition = Partition(hashes[rows])
+        self._groups = hashes[rows][partition.first]
+        self.sizes = np.array(partition.sizes(), np.int64)
+        self._rows = rows[in_order(partition.of, self._cells[rows])]
+        self.above = self.sizes - 1 - _steps(self.sizes, share)[0]
+        self.low, self.high, self.rests = middle(self.sizes, self._cells[self._rows], share)
+
+    @cached_property
+    def _places(self) -> Places:
+        """How far each value, in order, is behind the last one of its lower side."""
+        last = np.cumsum(self.sizes) - self.above - 1
+        places: Places = np.arange(len(self._rows)) - np.repeat(last, self.sizes)
+        return places
+
+    def _of_rows(self, ordered: Mask) -> Mask:
+        found = np.zeros(len(self._cells), np.bool_)
+        found[self._rows] = ordered
+        return found
+
+    @property
+    def lower(self) -> Mask:
+        """The rows of the lower sides."""
+        return self._of_rows(self._places <= 0)
+
+    @property
+    def bounds(self) -> Cells:
+        """The bound of each row's side; its own value where it has no group."""
+        bounds = self._cells.copy()
+        low, high = (np.repeat(each, self.sizes) for each in (self.low, self.high))
+        bounds[self._rows] = np.where(self._places <= 0, low, high)
+        return bounds
+
+    @property
+    def met(self) -> Mask:
+        """One row of each side that holds its bound; with an odd count, none on the upper side."""
+        even = np.repeat(self.rests > 0, self.sizes)
+        return self._of_rows((self._places == 0) | (even & (self._places == 1)))
+
+    def of_keys(self, found: Cells) -> Cells:
+        """What is found for each group, beside its key in the output; 0 where there is no such group."""
+        if not len(found):
+            return np.zeros(len(self._keys), found.dtype)
+        groups = vectors.places(self._groups, self._keys)
+        cells: Cells = np.where(self._groups[groups] == self._keys, found[groups], found.dtype.type(0))
+        return cells
+
+
+def in_order(of: Places, cells: Cells) -> Places:
+    """The rows in ascending order of their cells, group after group.
+
+    Args:
+        of: the number of each row's group.
+    """
+    order = vectors.argsort(words(cells) ^ np.uint64((cells.dtype == np.int64) << 63))
+    return order[vectors.argsort(of[order].view(np.uint64))]
+
+
+def middle(sizes: Places, ordered: Cells, share: Fraction = HALF) -> tuple[Cells, Cells, Places]:
+    """The two cells between which each group's quantile lies (equal if it is one of the values), and its interpolation
+    weight in parts.
+
+    Args:
+        ordered: as `in_order` has them.
+    """
+    starts = np.cumsum(sizes) - sizes
+    below, rests = _steps(sizes, share)
+    return ordered[starts + below], ordered[starts + below + (rests > 0)], rests
+
+
+def _steps(sizes: Places, share: Fraction) -> tuple[Places, Places]:
+    """The position of the quantile among the sorted values: whole steps, and parts of a step."""
+    steps = (sizes - 1) * share.numerator
+    return steps // share.denominator, steps % share.denominator
+
+
+def hidden_tables(
+    by: Columns, keys: Columns, columns: Columns, shares: Sequence[Fraction]
+) -> tuple[Table, Table]:
+    """The tables that `Hidden` reads, for quantiles of these columns."""
+    of_groups, of_rows = [], []
+    for number, (column, share) in enumerate(zip(columns, shares, strict=True)):
+        halves, flag = Halves(by, keys, column, share), ColumnType("bool")
+        odd = halves.of_keys((halves.rests == 0).astype(np.int64)).astype(np.bool_)
+        ends = [halves.of_keys(each) for each in (halves.low, halves.high)]
+        types = column.type, column.type, flag, ColumnType.integer()
+        for name, type_, cells in zip(
+            _of_group(share), types, (*ends, odd, halves.of_keys(halves.rests)), strict=False
+        ):
+            of_groups.append(Column.of(f"{name}{number}", type_, (cells,), None))
+        sides = (halves.bounds, halves.lower)
+        for name, type_, cells in zip(_OF_ROW, (column.type, flag), sides, strict=True):
+            of_rows.append(Column.of(f"{name}{number}", type_, (cells,), None))
+    return (
+        Table(keys[0].source.extent.rows, tuple(of_groups)),
+        Table(by[0].source.extent.rows, tuple(of_rows)),
+    )
+
+
+def wrong_medians(
+    by: Columns,
+    keys: Columns,
+    column: SourceColumn,
+    total: SourceColumn,
+    digits: int | None,
+    share: Fraction = HALF,
+    *,
+    first: bool = False,
+) -> int:
+    """How many values of the output are not the medians of their groups, or other quantiles.
+
+    Args:
+        first: look at the first one alone, which takes less time.
+
+    Raises:
+        StatementError: a group has no values.
+    """
+    halves = Halves(by, keys, column, share, first=first)
+    if not halves.of_keys(halves.sizes).all():
+        raise StatementError(
+            f"A group has no values in column {column.name!r}, and so no {'median' if share == HALF else 'quantile'}.",
+            todo="Drop the nulls in a step before.",
+        )
+    front, back, over = relation(column, total, digits)
+    ends = [to_ints(halves.of_keys(each)) for each in (halves.low, halves.high, halves.rests)]
+    cells, parts = to_ints(cells_of(total)[: len(ends[0])]), share.denominator
+    return sum(
+        abs(front * (parts * low + rest * (high - low)) - parts * back * cell) > parts * over
+        for low, high, rest, cell in zip(*ends, cells, strict=True)
+    )

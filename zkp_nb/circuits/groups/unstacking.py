@@ -1,0 +1,249 @@
+"""Unstacking: one row for each key, one column for each value of another column, and null where there is no
+value.
+
+An input row counts toward the cell named by its key and label, and adds its value to it. All cells of an
+output row form one linear combination of its columns, so one comparison covers any number of them. Null flags
+are 0 or 1, so no cell can take the values of two rows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from typing import Annotated, Any, ClassVar, Final
+
+import numpy as np
+from pydantic import Field
+
+from zkp_nb.circuits.columns.one_hot import read_names
+from zkp_nb.circuits.expressions.columns import Name, distinct
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
+from zkp_nb.circuits.expressions.resolved import OneOf, holds, parts_of
+from zkp_nb.circuits.expressions.values import document_of, member_of, present_of
+from zkp_nb.circuits.gadgets.distinct import compile_distinct
+from zkp_nb.circuits.groups.pivoting import Across
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.sources import Cell, SourceColumn, common_units
+from zkp_nb.circuits.programs.witness import inverses, words
+from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+
+MAX_CELLS: Final = 100
+"""Columns of one statement."""
+
+TOGETHER: Final = 5
+"""Columns whose nulls one task looks at: a proof has room for two, or for one beside the comparison."""
+
+
+@register
+class Unstack(Statement):
+    """The output has one row for each key of the input, and its value for each value of another column, or null.
+
+    Attributes:
+        by: key columns, of the same names in both tables.
+        across: the column of the input whose values became columns.
+        value: the column whose values stand in them. Neither has nulls.
+        cells: the other columns of the output. There are no other values.
+    """
+
+    kind: ClassVar[str] = "unstack"
+    strength: ClassVar[int] = 24
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+
+    by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
+    across: Name
+    value: Name
+    cells: Annotated[tuple[Across, ...], Field(min_length=1, max_length=MAX_CELLS)]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        cells = listed(
+            quoted(each.into) + ("" if each.into == str(each.value) else f" for {value_text(each.value)}")
+            for each in self.cells
+        )
+        return (
+            f"{output} has one row for each {listed(map(quoted, self.by))} of {source}, with its {quoted(self.value)} "
+            f"for each {quoted(self.across)}: {cells}; null where it has none."
+        )
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        source = tables[self.inputs[0]]
+        return {each.into: source[self.value] for each in self.cells}
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        nullable = range(sum(column.nullable for column in _Sides(self, builder).columns))
+        flags = [partial(self._flagged, start) for start in nullable[::TOGETHER]]
+        return [self._keys, self._given, self._compared, *flags]
+
+    def _keys(self, builder: Builder) -> None:
+        keys = _Sides(self, builder).keys
+        compile_distinct(builder, keys[0].source, keys)
+        for column in keys:
+            builder.require(column.source, builder.null(column))
+
+    def _given(self, builder: Builder) -> None:
+        """No row of the input lacks anything, and none of the output is empty."""
+        sides = _Sides(self, builder)
+        for column in (*sides.by, sides.across, sides.value):
+            builder.require(column.source, builder.null(column))
+        if all(column.nullable for column in sides.columns):
+            output, nulls = sides.keys[0].source, [(1, column.cell("null")) for column in sides.columns]
+            inverse = builder.aux(output, "inverse/values", sides.inverse_counts)
+            builder.require(output, (len(sides.columns) - builder.operand("nulls", nulls)) * inverse - 1)
+
+    def _compared(self, builder: Builder) -> None:
+        """Each cell of the output is what the rows of the input that name it add up to, and not null as often."""
+        sides = _Sides(self, builder)
+        source, output = sides.value.source, sides.keys[0].source
+        (*units, unit), ids = sides.units
+        family = builder.family()
+        theirs, ours = (
+            builder.fingerprint(columns, family.alpha, [pair[at] for pair in ids])
+            for columns, at in ((sides.by, 1), (sides.keys, 0))
+        )
+        label, rho = builder.fingerprint([sides.across], family.alpha), builder.challenge("unstack/rho")
+        powers = builder.powers(builder.challenge("group/delta"), len(sides.value.parts) + 1)[1:]
+
+        def amounts(column: SourceColumn, unit: int) -> list[tuple[Expr, Cell]]:
+            return [
+                (power * unit, column.cell(part)) for power, part in zip(powers, column.parts, strict=True)
+            ]
+
+        terms: list[tuple[Expr, Cell]] = []
+        total = builder.constant(0)
+        for column, member, factor in zip(sides.columns, sides.members, units, strict=True):
+            cells = parts_of(member)
+            name = rho
+            for power, cell in zip(builder.powers(family.alpha, len(cells)), cells, strict=True):
+                name = name + power * cell
+            share = builder.inverse(name)
+            total = total + share
+            terms += [(share * scalar, cell) for scalar, cell in amounts(column, factor)]
+            if column.null is not None:
+                terms.append((0 - share, column.null))
+        row = 1 + builder.operand("value", amounts(sides.value, unit))
+        family.cross(source, theirs, rho + label, row)
+        family.tally(output, ours, total + builder.operand("values", terms), left=False)
+
+    def _flagged(self, start: int, builder: Builder) -> None:
+        """Some nulls are 0 or 1."""
+        nullable = [column for column in _Sides(self, builder).columns if column.nullable]
+        for column in nullable[start : start + TOGETHER]:
+            builder.null(column)
+
+
+class _Sides:
+    """The columns of both tables, by their part in it."""
+
+    def __init__(self, statement: Unstack, builder: Builder) -> None:
+        source, output = (builder.table(each) for each in (*statement.inputs, *statement.outputs))
+        if sorted([*statement.by, *(each.into for each in statement.cells)]) != sorted(output.names):
+            raise StatementError("The statement does not say of each column of its output what it holds.")
+        self.by, self.keys = distinct(source, statement.by), distinct(output, statement.by)
+        self.across, self.value = source.column(statement.across), source.column(statement.value)
+        self.columns = [output.column(each.into) for each in statement.cells]
+        self.members = [member_of(each.value, self.across) for each in statement.cells]
+        if len(set(self.members)) != len(self.members):
+            raise StatementError("A value is named twice.")
+        if len({*statement.by, statement.across, statement.value}) != len(statement.by) + 2:
+            raise StatementError("A column is named twice.")
+        self.units = (
+            common_units([*self.columns, self.value]),
+            [common_units(pair) for pair in zip(self.keys, self.by, strict=True)],
+        )
+        """Of the columns and the one of values; and of each key column, in the output and the input."""
+
+    def inverse_counts(self) -> Cells:
+        """Inverses of how many values each row of the output has."""
+        return inverses(words(_values(self.columns)), True, [0])
+
+
+def _values(columns: Sequence[SourceColumn]) -> Cells:
+    found: Cells = np.zeros(columns[0].source.extent.rows, np.int64)
+    for column in columns:
+        found += present_of(column)
+    return found
+
+
+# -- from the data ----------------------------------------------------------------------------------
+
+
+def state_unstack(
+    parent: BoundTable,
+    child: BoundTable,
+    by: Sequence[str],
+    across: str,
+    value: str,
+    names: Mapping[Any, str] | None = None,
+) -> Unstack:
+    """States that the child is the parent unstacked.
+
+    Args:
+        names: the child's column for each value of `across`; by default they are named as the values are.
+
+    Raises:
+        StatementFalse: it is not.
+        StatementError: the tables cannot be compared, or columns of the parent have nulls.
+    """
+    source, output = source_of(parent), source_of(child)
+    label, held = source.column(across), source.column(value)
+    pairs = list(names.items()) if names is not None else read_names(label, output, "", by)
+    if not 1 <= len(pairs) <= MAX_CELLS:
+        raise StatementError(f"An unstacked table must have 1 to {MAX_CELLS} columns besides its key.")
+    cells = tuple(Across(value=document_of(each, label), into=into) for each, into in pairs)
+    theirs, ours = (distinct(side, by) for side in (source, output))
+    for column in (*theirs, label, held):
+        if not present_of(column).all():
+            raise StatementError(
+                f"Column {column.name!r} of `{parent.name}` has nulls.",
+                todo="Drop these rows in a step before.",
+            )
+    columns = [output.column(each.into) for each in cells]
+    members = [member_of(each.value, label) for each in cells]
+    of: Cells = np.full(source.extent.rows, len(members))
+    for at, member in enumerate(members):
+        of[holds(OneOf(label, (member,)), source.extent.rows)] = at
+    *rows, whole = hash_rows([*([*ours, column] for column in columns), [*theirs, held]])
+    wide = np.concatenate(
+        [
+            (each + _mark(at))[present_of(column)]
+            for at, (each, column) in enumerate(zip(rows, columns, strict=True))
+        ]
+    )
+    missing, other = surplus(whole + np.array([_mark(at) for at in range(len(members) + 1)])[of], wide)
+    if missing or other:
+        raise StatementFalse(
+            f"`{child.name}` does not have the {value} of each row of `{parent.name}` in the column that its {across} "
+            "names.",
+            why=f"It lacks {count_of(missing, 'value')} and has {count_of(other, 'value')} too many.",
+        )
+    (keys,) = hash_rows([ours])
+    empty: Mask = (_values(columns) == 0) | ~np.logical_and.reduce([present_of(each) for each in ours])
+    if vectors.repeated(keys) or empty.any():
+        raise StatementFalse(
+            f"`{child.name}` does not have one row for each {listed(map(quoted, by))} of `{parent.name}`.",
+            why=f"It repeats {count_of(vectors.repeated(keys), 'key')} and has "
+            f"{count_of(int(np.count_nonzero(empty)), 'row')} without a value.",
+        )
+    statement = Unstack(
+        inputs=(parent.dataset_id,),
+        outputs=(child.dataset_id,),
+        by=tuple(by),
+        across=across,
+        value=value,
+        cells=cells,
+    )
+    statement.programs(records_of(parent, child))
+    return statement
+
+
+def _mark(number: int) -> np.uint64:
+    """The value that distinguishes the hashes of one column's values from those of another."""
+    return np.uint64(number * 0x9E3779B97F4A7C15 % 2**64)

@@ -1,0 +1,248 @@
+"""Sample variances of groups as columns of a committed table of groups, rounded.
+
+For `n` values with sum `S` and sum of squares `Q`, the variance is `(n Q - S^2) / (n (n - 1))`: a quotient as
+in `quotients`. A witness table holds `n`, `S` and `Q`. They are compared once with the sums over the rows of
+each key; everything else concerns only the few rows of the output.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from fractions import Fraction
+from functools import partial
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.columns.quotients import Rounding
+from zkp_nb.circuits.columns.scaling import MAX_DIGITS
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.gadgets.matching import active, present
+from zkp_nb.circuits.groups.published import Partition
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH
+from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_units
+from zkp_nb.circuits.programs.witness import inverses, words
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, to_ints, wide_from_ints
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.vectors import Words
+from zkp_nb.table import Table
+
+Columns = Sequence[SourceColumn]
+
+_HIDDEN: Final = ColumnType.decimal(0, 128)
+_PART: Final = 64
+"""Bits of the lower part of a sum of squares."""
+_NARROW: Final = 1 << 31
+"""Below that, squares have at most 63 bits."""
+
+
+class Sums(NamedTuple):
+    """The count, the sum and the sum of squares of some values."""
+
+    number: int
+    total: int
+    squares: int
+
+    @property
+    def spread(self) -> int:
+        """The variance times `pairs`."""
+        return self.number * self.squares - self.total**2
+
+    @property
+    def pairs(self) -> int:
+        return self.number * (self.number - 1)
+
+
+def check_variance(column: SourceColumn, total: SourceColumn, digits: int) -> Rounding:
+    """How the cells of both are compared.
+
+    Raises:
+        StatementError: the column of the output cannot hold rounded variances of the input's.
+    """
+    if "duration" in (column.type.kind, total.type.kind):
+        raise StatementError(
+            "The variance of a duration column cannot be proven.", todo="Take their seconds(...) before."
+        )
+    if digits > MAX_DIGITS:
+        raise StatementError(
+            f"Column {total.name!r} has {digits} digits after the point, and a variance at most {MAX_DIGITS}."
+        )
+    if column.type.kind != "bool":
+        common_units([column, total])
+    rounding = Rounding.of(Fraction(10**digits, column.unit**2), digits, total)
+    rows, largest = column.source.extent.rows, max(map(abs, interval(column)))
+    if (
+        2 * rounding.front * (rows * largest) ** 2 > FIELD_MODULUS >> 8
+        or _width(column, rounding) > MAX_WIDTH
+    ):
+        raise StatementError(
+            f"Variances of column {column.name!r} are too large for a proof.",
+            todo="Declare a smaller width for it, or round them to more digits.",
+        )
+    interval(total)
+    return rounding
+
+
+def _width(column: SourceColumn, rounding: Rounding) -> int:
+    """The bit width of the remainder's distance from either end of its interval."""
+    return (2 * rounding.over * column.source.extent.rows**2).bit_length()
+
+
+class MomentColumns(NamedTuple):
+    """The witness table's columns for a variance; sums of squares take up to 150 bits, so they are in two parts."""
+
+    number: SourceColumn
+    total: SourceColumn
+    low: SourceColumn
+    high: SourceColumn
+
+    @classmethod
+    def of(cls, table: Source, at: int, count: int) -> MomentColumns:
+        """Those of the variance of that number.
+
+        Args:
+            count: how many there are.
+
+        Raises:
+            StatementError: the table has other columns.
+        """
+        found = table.columns[at * len(cls._fields) :][: len(cls._fields)]
+        if (
+            len(table.columns) != count * len(cls._fields)
+            or any(each.nullable for each in table.columns)
+            or [each.type for each in found] != [ColumnType.integer(), *[_HIDDEN] * 3]
+        ):
+            raise StatementError("A witness table of the statement does not have the columns that it needs.")
+        return cls(*found)
+
+    @property
+    def squares(self) -> list[tuple[int, Cell]]:
+        """What the sum of squares is made of."""
+        return [(1, self.low.cell()), (1 << _PART, self.high.cell())]
+
+    def sums(self) -> list[Sums]:
+        """Those of each row; needs the data."""
+        number, total, low, high = (to_ints(cells_of(column)) for column in self)
+        parts = zip(low, high, strict=True)
+        return [Sums(*each) for each in zip(number, total, (a + (b << _PART) for a, b in parts), strict=True)]
+
+
+def hidden_sums(by: Columns, keys: Columns, columns: Columns) -> Table:
+    """The table that `MomentColumns` reads, for variances of these columns."""
+    made = []
+    for at, column in enumerate(columns):
+        groups = _groups(by, keys, column)
+        numbers = np.array([each.number for each in groups], np.int64)
+        made.append(Column.of(f"number{at}", ColumnType.integer(), (numbers,), None))
+        wide = {
+            "sum": [each.total for each in groups],
+            "low": [each.squares % (1 << _PART) for each in groups],
+            "high": [each.squares >> _PART for each in groups],
+        }
+        for name, found in wide.items():
+            cells = np.ascontiguousarray(wide_from_ints(found))
+            made.append(Column.of(f"{name}{at}", _HIDDEN, (cells,), None))
+    return Table(keys[0].source.extent.rows, tuple(made))
+
+
+def told_sums(
+    builder: Builder, by: Columns, keys: Columns, column: SourceColumn, told: MomentColumns
+) -> None:
+    """The witness table says what the values of each key add up to, which are two at least."""
+    source, output = column.source, keys[0].source
+    family = builder.family()
+    theirs, ours = builder.fingerprints([by, keys], family.alpha)
+    _, first, second = builder.powers(builder.challenge("group/delta"), 3)
+    x, null = builder.value(column)
+    count = builder.column(told.number)
+    inverse = builder.aux(
+        output,
+        "inverse/pairs",
+        lambda: inverses(words(np.array([each.pairs for each in told.sums()])), True, [0]),
+    )
+    builder.require(output, count * (count - 1) * inverse - 1)
+    amount = builder.negated(null) + first * x + second * (x * x)
+    family.tally(source, theirs, present(builder, by) * amount, left=True)
+    sums = [(first, told.total.cell()), *((second * factor, cell) for factor, cell in told.squares)]
+    family.tally(output, ours, count + builder.operand("sums", sums), left=False)
+
+
+def within_variance(
+    builder: Builder, column: SourceColumn, total: SourceColumn, digits: int, told: MomentColumns, sign: int
+) -> None:
+    """With sign 1, the output's value for each key exceeds the sample variance by at most half a unit; with sign -1,
+    it falls short by at most that.
+    """
+    rounding = check_variance(column, total, digits)
+    count, added = builder.column(told.number), builder.column(told.total)
+    squares = builder.operand("squares", told.squares)
+    pairs = count * (count - 1)
+    between = (count * squares - added * added) * rounding.front - builder.column(
+        total
+    ) * pairs * rounding.back
+    builder.nonnegative(
+        total.source,
+        pairs * rounding.over + between * sign,
+        _width(column, rounding),
+        cells=partial(_distances, told.sums, total, rounding, sign),
+    )
+
+
+def wrong_variances(
+    by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int
+) -> int:
+    """How many values of the output are not the rounded sample variances of their groups.
+
+    Raises:
+        StatementError: a group has fewer than two values.
+    """
+    front, back, over = check_variance(column, total, digits)
+    groups = _groups(by, keys, column)
+    if any(each.number < 2 for each in groups):
+        raise StatementError(
+            f"A group has fewer than two values in column {column.name!r}, and so no variance.",
+            todo="Drop such groups in a step before.",
+        )
+    pairs = zip(groups, to_ints(cells_of(total)), strict=True)
+    return sum(
+        abs(each.spread * front - cell * each.pairs * back) > over * each.pairs for each, cell in pairs
+    )
+
+
+def sums_of(partition: Partition, cells: Cells, there: Mask) -> list[Sums]:
+    """Those of each group of some rows.
+
+    Args:
+        there: which of the rows are not null.
+    """
+    narrow = cells.ndim == 1 and int(cells.max(initial=0)) < _NARROW and int(cells.min(initial=0)) > -_NARROW
+    squares: Cells = (
+        cells.astype(np.int64) ** 2 if narrow else wide_from_ints(each * each for each in to_ints(cells))
+    )
+    counts = partition.sums(there.astype(np.int64))
+    return [Sums(*each) for each in zip(counts, partition.sums(cells), partition.sums(squares), strict=True)]
+
+
+def _groups(by: Columns, keys: Columns, column: SourceColumn) -> list[Sums]:
+    """Those of each key of the output."""
+    theirs, ours = hash_rows([by, keys])
+    rows = active(by)
+    partition = Partition(theirs[rows])
+    found = sums_of(partition, cells_of(column)[rows], present_of(column)[rows])
+    of_keys = dict(zip(theirs[rows][partition.first].tolist(), found, strict=True))
+    return [of_keys.get(key, Sums(0, 0, 0)) for key in ours.tolist()]
+
+
+def _distances(groups: Callable[[], list[Sums]], total: SourceColumn, rounding: Rounding, sign: int) -> Words:
+    """The remainder's distance from one end of its interval, modulo 2^64."""
+    front, back, over = rounding
+    numbers = (
+        over * each.pairs + sign * (each.spread * front - cell * each.pairs * back)
+        for each, cell in zip(groups(), to_ints(cells_of(total)), strict=True)
+    )
+    return np.array([number % 2**64 for number in numbers], np.uint64)

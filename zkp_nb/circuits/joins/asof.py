@@ -1,0 +1,447 @@
+"""As-of joins: each left row with the last right row that is not later, or with the next one.
+
+A witness table holds the breakpoints (*turns* in the code), by key and time, at which the matching right row
+changes or expires. One chain runs through all breakpoints, and after each through the output rows that carry
+its match. Along the chain, time decreases only where a greater key begins. For a forward join, time is
+reversed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any, ClassVar, Final, Self
+
+import numpy as np
+from pydantic import model_validator
+
+from zkp_nb.circuits.expressions.literals import Literal
+from zkp_nb.circuits.expressions.values import cell_of, cells_of, document_of, present_of
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.gadgets.distinct import SMALLER_KEY, Key
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.gadgets.matching import (
+    SIDE,
+    absent,
+    active,
+    marked_keys,
+    present,
+    stacked,
+)
+from zkp_nb.circuits.joins.asof_breakpoints import Moments, Turns, moments_of
+from zkp_nb.circuits.joins.left import (
+    Join,
+    JoinTables,
+    Taken,
+    check_left,
+    extended,
+    nulls_above,
+    same_rows,
+    state_by_names,
+)
+from zkp_nb.circuits.joins.many_to_many import NUMBER
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.program import ProgramTooLarge
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
+from zkp_nb.circuits.programs.witness import Words
+from zkp_nb.circuits.statement import Records, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.vectors import Places, argsort
+from zkp_nb.proving.bound_table import BoundTable, source_of, uncommitted
+from zkp_nb.table import Table
+
+_BIT: Final = ColumnType("bool")
+_MOMENT: Final = ColumnType.integer(64)
+_BEFORE: Final = {"last": _MOMENT, "size": NUMBER, "some": _BIT, "same": _BIT, "until": _MOMENT}
+"""What each turn says of the one before it, besides its key and what it brought. The last is for a tolerance."""
+
+
+@register
+class AsofJoin(Join):
+    """Every row of the left table, with the columns of the nearest right row with its key that is no later, or nulls.
+
+    Attributes:
+        on, right_on: key columns, where there are any, and at last that of the times.
+        forward: the nearest right row that is no earlier.
+        exact: whether one at the very time counts.
+        tolerance: how far away it may be at most, as a length of time or a number.
+        ordered: whether the output has the left rows in their order.
+        witnesses: the turns; and for each row of the output the number of its turn, and its own behind that.
+    """
+
+    kind: ClassVar[str] = "asof-join"
+    strength: ClassVar[int] = 14
+
+    forward: bool
+    exact: bool
+    tolerance: Literal | None
+    ordered: bool
+
+    @model_validator(mode="after")
+    def _one_witness(self) -> Self:
+        if len(self.witnesses) not in (0, 2):
+            raise StatementError("The as-of join does not have its two witness tables.")
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        left, right = (name_of(names, each) for each in self.inputs)
+        *by, (time, moment) = zip(self.on, self.right_on, strict=True)
+        same = f"the same {listed(str(Taken(name=a, column=b)) for a, b in by)} and " if by else ""
+        which = "the first row" if self.forward else "the last row"
+        how = {
+            (False, True): "up to",
+            (False, False): "before",
+            (True, True): "from",
+            (True, False): "after",
+        }[self.forward, self.exact]
+        order = "the same" if self.ordered else "any"
+        far = "" if self.tolerance is None else f", at most {value_text(self.tolerance)} away"
+        return (
+            f"{name_of(names, self.outputs[0])} is the as-of join of {left} with {right}: each row of "
+            f"{left}{self._renamed()} once{self._kept()}, in {order} order, with {self._taken()} of {which} of {right} "
+            f"with {same}{quoted(moment)} {how} its {quoted(time)}{far}, nulls where there is none. Of several at the "
+            "same time it is one."
+        )
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        if any(taken.column not in self.right_on for taken in self.right):
+            right, key = name_of(names, self.inputs[1]), listed(map(quoted, self.right_on))
+            yield Freedom(
+                Cause.TIES,
+                f"Rows of {right} are not proven to be unique in {key}: "
+                "the prover could pick the match among tied rows.",
+            )
+
+    def tie_key(self) -> tuple[str, Collection[str]]:
+        """The right rows with the same key and time are tied."""
+        return self.inputs[1], self.right_on
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        tasks = [self._left_rows, self._in_time, self._upward, self._same_key, self._held]
+        return tasks if self.tolerance is None else [*tasks, self._no_longer]
+
+    def _left_rows(self, builder: Builder) -> None:
+        tables = JoinTables(self, builder)
+        if not self.ordered:
+            same_rows(builder, tables.left, tables.output_left, 1)
+            return
+        equations = Equations(builder, tables.left[0].source, tables.output)
+        for theirs, ours in zip(tables.left, tables.output_left, strict=True):
+            equations.equal(ours, theirs)
+        equations.close()
+
+    def _in_time(self, builder: Builder) -> None:
+        """One chain runs from breakpoint to breakpoint, and between two of them through the rows of the output.
+
+        No row is earlier than its predecessor, and all carry the match of their breakpoint.
+        """
+        line = _Line(self, builder)
+        tables, turns, way = line.tables, line.source, line.way
+        there = present(builder, tables.output_key)
+        gap = builder.number(tables.output, line.width, there, line.gaps)
+        family = builder.family()
+        sides = [
+            [*tables.output_key[:-1], *tables.output_right],
+            [*line.keys, *line.rest],
+            [*line.keys_before, *line.rest_before],
+        ]
+        units = [common_units(columns) for columns in zip(*sides, strict=True)]
+        ours, now, before = (
+            builder.terms(columns, family.alpha, [unit[side] for unit in units])
+            for side, columns in enumerate(sides)
+        )
+        turn, moment, number = builder.powers_after(sides[0], family.alpha, 3)
+        time, nth = tables.output_key[-1], (number, line.nth.cell())
+        with builder.copying(tables.output_right, line.rest):
+            row = builder.operand("row", [*ours, (turn, line.turn.cell()), (moment * way, time.cell()), nth])
+        family.left(tables.output, row - moment * gap, there)
+        family.right(tables.output, row + number, there)
+        last = [(moment, line.last.cell()), (number, line.size.cell())]
+        family.left(turns, builder.operand("before", [*before, *last]) + turn * line.index_before)
+        begin = [(moment * way, line.time.cell()), (moment * line.apart, line.side.cell())]
+        family.right(turns, builder.operand("turn", [*now, *begin]) + turn * builder.index(turns))
+        if there.kind != "c":
+            absent(builder, tables.output_right, builder.negated(there))
+
+    def _upward(self, builder: Builder) -> None:
+        """From one breakpoint to the next, the key or the time increases. The first breakpoint follows the last."""
+        line = _Line(self, builder)
+        source, same = line.source, builder.column(line.same)
+        later = builder.operand(
+            "later",
+            [
+                (line.way, line.time.cell()),
+                (line.apart, line.side.cell()),
+                (-1, line.last.cell()),
+                (-1, line.some.cell()),
+            ],
+        )
+        higher, width = builder.constant(-1), line.width
+        if line.keys:
+            key, before = Key(line.keys), Key(line.keys_before)
+            if not key.narrow:
+                raise ProgramTooLarge("The key of an as-of join may have at most 64 bits.", todo=SMALLER_KEY)
+            less = [(-factor, cell) for factor, cell in before.terms]
+            higher, width = builder.operand("higher", [*key.terms, *less]) - 1, max(width, key.width)
+        up = higher + same * (later - higher)
+        builder.nonnegative(source, up, width, builder.negated(line.is_first), line.steps)
+
+    def _same_key(self, builder: Builder) -> None:
+        """Where the key does not go up, it is that of the turn before; and rows are still behind that or not."""
+        line = _Line(self, builder)
+        source, same, some = line.source, builder.committed_bit(line.same), builder.committed_bit(line.some)
+        equations = Equations(builder, source, source)
+        for ours, theirs in zip(line.keys, line.keys_before, strict=True):
+            equations.equal(ours, theirs)
+        equations.close(same)
+        builder.require(source, builder.negated(some) * builder.column(line.size))
+
+    def _held(self, builder: Builder) -> None:
+        """Each right row has a breakpoint. The other breakpoints have no match, and mark a new key or an expired
+        row.
+        """
+        line = _Line(self, builder)
+        extended(builder, line.tables, [*line.keys, line.time], line.rest, line.side)
+        ends = builder.both(
+            builder.committed_bit(line.same), builder.negated(builder.committed_bit(line.side))
+        )
+        if line.until is not None:
+            ends = ends * (line.way * builder.column(line.time) - builder.column(line.until) - 1)
+        builder.require(line.source, ends)
+
+    def _no_longer(self, builder: Builder) -> None:
+        """Each breakpoint carries the expiry time of the previous match, and no row is later than that."""
+        line = _Line(self, builder)
+        assert line.until is not None
+        assert line.reach is not None
+        source, forever = line.source, line.forever
+        until, side = builder.column(line.until), builder.committed_bit(line.side)
+        family = builder.family()
+        own = line.way * builder.column(line.time) + line.apart + line.reach
+        family.left(source, until + family.alpha * line.index_before)
+        family.right(source, forever + side * (own - forever) + family.alpha * builder.index(source))
+        width = max(line.width, line.reach.bit_length())
+        builder.nonnegative(source, until - builder.column(line.last), width)
+
+
+class _Line:
+    """The columns of an as-of join and of its breakpoints. For a forward join, time is reversed.
+
+    Attributes:
+        source: the table of turns, in their order: by key, and then by time.
+        keys, time, rest, side: key and time of each turn, what it brings, and whether that is a right row.
+        keys_before, rest_before: those of the turn before; before the first one is the last.
+        last, size, some: the moment of the last row behind that, how many there are, and whether there are any.
+        same: whether both have the same key.
+        until: the last moment for which that brought what it did; without a tolerance none.
+        turn, nth: of each row of the output the turn that it is behind, and its number there.
+        way: -1 where time runs backwards, else 1.
+        apart: how far a row has to be behind a right one at least.
+        reach: how far at most, less `apart`.
+        forever, width: the last moment that there can be, and bits of the time between two.
+    """
+
+    def __init__(self, join: AsofJoin, builder: Builder) -> None:
+        if len(join.witnesses) != 2:
+            raise StatementError("The as-of join does not have its two witness tables.")
+        self.tables = tables = JoinTables(join, builder)
+        self.way, self.apart = (-1 if join.forward else 1), int(not join.exact)
+        self.reach = reach_of(join.tolerance, tables.right_key[-1], self.apart)
+        by, taken = len(join.on) - 1, len(join.right)
+        kinds = [*_BEFORE.values()][: 4 if self.reach is None else 5]
+        self.keys, columns, self.side = marked_keys(
+            builder, join.witnesses[0], tables.right_key[:-1], 1 + by + 2 * taken + len(kinds)
+        )
+        self.time, *columns = columns
+        self.rest, columns = columns[:taken], columns[taken:]
+        self.keys_before, columns = columns[:by], columns[by:]
+        self.rest_before, columns = columns[:taken], columns[taken:]
+        self.last, self.size, self.some, self.same, *until = columns
+        self.until = until[0] if until else None
+        self.source = self.side.source
+        each = builder.table(join.witnesses[1])
+        if each.extent != tables.output.extent or [one.type for one in each.columns] != [NUMBER] * 2:
+            raise StatementError("The witness table of an as-of join does not number the rows of its output.")
+        self.turn, self.nth = each.columns
+        times = [tables.output_key[-1], tables.right_key[-1]]
+        now, before = [*self.keys, *self.rest], [*self.keys_before, *self.rest_before]
+        if (
+            any(each.nullable for each in (self.time, *self.keys_before, *columns, self.turn, self.nth))
+            or [each.type for each in columns] != kinds
+            or [each.type for each in now] != [each.type for each in before]
+            or self.time.type not in {each.type for each in times}
+        ):
+            raise StatementError(
+                "The breakpoints of an as-of join do not have the columns that its statement needs."
+            )
+        low, self.forever = moments_of(times, self.way, self.apart)
+        self.width = (self.forever - low).bit_length()
+        self.is_first = builder.first(self.source, 1)
+        self.index_before = builder.index(self.source) - 1 + self.is_first * self.source.extent.rows
+
+    def gaps(self) -> Words:
+        """The time from each output row's predecessor to the row."""
+        keyed = np.flatnonzero(active(self.tables.output_key))
+        turn, nth = (cells_of(each)[keyed].astype(np.uint64) for each in (self.turn, self.nth))
+        order = argsort((turn << np.uint64(32)) + nth)
+        moments = self.way * cells_of(self.tables.output_key[-1])[keyed[order]].astype(np.int64)
+        first = np.append(True, turn[order[1:]] != turn[order[:-1]])[: len(order)]
+        begin = self._moments[turn[order] % np.uint64(len(self._moments))]
+        gaps = np.zeros(self.tables.output.extent.rows, np.uint64)
+        gaps[keyed[order]] = (moments - np.where(first, begin, np.roll(moments, 1))).view(np.uint64)
+        return gaps
+
+    @property
+    def _moments(self) -> Moments:
+        found: Moments = self.way * cells_of(self.time).astype(np.int64) + self.apart * cells_of(self.side)
+        return found
+
+    def steps(self) -> Words:
+        """The time from each breakpoint's predecessor to it, or the increase of its key's number minus 1."""
+        later = (self._moments - cells_of(self.last) - cells_of(self.some)).view(np.uint64)
+        if not self.keys:
+            return later
+        key, before = (Key(each).numbers[0] for each in (self.keys, self.keys_before))
+        with np.errstate(over="ignore"):
+            return np.where(cells_of(self.same), later, key - before - np.uint64(1))
+
+
+# -- from the data ----------------------------------------------------------------------------------
+
+
+def reach_of(tolerance: Literal | None, column: SourceColumn, apart: int) -> int | None:
+    """For how long a right row is the nearest at most, from the first moment on at which it can be.
+
+    Raises:
+        StatementError: it is no distance of such times.
+    """
+    if tolerance is None:
+        return None
+    reach = cell_of(tolerance, lengths(column)) - apart
+    if reach < 0:
+        raise StatementError("The tolerance of an as-of join allows no row at all.")
+    return reach
+
+
+def lengths(column: SourceColumn) -> SourceColumn:
+    """The column as if it held distances of its values.
+
+    Raises:
+        StatementError: its cells are no distance apart: those of floats keep their order alone.
+    """
+    if column.type.kind == "timestamp":
+        return replace(column, type=ColumnType("duration", unit=column.type.unit))
+    if not column.type.numeric:
+        raise StatementError(
+            f"Column {column.name!r} is {column.type.describe()}, for which an as-of join cannot prove a tolerance.",
+            todo="Commit the times as whole or decimal numbers, or as timestamps.",
+        )
+    return column
+
+
+def state_asof_join(
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
+    on: Sequence[str],
+    right_on: Sequence[str],
+    *,
+    forward: bool = False,
+    exact: bool = True,
+    tolerance: object = None,
+) -> Join:
+    """States that the child is an as-of join of two tables.
+
+    Args:
+        on, right_on: key columns, where there are any, and at last that of the times.
+
+    Raises:
+        StatementFalse: it is not.
+        StatementError: the tables cannot be joined so, or nothing can commit the turns.
+    """
+    time = source_of(right).column(right_on[-1])
+    far = None if tolerance is None else document_of(tolerance, lengths(time))
+    way, apart = (-1 if forward else 1), int(not exact)
+    needed = partial(_needed, child=child, way=way, apart=apart, reach=reach_of(far, time, apart))
+
+    parent, output = source_of(left), source_of(child)
+
+    def stated(**fields: Any) -> AsofJoin:
+        ordered = _in_order(parent, output, fields["left"])
+        return AsofJoin(**fields, forward=forward, exact=exact, tolerance=far, ordered=ordered)
+
+    return state_by_names(stated, left, right, child, on, right_on, needed)
+
+
+def _in_order(parent: Source, output: Source, taken: Sequence[Taken]) -> bool:
+    """Whether the output has the rows of the left table at the same positions."""
+    if parent.extent != output.extent:
+        return False
+    rows = [[parent.column(each.column) for each in taken], [output.column(each.name) for each in taken]]
+    theirs, ours = hash_rows(rows)
+    return np.array_equal(theirs, ours)
+
+
+def _needed(
+    tables: JoinTables, child: BoundTable, way: int, apart: int, reach: int | None
+) -> dict[str, Table]:
+    """The witness tables; raises where the output is no such join."""
+    ours, theirs = tables.output_key, tables.right_key
+    check_left(tables, *[np.ones(each[0].source.extent.rows, np.bool_) for each in (tables.left, ours)])
+    turns = Turns(ours, theirs, way, apart, reach, child)
+
+    # What each turn brings: stacked with nulls above, then put in the order of turns.
+    held, count = turns.held, len(turns.held)
+    parts = turns.row[~held], turns.row[held]
+    order = np.argsort(np.append(np.flatnonzero(~held), np.flatnonzero(held)))
+    pairs = zip(ours[:-1], theirs[:-1], strict=True)
+    now = [stacked(f"key{at}", pair, parts).never_null() for at, pair in enumerate(pairs)]
+    for at, column in enumerate(tables.right):
+        now.append(replace(nulls_above(column, len(parts[0]), parts[1]), name=f"right {at}"))
+    now = [column.take(order) for column in now]
+    rest = source_of(uncommitted(Table(count, tuple(now)), "turns", child)).columns[len(ours) - 1 :]
+    _check(tables, rest, turns.of_each)
+
+    # When it is, and what was there before.
+    time = stacked("time", (ours[-1], theirs[-1]), parts)
+    at_time = way * (turns.moment - apart * held)
+    before = np.roll(np.arange(count), 1)
+    numbers = [turns.last[before], turns.size[before], turns.size[before] > 0, turns.same]
+    if reach is not None:
+        _, forever = moments_of([ours[-1], theirs[-1]], way, apart)
+        numbers.append(np.where(held, turns.moment + reach, forever)[before])
+    columns = [
+        *now[: len(ours) - 1],
+        Column.of("time", time.type, (at_time.astype(time.data[0].dtype),), None),
+        *now[len(ours) - 1 :],
+        *(replace(column.take(before), name=f"{column.name} before") for column in now),
+        *(
+            Column.of(name, kind, (cells,), None)
+            for (name, kind), cells in zip(_BEFORE.items(), numbers, strict=False)
+        ),
+        Column.of(SIDE, _BIT, (held,), None),
+    ]
+    numbered = {"turn": np.maximum(turns.of_each, 0), "number": turns.nth}
+    each = tuple(Column.of(name, NUMBER, (cells,), None) for name, cells in numbered.items())
+    return {"turns": Table(count, tuple(columns)), "rows": Table(len(turns.nth), each)}
+
+
+def _check(tables: JoinTables, held: Sequence[SourceColumn], of_each: Places) -> None:
+    """Rejects an output whose rows do not carry the match of the preceding breakpoint."""
+    ours, theirs = hash_rows([tables.output_right, held])
+    there = of_each >= 0
+    wrong = there & (ours != theirs[of_each])
+    for column in tables.output_right:
+        wrong |= ~there & present_of(column)
+    if count := int(np.count_nonzero(wrong)):
+        raise StatementFalse(
+            f"{count_of(count, 'row')} of `{tables.output.record.name}` {'does' if count == 1 else 'do'} not hold what "
+            f"the nearest row of `{tables.right[0].source.record.name}` has.",
+            why="Without one, all columns from the right table are null.",
+        )

@@ -1,0 +1,112 @@
+"""A column that says of each row whether another table has its key: `df["known"] = df.id.isin(customers.id)`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import ClassVar
+
+import numpy as np
+
+from zkp_nb.circuits.columns.flagged import flag_column
+from zkp_nb.circuits.expressions.columns import Name, distinct
+from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
+from zkp_nb.circuits.gadgets.matching import active, known_in, present
+from zkp_nb.circuits.joins.left import has_match
+from zkp_nb.circuits.joins.semi import Keyed, keys_of_both
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.wording import name_of, quoted
+from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.statements.witness_tables import WitnessTables
+
+
+@register
+class KeyFlagged(Keyed):
+    """The rows of the first input in the same order, with a column that is true, or 1, where the second has their key.
+
+    Attributes:
+        into: the column; all others are the first input's.
+        anti: it is true where the second input lacks the key, as it does where that is null.
+        unknown: null where the key is; else it says there that the key does not occur.
+    """
+
+    kind: ClassVar[str] = "key-flagged"
+    strength: ClassVar[int] = 12
+    shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
+
+    into: Name
+    anti: bool
+    unknown: bool
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        source, other = (name_of(names, each) for each in self.inputs)
+        how = "does not occur" if self.anti else "occurs"
+        nulls = "null where a key is" if self.unknown else "a null occurs nowhere"
+        return (
+            f"{name_of(names, self.outputs[0])} has the rows of {source} in the same order, with {quoted(self.into)} = "
+            f"whether {self.key_text()} {how} in {other}; {nulls}."
+        )
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        return [self.distinct_keys, self.marked, self._written]
+
+    def _written(self, builder: Builder) -> None:
+        key, other_key = self.key_columns(builder)
+        source, output = key[0].source, builder.table(self.outputs[0])
+        ours = flag_column(output, self.into, nulls=self.unknown)
+        equations = Equations(builder, source, output)
+        equations.carried({self.into})
+        if not self.unknown:
+            equations.never_null(ours)
+        equations.close()
+        told = has_match(builder, self.witnesses[0], key, other_key)
+        if self.anti:
+            told = builder.negated(told)
+        if self.unknown:
+            there = present(builder, key)
+            builder.require(output, builder.column(ours, "null") - builder.negated(there))
+            told = builder.both(told, there)
+        builder.require(output, builder.column(ours) - told)
+
+
+def state_key_flagged(
+    parent: BoundTable,
+    other: BoundTable,
+    child: BoundTable,
+    into: str,
+    on: Sequence[str],
+    other_on: Sequence[str],
+    *,
+    anti: bool,
+) -> KeyFlagged:
+    """States that a column of the child says whether the key of the parent's row occurs in another table.
+
+    Raises:
+        StatementFalse: it says something else.
+        StatementError: the tables cannot be compared, the key is too wide, or nothing can commit the table of keys.
+    """
+    source, output = source_of(parent), source_of(child)
+    aligned(source, output)
+    ours = flag_column(output, into, nulls=False)
+    key, other_key = distinct(source, on), distinct(source_of(other), other_on)
+    there, keyed = present_of(ours), active(key)
+    unknown = not there.all()
+    wrong: Mask = cells_of(ours) != (known_in(key, other_key) != anti)
+    wrong = np.where(keyed, wrong | ~there, there) if unknown else wrong
+    check_follows(parent, child, {into: wrong})
+    hidden = WitnessTables(child)
+    hidden.add(keys_of_both(key, other_key), f"{child.name}: keys")
+    statement = KeyFlagged(
+        inputs=(parent.dataset_id, other.dataset_id),
+        outputs=(child.dataset_id,),
+        witnesses=hidden.ids,
+        on=tuple(on),
+        other_on=tuple(other_on),
+        into=into,
+        anti=anti,
+        unknown=unknown,
+    )
+    return hidden.committed(statement, parent, other)

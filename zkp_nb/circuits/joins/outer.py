@@ -1,0 +1,450 @@
+"""Right and full joins, which keep the unmatched rows of the table with distinct keys.
+
+`customers.merge(orders, on="id", how="left")` has each order with its customer, and each customer without
+orders once, with nulls. Here the table with repeated keys is called the left one, so each of its rows has at
+most one match, as in every other join. The matches of each right row are counted; a row without any appears
+on its own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from itertools import accumulate
+from typing import ClassVar, Self
+
+import numpy as np
+from pydantic import model_validator
+
+from zkp_nb.circuits.expressions.values import present_of
+from zkp_nb.circuits.gadgets.distinct import compile_distinct
+from zkp_nb.circuits.gadgets.matching import (
+    absent,
+    active,
+    found_among,
+    known_in,
+    marked_keys,
+    occurrences,
+    present,
+)
+from zkp_nb.circuits.joins.left import (
+    InnerJoin,
+    Join,
+    JoinTables,
+    LeftJoin,
+    check_distinct,
+    check_left,
+    check_right,
+    extended,
+    keys_of,
+    state_by_names,
+    state_join,
+)
+from zkp_nb.circuits.joins.many_to_many import repeats, state_many_join
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.sources import SourceColumn, common_units
+from zkp_nb.circuits.programs.witness import inverses, words
+from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.table import Table
+
+
+class _KeepingJoin(Join):
+    """A join that keeps the rows of the right table that have no match.
+
+    Attributes:
+        witnesses: none where every left row has a match; else the right table with the keys that it lacks, and of a
+            right join which left rows have a match.
+    """
+
+    keeps_left: ClassVar[bool]
+    """Whether left rows without a match are kept, too."""
+    called: ClassVar[str]
+
+    @model_validator(mode="after")
+    def _one_witness(self) -> Self:
+        if len(self.witnesses) not in (0, 1 if self.keeps_left else 2):
+            raise StatementError(f"A {self.called} join has the wrong number of witness tables.")
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        left, right = (name_of(names, each) for each in self.inputs)
+        output = name_of(names, self.outputs[0])
+        which = "" if self.keeps_left or not self.witnesses else " whose key occurs there"
+        rest = ", or nulls where there is none" if self.keeps_left and self.witnesses else ""
+        theirs, names_of = (
+            {each.column for each in self.right},
+            {each.column: each.name for each in self.left},
+        )
+        pairs = zip(self.on, self.right_on, strict=True)
+        shared = [quoted(names_of[name]) for name, other in pairs if other not in theirs and name in names_of]
+        nulls = f"its key in {listed(shared)} and nulls for what else" if shared else "nulls for what"
+        return (
+            f"{output} is the {self.called} join of {left} with {right} on {self._key()}, a key of {right}: each row "
+            f"of {left}{self._renamed()}{which}{self._kept()}, with {self._taken()} of the row that has its key{rest}; "
+            f"and each row of {right} whose key does not occur in {left}, with {nulls} {left} has. "
+            "Rows are in any order."
+        )
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        tables = JoinTables(self, builder)
+        joined = [self._joined] if _apart(tables) is None else [self._left_rows, self._right_rows]
+        if not self.witnesses:
+            return [self._right_distinct, *joined]
+        matched = [] if self.keeps_left else [self._marked if self._looks_up(tables) else self._matched_rows]
+        unkeyed = [self._unkeyed] if self._lacks_keys(tables) else []
+        return [self._keys_distinct, self._extended, *matched, *joined, *unkeyed]
+
+    def _right_distinct(self, builder: Builder) -> None:
+        super()._right_distinct(builder)
+        self._without_nulls(builder)
+
+    def _without_nulls(self, builder: Builder) -> None:
+        for column in JoinTables(self, builder).right_key:
+            builder.require(column.source, builder.null(column))
+
+    def _keys(self, builder: Builder) -> tuple[list[SourceColumn], list[SourceColumn], SourceColumn]:
+        tables = JoinTables(self, builder)
+        return marked_keys(builder, self.witnesses[0], tables.right_key, len(tables.right))
+
+    def _keys_distinct(self, builder: Builder) -> None:
+        keys, _, side = self._keys(builder)
+        compile_distinct(builder, side.source, keys)
+
+    def _extended(self, builder: Builder) -> None:
+        extended(builder, JoinTables(self, builder), *self._keys(builder))
+        self._without_nulls(builder)
+
+    def _found(self, builder: Builder) -> SourceColumn:
+        """The hidden column that says which left rows have a match."""
+        table, left = builder.table(self.witnesses[1]), builder.table(self.inputs[0])
+        column = table.columns[0]
+        if (
+            table.extent != left.extent
+            or len(table.columns) != 1
+            or column.nullable
+            or column.type != ColumnType("bool")
+        ):
+            raise StatementError(
+                "The witness table of the join does not say of each left row whether it has a match."
+            )
+        return column
+
+    def _looks_up(self, tables: JoinTables) -> bool:
+        """Whether left rows without a match are looked up together with the output's rows.
+
+        Where they may lack a key, a proof has no room for it.
+        """
+        return bool(self.witnesses) and not (
+            self.keeps_left or any(each.nullable for each in tables.left_key)
+        )
+
+    def _marked(self, builder: Builder) -> None:
+        """A left row has a match or not."""
+        builder.committed_bit(self._found(builder))
+
+    def _matched_rows(self, builder: Builder) -> None:
+        """A left row has a match where the mark of its key says so."""
+        left_key = JoinTables(self, builder).left_key
+        keys, _, side = self._keys(builder)
+        found, there = builder.committed_bit(self._found(builder)), present(builder, left_key)
+        if there.kind != "c":
+            builder.require(left_key[0].source, found * builder.negated(there))
+        found_among(builder, [(left_key, found)], keys, side)
+
+    def _lacks_keys(self, tables: JoinTables) -> bool:
+        """Whether rows of the output may have a left one without a key."""
+        return bool(self.witnesses) and self.keeps_left and any(each.nullable for each in tables.left_key)
+
+    def _joined(self, builder: Builder) -> None:
+        """Covers all rows: an auxiliary bit, private to this task, marks those without a left row."""
+        tables = JoinTables(self, builder)
+        alone = builder.bit(tables.output, "alone", lambda: _alone(tables))
+        self._with_left(builder, tables, alone)
+        self._with_right(builder, tables, alone)
+
+    def _left_rows(self, builder: Builder) -> None:
+        tables = JoinTables(self, builder)
+        self._with_left(builder, tables, _told_alone(builder, tables))
+
+    def _right_rows(self, builder: Builder) -> None:
+        tables = JoinTables(self, builder)
+        self._with_right(builder, tables, _told_alone(builder, tables))
+
+    def _unkeyed(self, builder: Builder) -> None:
+        """Left rows without a key have nothing from the right table."""
+        tables = JoinTables(self, builder)
+        missing = builder.negated(present(builder, tables.output_key))
+        if _apart(tables) is not None:
+            # Rows without a left one have no left key either. Otherwise theirs is the right table's, and not null.
+            missing = builder.both(missing, builder.negated(_told_alone(builder, tables)))
+        absent(builder, tables.output_right, missing)
+
+    def _with_left(self, builder: Builder, tables: JoinTables, alone: Expr) -> None:
+        """The left rows are in the output, and rows without a left row have no left values."""
+        found = builder.constant(1)
+        if self.witnesses and not self.keeps_left:
+            # Another task proves that it is a bit, and so of the mark below.
+            found = builder.certified(builder.column(self._found(builder)))
+        family = builder.family()
+        left, right = builder.copies([tables.left, tables.output_left], family.alpha)
+        family.left(tables.left[0].source, left, found)
+        family.right(tables.output, right, builder.negated(alone))
+        others = [each for each in tables.output_left if each not in tables.output_key]
+        if others:
+            absent(builder, others, alone)
+
+    def _with_right(self, builder: Builder, tables: JoinTables, alone: Expr) -> None:
+        """Rows with a left row hold the right table's values for their key; the others are the unmatched right rows."""
+        keys, columns, marked = tables.right_key, tables.right, builder.constant(1)
+        if self.witnesses:
+            keys, columns, side = self._keys(builder)
+            # Where left rows are looked up the mark is compared with the key.
+            if not self._looks_up(tables):
+                marked = builder.certified(builder.column(side))
+        # Keys that the output has twice, one from each table, come first: the left table's is null in rows without it.
+        pairs = sorted(
+            zip(tables.output_key, keys, tables.own_keys, strict=True), key=lambda pair: pair[2] is None
+        )
+        ours = [*(each for each, _, _ in pairs), *tables.output_right]
+        theirs = [*(each for _, each, _ in pairs), *columns]
+        source, together = theirs[0].source, builder.negated(alone)
+        family = builder.family()
+        lost = self._lost(tables, [mine for mine, _, _ in pairs])
+        units = [
+            common_units([mine, its, *lost[at : at + 1]])
+            for at, (mine, its) in enumerate(zip(ours, theirs, strict=True))
+        ]
+        with builder.copying(tables.output_right, columns):
+            held = builder.fingerprint(ours, family.alpha, [unit[0] for unit in units])
+        terms = builder.terms(theirs, family.alpha, [unit[1] for unit in units])
+        if lost:
+            (mark,) = builder.powers_after(theirs, family.alpha, 1)
+            held = held + mark
+            terms.append((mark, side.cell()))
+        with builder.copying(tables.output_right, columns):
+            whole = builder.operand("held", terms)
+        if lost:
+            # A left row without a match has a key that is there without the mark, and nothing else.
+            value = builder.fingerprint(lost, family.alpha, [unit[2] for unit in units[: len(lost)]])
+            for power in _null_powers(builder, theirs, family.alpha)[len(lost) :]:
+                value = value + power
+            found = builder.certified(builder.column(self._found(builder)))
+            family.left(lost[0].source, value, builder.negated(found))
+
+        def counts() -> Cells:
+            rows, its = hash_rows([ours, theirs])
+            looked_up = rows[~_alone(tables) & active(tables.output_key)]
+            if lost:
+                known, left = hash_rows([theirs[: len(lost)], lost])
+                missing = ~known_in(tables.left_key, tables.right_key)
+                return occurrences(its, looked_up) + occurrences(known, left[missing])
+            return occurrences(its, looked_up)
+
+        count = family.among(source, whole, "matches", counts)
+        inverse = builder.aux(source, "inverse/matches", lambda: inverses(words(counts()), True, [0]))
+        builder.require(source, count * (1 - count * inverse))
+        unmatched = builder.negated(builder.certified(count * inverse))
+        keyed = together
+        if self._lacks_keys(tables):
+            keyed = builder.both(together, present(builder, tables.output_key))
+        # What is in rows without a left one is compared beside it, by a challenge that keeps both apart.
+        rest = builder.challenge("join/rest")
+        family.tally(tables.output, held, keyed - rest * alone, left=True)
+        apart = [(its, unit[1]) for (_, its, own), unit in zip(pairs, units, strict=False) if own]
+        value = _with_nulls(builder, whole, apart, family.alpha)
+        family.tally(source, value, rest * builder.both(marked, unmatched), left=True)
+
+    def _lost(self, tables: JoinTables, keys: Sequence[SourceColumn]) -> list[SourceColumn]:
+        """The left table's key, in the order of the output's, where its rows without a match are looked up."""
+        if not self._looks_up(tables):
+            return []
+        pairs = list(zip(tables.output_key, tables.left_key, strict=True))
+        return [next(left for mine, left in pairs if mine is key) for key in keys]
+
+
+@register
+class RightJoin(_KeepingJoin):
+    """The rows of the left table that have a match, and the rows of the right table that have none."""
+
+    kind: ClassVar[str] = "right-join"
+    strength: ClassVar[int] = 14
+    keeps_left: ClassVar[bool] = False
+    called: ClassVar[str] = "right"
+
+
+@register
+class OuterJoin(_KeepingJoin):
+    """All rows of the left table, and the rows of the right table that have no match."""
+
+    kind: ClassVar[str] = "outer-join"
+    strength: ClassVar[int] = 14
+    keeps_left: ClassVar[bool] = True
+    called: ClassVar[str] = "outer"
+
+
+def _apart(tables: JoinTables) -> tuple[SourceColumn, SourceColumn] | None:
+    """The first key that the output has twice: the left table's, and the right one's."""
+    pairs = zip(tables.output_key, tables.own_keys, strict=True)
+    return next(((ours, own) for ours, own in pairs if own is not None), None)
+
+
+def _told_alone(builder: Builder, tables: JoinTables) -> Expr:
+    """The bit of the rows without a left row, if the output has a key twice: they have only the right table's key."""
+    pair = _apart(tables)
+    assert pair
+    ours, own = pair
+    if not ours.nullable:
+        raise StatementError(
+            f"Column {ours.name!r} of such a join may be null, as rows without a match are there."
+        )
+    return builder.both(builder.null(ours), builder.negated(builder.null(own)))
+
+
+def _with_nulls(builder: Builder, whole: Expr, keys: Sequence[tuple[SourceColumn, int]], alpha: Expr) -> Expr:
+    """The fingerprint of rows of the right table with nulls in place of some keys, which are its first columns.
+
+    Args:
+        keys: with the factors that they have in the fingerprint.
+    """
+    if not keys:
+        return whole
+    columns, units = zip(*keys, strict=True)
+    value = whole - builder.fingerprint(columns, alpha, units)
+    for null in _null_powers(builder, columns, alpha):
+        value = value + null
+    return value
+
+
+def _null_powers(builder: Builder, columns: Sequence[SourceColumn], alpha: Expr) -> list[Expr]:
+    """What the null companion of each column is multiplied by in a fingerprint."""
+    powers = builder.powers(alpha, sum(len(each.parts) + 1 for each in columns))
+    return [powers[end - 1] for end in accumulate(len(each.parts) + 1 for each in columns)]
+
+
+def _alone(tables: JoinTables) -> Mask:
+    """The rows of the output that hold a row of the right table without a match."""
+    keys = _right_keys(tables)
+    return known_in(keys, tables.right_key) & ~known_in(keys, tables.left_key)
+
+
+def _right_keys(tables: JoinTables) -> list[SourceColumn]:
+    """The columns of the output in which the right table's keys stand."""
+    return [own or shared for own, shared in zip(tables.own_keys, tables.output_key, strict=True)]
+
+
+# -- from the data ----------------------------------------------------------------------------------
+
+
+def state_any_join(
+    cls: type[Join],
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
+    on: Sequence[str],
+    right_on: Sequence[str],
+) -> Join:
+    """States that the child is a join of two tables. Raises as `state_join`."""
+    if not issubclass(cls, OuterJoin) and repeats(left, on) and repeats(right, right_on):
+        if issubclass(cls, RightJoin):
+            return state_many_join(right, left, child, right_on, on, keeps_left=True)
+        return state_many_join(left, right, child, on, right_on, keeps_left=issubclass(cls, LeftJoin))
+    if issubclass(cls, (RightJoin, OuterJoin)):
+        return state_keeping_join(cls, left, right, child, on, right_on)
+    assert issubclass(cls, (LeftJoin, InnerJoin))
+    try:
+        return state_join(cls, left, right, child, on, right_on)
+    except StatementFalse:
+        # The keys of the left table may be those that differ: then the join is the same the other way round.
+        with suppress(StatementError):
+            if issubclass(cls, LeftJoin):
+                return state_keeping_join(RightJoin, right, left, child, right_on, on)
+            return state_join(cls, right, left, child, right_on, on)
+        raise
+
+
+def state_keeping_join(
+    cls: type[RightJoin] | type[OuterJoin],
+    left: BoundTable,
+    right: BoundTable,
+    child: BoundTable,
+    on: Sequence[str],
+    right_on: Sequence[str],
+) -> Join:
+    """States that the child is a right or outer join of two tables: where each row of the right one has a match, an
+    inner or left join.
+
+    Raises:
+        StatementFalse: it is not; or a key of the right table occurs twice.
+        StatementError: the tables cannot be joined so, or nothing can commit the witness tables.
+    """
+    keys = [
+        [source_of(side).column(name) for name in names] for side, names in ((left, on), (right, right_on))
+    ]
+    check_distinct(keys[1])
+    if not active(keys[1]).all():
+        raise StatementError(
+            f"`{right.name}` has rows without a key.",
+            why="A null matches nothing here, and pandas lets nulls match each other.",
+            todo="Leave them out before the join: drop_nulls.",
+        )
+    met, matched = known_in(keys[1], keys[0]), known_in(keys[0], keys[1])
+    if met.all():
+        return state_join(LeftJoin if cls.keeps_left else InnerJoin, left, right, child, on, right_on)
+    rows = int(np.count_nonzero(~met)) + (len(matched) if cls.keeps_left else int(np.count_nonzero(matched)))
+    if rows != child.table.n_rows:
+        raise StatementFalse(
+            f"`{child.name}` has {count_of(child.table.n_rows, 'row')}, and this join of `{left.name}` with "
+            f"`{right.name}` has {rows:,}."
+        )
+
+    def needed(tables: JoinTables) -> dict[str, Table]:
+        _check(tables, np.ones_like(matched) if cls.keeps_left else matched)
+        if matched.all():
+            return {}
+        keys = {"keys": keys_of(tables, ~matched, extended=True)}
+        found = Column.of("found", ColumnType("bool"), (matched,), None)
+        return keys if cls.keeps_left else keys | {"matches": Table(left.table.n_rows, (found,))}
+
+    return state_by_names(cls, left, right, child, on, right_on, needed)
+
+
+def _check(tables: JoinTables, kept: Mask) -> None:
+    """The output has the rows that it should, with what they should hold.
+
+    Args:
+        kept: which rows of the left table it should have.
+    """
+    alone, rest = _alone(tables), ~known_in(tables.right_key, tables.left_key)
+    check_left(tables, kept, ~alone)
+    check_right(tables, ~alone)
+    whole, held = hash_rows(
+        [[*tables.right_key, *tables.right], [*_right_keys(tables), *tables.output_right]]
+    )
+    missing, other = surplus(whole[rest], held[alone])
+    empty = [
+        each
+        for each in tables.output_left
+        if each
+        not in [key for key, own in zip(tables.output_key, tables.own_keys, strict=True) if own is None]
+    ]
+    filled = (
+        int(np.count_nonzero(alone & np.any([present_of(each) for each in empty], axis=0))) if empty else 0
+    )
+    if missing or other or filled:
+        child, left, right = (
+            side[0].source.record.name for side in (tables.output_left, tables.left, tables.right)
+        )
+        raise StatementFalse(
+            f"`{child}` does not have each row of `{right}` that has no match once, with nulls for what `{left}` has.",
+            why=f"It lacks {count_of(missing, 'row')} of them, has {count_of(other, 'row')} too many, and "
+            f"{count_of(filled, 'row')} with a value.",
+        )

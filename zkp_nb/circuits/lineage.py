@@ -1,0 +1,116 @@
+"""Column-level lineage: which input columns each output column of a step depends on.
+
+It may name too many, never too few. A column has an *unbroken chain* if every step between it and the sources is
+proven and exact in its rows, and proves that column and all that it depends on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Final, NamedTuple, TypeAlias
+
+from zkp_nb.circuits.exactness import ORDER_OF, Order, order_read_by
+from zkp_nb.circuits.statement import Records, Statement
+
+Cell: TypeAlias = tuple[str, str]
+"""A dataset id and the name of one of its columns."""
+
+_ORDER: Final = ""
+"""As in `plan.lineage`."""
+
+_BY_NAME: Final = frozenset(
+    """concat filter folds inner-join left-join many-to-many-join outer-join right-join same-rows sample semi-join
+    slice split stratified-split""".split()  # noqa: SIM905
+)
+"""Kinds whose choice of rows depends only on the columns that their parameters name."""
+
+_MIXING: Final = ("append", "asof-join", "labelled-concat", "melt", "side-by-side", "with-totals")
+
+
+class Step(NamedTuple):
+    """A step of a derivation; `statement` is None if it is asserted or leaves its rows open."""
+
+    statement: Statement | None
+    outputs: tuple[str, ...]
+
+
+def columns_read(statement: Statement, records: Records) -> dict[Cell, frozenset[Cell] | None]:
+    """For each output column, the input columns that it depends on; None if the step does not prove it."""
+    found = _dependencies(statement, records).items()
+    return {
+        cell: read and frozenset(it for it in read if it[1] != _ORDER)
+        for cell, read in found
+        if cell[1] != _ORDER
+    }
+
+
+def _dependencies(statement: Statement, records: Records) -> dict[Cell, frozenset[Cell] | None]:
+    """The same, with the row order of each table as one more column: sorting by a column passes on its taint."""
+    if statement.kind == "plan":
+        return _of_plan(statement, records)
+    inputs, outputs = frozenset(_cells(statement.inputs, records)), _cells(statement.outputs, records)
+    is_row_wise = ORDER_OF.get(statement.kind) is Order.KEPT and statement.kind not in _MIXING
+    if not is_row_wise and statement.kind not in _BY_NAME:
+        return dict.fromkeys(outputs, inputs)
+    named, kept = {*strings_in(statement.document()["parameters"])}, {name for _, name in outputs}
+    known = {name for _, name in inputs}
+    named |= {_ORDER} if order_read_by(statement, records) else set()
+
+    def read(name: str) -> frozenset[Cell]:
+        if name == _ORDER and not is_row_wise:
+            return inputs
+        names = {name} if is_row_wise and name in known and name not in named else {name, *named}
+        # A new name may be a renaming that no parameter spells out, such as a join's suffix.
+        return frozenset(
+            each for each in inputs if each[1] in names or (name not in known and each[1] not in kept)
+        )
+
+    return {each: read(each[1]) for each in outputs}
+
+
+def broken(steps: Iterable[Step], records: Records) -> set[Cell]:
+    """The columns without an unbroken chain, given the steps that make tables, parents first."""
+    found = set[Cell]()
+    for statement, outputs in steps:
+        if statement is None:
+            found.update(_cells(outputs, records))
+        elif statement.unproven or any(each in statement.inputs for each, _ in found):
+            read = _dependencies(statement, records)
+            found.update(
+                cell for cell, its in read.items() if cell[0] in outputs and (its is None or its & found)
+            )
+    return found
+
+
+def _of_plan(statement: Statement, records: Records) -> dict[Cell, frozenset[Cell] | None]:
+    # Imported here: building the classes of plans takes time, and most receipts have none.
+    from zkp_nb.formats.plan.lineage import lineage_of, opaque_among
+    from zkp_nb.formats.plan.operators import tables_of
+
+    plan = dict(statement)["plan"]
+    ids = dict(zip(tables_of(plan), statement.inputs, strict=True))
+    lineage = lineage_of(
+        plan, {name: [it.name for it in records[each].columns] for name, each in ids.items()}
+    )
+    # Without a sort, a `sorted` fact about any of its columns may fix the order.
+    order = lineage.order or frozenset().union(*lineage.columns.values())
+    output = statement.outputs[0]
+    found: dict[Cell, frozenset[Cell] | None] = {}
+    for cell, origins in zip(_cells([output], records), [*lineage.columns.values(), order], strict=True):
+        pairs = (each for each in origins | lineage.rows if isinstance(each, tuple))
+        read = frozenset((ids[table], name) for table, name in pairs)
+        found[cell] = None if opaque_among(origins) else read
+    return found
+
+
+def _cells(tables: Iterable[str], records: Records) -> list[Cell]:
+    return [(each, name) for each in tables for name in (*(it.name for it in records[each].columns), _ORDER)]
+
+
+def strings_in(document: object) -> Iterable[str]:
+    """Every key and string of a JSON document."""
+    if isinstance(document, Mapping):
+        return [*document, *strings_in([*document.values()])]
+    if isinstance(document, (list, tuple)):
+        return [each for part in document for each in strings_in(part)]
+    return [document] if isinstance(document, str) else []

@@ -1,0 +1,240 @@
+"""Contingency tables of two columns: the confusion matrix of a classifier, and tests of independence.
+
+Both are counts of pairs, a public list like the value counts of one column. The reported figures are
+calculated from these counts.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from decimal import Decimal
+from fractions import Fraction
+from functools import cached_property
+from math import prod
+from typing import Annotated, Any, ClassVar, Self, TypeVar
+
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.expressions.columns import Fact, Name, distinct
+from zkp_nb.circuits.expressions.literals import Literal
+from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, percent_of, shown
+from zkp_nb.circuits.expressions.values import document_of
+from zkp_nb.circuits.facts.distribution import MAX_LISTED, MAX_SHOWN, Several
+from zkp_nb.circuits.groups.published import (
+    Known,
+    by_key,
+    key_slots,
+    key_text,
+    partition_by,
+    published_keys,
+)
+from zkp_nb.circuits.models.pvalues import of_chi_squared, p_text
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.statement import DocumentModel, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+class Combination(DocumentModel):
+    """A value of each column, None for null, and how many rows have both."""
+
+    key: tuple[Literal | None, Literal | None]
+    rows: Several
+
+
+class Contingency(Fact):
+    """Every pair of values of two columns with the number of rows that hold it.
+
+    Attributes:
+        columns: both columns.
+        pairs: every pair, once.
+    """
+
+    result_fields: ClassVar[frozenset[str]] = frozenset({"pairs"})
+
+    columns: tuple[Name, Name]
+    pairs: Annotated[tuple[Combination, ...], Field(min_length=1, max_length=MAX_LISTED)]
+
+    @model_validator(mode="after")
+    def _some_complete(self) -> Self:
+        if not self.complete:
+            raise StatementError(
+                f"No row has both {self.columns[0]!r} and {self.columns[1]!r}, and there is nothing to compare."
+            )
+        return self
+
+    @property
+    def complete(self) -> list[Combination]:
+        """Pairs in which neither is null."""
+        return [each for each in self.pairs if None not in each.key]
+
+    def compile(self, builder: Builder) -> None:
+        source, columns = self.columns_of(builder, self.columns)
+        self.check(columns)
+        if sum(each.rows for each in self.pairs) != source.extent.rows:
+            raise StatementError("The pairs of the statement do not have as many rows as its table.")
+        keys = key_slots(columns, [each.key for each in self.pairs])
+        for value, column in (
+            (value, column) for each in self.pairs for value, column in zip(each.key, columns, strict=True)
+        ):
+            # Constants may have all digits of a large float. Here that would pass for another value.
+            if (
+                column.type.kind == "float64"
+                and isinstance(value, str)
+                and value != document_of(float(value), column)
+            ):
+                raise StatementError("A pair of the statement does not have its floats as they are counted.")
+        family = builder.family()
+        family.left(source, builder.fingerprint(columns, family.alpha))
+        family.listed([((each.rows,), key) for each, key in zip(self.pairs, keys, strict=True)])
+
+    def check(self, columns: Sequence[SourceColumn]) -> None:
+        """Raises StatementError where such columns cannot be asked."""
+
+
+@register
+class Confusion(Contingency):
+    """The confusion matrix: how often each label was predicted as each value."""
+
+    kind: ClassVar[str] = "confusion"
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        label, predicted = map(quoted, self.columns)
+        rows, missing = sum(each.rows for each in self.complete), len(self.pairs) > len(self.complete)
+        right = sum(each.rows for each in self.complete if each.key[0] == each.key[1])
+        measures = [self._measured(value) for value in self.classes[:MAX_SHOWN]]
+        if len(self.classes) > MAX_SHOWN:
+            measures.append(f"{len(self.classes) - MAX_SHOWN:,} more classes")
+        counts = [f"{key_text(each.key)} ({each.rows:,})" for each in self.pairs[:MAX_SHOWN]]
+        if len(self.pairs) > MAX_SHOWN:
+            counts.append(f"{len(self.pairs) - MAX_SHOWN:,} more")
+        return (
+            f"In {name_of(names, self.inputs[0])}, {predicted} is {label} in {right:,} of the {rows:,} rows"
+            f"{' that have both' if missing else ''}: accuracy {percent_of(right, rows)}; "
+            f"{'; '.join(measures)}. The rows by {label} and {predicted} are {'; '.join(counts)}."
+        )
+
+    @property
+    def classes(self) -> list[Any]:
+        """Every label and every prediction, once."""
+        return list(dict.fromkeys(each.key[side] for side in range(2) for each in self.complete))
+
+    def _measured(self, value: object) -> str:
+        """Precision, recall and their harmonic mean of a class, from whole numbers of rows."""
+        labelled, predicted, both = Counter[bool](), Counter[bool](), 0
+        for each in self.complete:
+            first, second = (side == value for side in each.key)
+            labelled[first] += each.rows
+            predicted[second] += each.rows
+            both += each.rows if first and second else 0
+        ratios = {
+            "precision": (both, predicted[True]),
+            "recall": (both, labelled[True]),
+            "F1": (2 * both, labelled[True] + predicted[True]),
+        }
+        shown = [
+            f"{name} {percent_of(part, whole) if whole else 'undefined'}"
+            for name, (part, whole) in ratios.items()
+        ]
+        return f"{value_text(value)}: {listed(shown)}"
+
+    def check(self, columns: Sequence[SourceColumn]) -> None:
+        # Numbers and flags are compared as in Python, where True is 1.
+        kinds = [("number", None) if each.type.kind == "bool" else each.family for each in columns]
+        if kinds[0] != kinds[1] or columns[0].type.kind == "duration":
+            label, predicted = columns
+            raise StatementError(
+                f"Column {label.name!r} is {label.type.describe()} and {predicted.name!r} is "
+                f"{predicted.type.describe()}: labels and predictions must have the same type.",
+                todo="Convert one of them in its frame to the type of the other.",
+            )
+
+
+@register
+class ChiSquared(Contingency):
+    """Pearson's chi-squared test of the independence of two columns, over the rows that have both."""
+
+    kind: ClassVar[str] = "chi-squared"
+
+    @model_validator(mode="after")
+    def _several(self) -> Self:
+        if not self.freedom:
+            raise StatementError(
+                "A column has fewer than two distinct values, so independence cannot be tested."
+            )
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        first, second = map(quoted, self.columns)
+        counts = [f"{key_text(each.key)} ({each.rows:,})" for each in self.pairs[:MAX_SHOWN]]
+        if len(self.pairs) > MAX_SHOWN:
+            counts.append(f"{len(self.pairs) - MAX_SHOWN:,} more")
+        rows = sum(each.rows for each in self.complete)
+        return (
+            f"Pearson's chi-squared of {first} and {second} in {name_of(names, self.inputs[0])} is "
+            f"{shown(self.statistic, MEASURE_DIGITS)} with {count_of(self.freedom, 'degree')} of freedom "
+            f"({count_of(rows, 'row')}), without a correction for continuity; p {p_text(self.chance)}. "
+            f"The rows by {first} and {second} are {'; '.join(counts)}."
+        )
+
+    @property
+    def freedom(self) -> int:
+        """Degrees of freedom."""
+        return prod(len(each) - 1 for each in self._margins)
+
+    @cached_property
+    def _margins(self) -> tuple[Counter[Any], Counter[Any]]:
+        """How many rows have each value, of either column."""
+        margins = Counter[Any](), Counter[Any]()
+        for each in self.complete:
+            for margin, value in zip(margins, each.key, strict=True):
+                margin[value] += each.rows
+        return margins
+
+    @cached_property
+    def _statistic(self) -> Fraction:
+        first, second = self._margins
+        # By rows of the table, as fractions of one denominator add up faster.
+        parts = dict.fromkeys(first, Fraction(0))
+        for each in self.complete:
+            parts[each.key[0]] += Fraction(each.rows**2, second[each.key[1]])
+        share = sum((part / first[value] for value, part in parts.items()), Fraction(0))
+        return first.total() * (share - 1)
+
+    @property
+    def statistic(self) -> Fraction:
+        """The sum of squared differences to what is expected, over that, exactly."""
+        return self._statistic
+
+    @property
+    def chance(self) -> Decimal:
+        """The p-value."""
+        return of_chi_squared(self.statistic, self.freedom)
+
+
+S = TypeVar("S", bound=Contingency)
+
+
+def state_contingency(cls: type[S], subject: BoundTable, first: str, second: str, known: Known) -> S:
+    """Counts and states how often each pair of values occurs.
+
+    Args:
+        known: as for `state_grouped`.
+
+    Raises:
+        StatementFalse: a text occurs that is not among those named.
+        StatementError: there are too many pairs, the columns cannot be compared, or values must be named.
+    """
+    columns = distinct(source_of(subject), (first, second))
+    partition = partition_by(columns)
+    keys = published_keys(subject, columns, partition.first, known)
+    pairs = [
+        Combination(key=(key[0], key[1]), rows=rows)
+        for key, rows in zip(keys, partition.sizes(), strict=True)
+    ]
+    statement = cls(inputs=(subject.dataset_id,), columns=(first, second), pairs=tuple(by_key(pairs)))
+    statement.check(columns)
+    return statement

@@ -1,0 +1,159 @@
+"""Prediction errors of a regression: mean error, RMSE, R2 and mean absolute error.
+
+All but the last follow from the sums of a correlation. Absolute values need a range check: each error, or its
+negation, is non-negative.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from fractions import Fraction
+from typing import Any, ClassVar, NamedTuple, Self
+
+import numpy as np
+import numpy.typing as npt
+
+from zkp_nb.circuits.decimals import Digits, decimal_number, decimal_text
+from zkp_nb.circuits.expressions.columns import Name, distinct
+from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, root, shown
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import numbers, present_of
+from zkp_nb.circuits.facts.association import Association, pairs_of
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+@register
+class PredictionErrors(Association):
+    """The errors of one column as a prediction of another.
+
+    Attributes:
+        columns: what is true, and what was predicted.
+        absolute: the sum of errors without their sign, if that is asked for.
+    """
+
+    kind: ClassVar[str] = "prediction-errors"
+    result_fields: ClassVar[frozenset[str]] = frozenset({"pairs", "absolute"})
+
+    columns: tuple[Name, Name]
+    absolute: Digits | None
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        actual, predicted = map(quoted, self.columns)
+        (sums,) = self.pairs
+        measures = [
+            f"a mean error of {shown(self.mean, MEASURE_DIGITS)}",
+            f"a root mean squared error of {root(self.squares / sums.count, MEASURE_DIGITS)}",
+        ]
+        if self.absolute is not None:
+            mean = Fraction(self.absolute) / sums.count
+            measures.append(f"a mean absolute error of {shown(mean, MEASURE_DIGITS)}")
+        total = sums.central()[0]
+        measures.append(
+            f"an R2 of {shown(1 - self.squares / total, MEASURE_DIGITS)}"
+            if total
+            else f"no R2, as {actual} is constant"
+        )
+        return (
+            f"As a prediction of {actual} in {name_of(names, self.inputs[0])}, {predicted} has {listed(measures)} "
+            f"({count_of(sums.count, 'row')}; errors are {predicted} less {actual})."
+        )
+
+    @property
+    def mean(self) -> Fraction:
+        """The mean error, exactly: above 0 where too much is predicted."""
+        (sums,) = self.pairs
+        return (Fraction(sums.sum_y) - Fraction(sums.sum_x)) / sums.count
+
+    @property
+    def squares(self) -> Fraction:
+        """The sum of squared errors, exactly."""
+        (sums,) = self.pairs
+        return Fraction(sums.sum_xx) - 2 * Fraction(sums.sum_xy) + Fraction(sums.sum_yy)
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        return [self.compile, *([] if self.absolute is None else [self._without_signs])]
+
+    def _without_signs(self, builder: Builder) -> None:
+        """Each error, or its negative, is not negative; these add up to what is said."""
+        source, columns = self.columns_of(builder, self.columns)
+        gap = _Gap.of(*columns)
+        (x, no_x), (y, no_y) = (builder.value(each) for each in columns)
+        there = builder.both(builder.negated(no_x), builder.negated(no_y))
+        below = builder.bit(source, "below", lambda: gap.errors() < 0)
+        size = (1 - 2 * below) * (gap.units[1] * y - gap.units[0] * x)
+        builder.nonnegative(source, size, gap.width, there)
+        assert self.absolute is not None
+        builder.sum(source, there * size, builder.constant(decimal_number(self.absolute, gap.scale)))
+
+
+class _Gap(NamedTuple):
+    """What a prediction is away from what is true, in units of which both are whole numbers.
+
+    Attributes:
+        actual, predicted: both columns.
+        units: what their cells are multiplied by.
+    """
+
+    actual: SourceColumn
+    predicted: SourceColumn
+    units: tuple[int, int]
+
+    @classmethod
+    def of(cls, actual: SourceColumn, predicted: SourceColumn) -> Self:
+        """The gap between two columns of numbers."""
+        unit = max(actual.unit, predicted.unit)
+        return cls(actual, predicted, (unit // actual.unit, unit // predicted.unit))
+
+    @property
+    def _sides(self) -> tuple[tuple[SourceColumn, int], ...]:
+        return (self.actual, self.units[0]), (self.predicted, self.units[1])
+
+    @property
+    def scale(self) -> int:
+        """Digits after the point of both together."""
+        return max(each.type.scale or 0 for each in (self.actual, self.predicted))
+
+    @property
+    def width(self) -> int:
+        """Bits of the largest gap without its sign that the types allow, at most those of a range."""
+        (low, high), (least, most) = (
+            (unit * end for end in interval(column)) for column, unit in self._sides
+        )
+        return min(max(most - low, high - least).bit_length(), MAX_WIDTH)
+
+    def errors(self) -> npt.NDArray[Any]:
+        """Of all rows, those without both values among them."""
+        x, y = (numbers(column, unit, 2) for column, unit in self._sides)
+        found: npt.NDArray[Any] = y - x
+        return found
+
+
+def state_errors(subject: BoundTable, actual: str, predicted: str, *, absolute: bool) -> PredictionErrors:
+    """Computes and states how far predictions are off.
+
+    Raises:
+        StatementFalse: no row has both values.
+        StatementError: a column is no exact number, or errors are too large to be proven without their sign.
+    """
+    columns = (actual, predicted)
+    pairs = pairs_of(subject, columns, least=1)
+    total = None
+    if absolute:
+        gap = _Gap.of(*distinct(source_of(subject), columns))
+        there = present_of(gap.actual) & present_of(gap.predicted)
+        sizes = np.abs(gap.errors()[there])
+        if int(sizes.max()).bit_length() > gap.width:
+            raise StatementError(
+                f"{predicted!r} is too far from {actual!r} in some rows for a proof.",
+                why=f"Errors without their sign are proven up to {MAX_WIDTH} bits.",
+                todo="Leave out `absolute`.",
+            )
+        total = decimal_text(sum(sizes.tolist()), gap.scale)
+    return PredictionErrors(inputs=(subject.dataset_id,), columns=columns, pairs=pairs, absolute=total)

@@ -1,0 +1,195 @@
+"""Welch's t-test of the means of two groups, from exact sums.
+
+Each row with a key and a value adds 1, its value and its square to that key, each weighted by its own power
+of a challenge, so no group can be omitted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from decimal import Decimal
+from fractions import Fraction
+from typing import Annotated, Any, ClassVar, Self
+
+import numpy as np
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.decimals import Digits
+from zkp_nb.circuits.expressions.columns import (
+    Fact,
+    Name,
+    check_squares,
+    distinct,
+    square_cell,
+    square_text,
+)
+from zkp_nb.circuits.expressions.literals import number_cell, number_text
+from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, root, shown
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, of_any
+from zkp_nb.circuits.expressions.values import cells_of
+from zkp_nb.circuits.gadgets.matching import active, present
+from zkp_nb.circuits.groups.published import Known, by_key, key_slots, key_text, published_keys
+from zkp_nb.circuits.models.pvalues import of_t, p_text
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.witness import power_sums
+from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
+from zkp_nb.circuits.wording import count_of, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells import vectors
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+class Sample(DocumentModel):
+    """One group: its key, and number, sum and sum of squares of its values."""
+
+    key: tuple[Any]
+    count: Annotated[int, Field(gt=1)]
+    sum: Digits
+    squares: Digits
+
+    @property
+    def mean(self) -> Fraction:
+        """The mean, exactly."""
+        return Fraction(self.sum) / self.count
+
+    @property
+    def error(self) -> Fraction:
+        """The square of the mean's standard error, exactly."""
+        spread = Fraction(self.squares) - Fraction(self.sum) ** 2 / self.count
+        return spread / (self.count - 1) / self.count
+
+
+@register
+class TTest(Fact):
+    """Welch's t-test of a column's means in two groups.
+
+    Attributes:
+        column: whose means are compared.
+        by: what makes the groups; rows without a value in either column are left out.
+        groups: both groups, in the order of their keys.
+    """
+
+    kind: ClassVar[str] = "t-test"
+    result_fields: ClassVar[frozenset[str]] = frozenset({"groups"})
+
+    column: Name
+    by: Name
+    groups: tuple[Sample, Sample]
+
+    @model_validator(mode="after")
+    def _compared(self) -> Self:
+        if None in (key for each in self.groups for key in each.key):
+            raise StatementError("A group of the t-test has a null key.")
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        means = [
+            f"{shown(each.mean, MEASURE_DIGITS)} for {key_text(each.key)} ({count_of(each.count, 'value')})"
+            for each in self.groups
+        ]
+        sign = "-" if self.difference < 0 else ""
+        t = root(self.squared, MEASURE_DIGITS)
+        t = f"about {sign}{t.removeprefix('about ')}" if t.startswith("about ") else f"{sign}{t}"
+        return (
+            f"By {quoted(self.by)} in {name_of(names, self.inputs[0])}, the mean of {quoted(self.column)} is "
+            f"{' and '.join(means)}, a difference of {shown(self.difference, MEASURE_DIGITS)}; Welch's t is {t} with "
+            f"{shown(self.freedom, MEASURE_DIGITS)} degrees of freedom, two-sided p {p_text(self.chance)}."
+        )
+
+    @property
+    def difference(self) -> Fraction:
+        """The first mean less the second one, exactly."""
+        first, second = self.groups
+        return first.mean - second.mean
+
+    @property
+    def squared(self) -> Fraction:
+        """The square of t, exactly."""
+        return self.difference**2 / self._error
+
+    @property
+    def freedom(self) -> Fraction:
+        """Degrees of freedom after Welch and Satterthwaite, exactly."""
+        parts = sum(each.error**2 / (each.count - 1) for each in self.groups)
+        return self._error**2 / parts
+
+    @property
+    def _error(self) -> Fraction:
+        """The square of the difference's standard error."""
+        first, second = self.groups
+        return first.error + second.error
+
+    @property
+    def chance(self) -> Decimal:
+        """The two-sided p-value."""
+        return of_t(self.squared, self.freedom)
+
+    def column_sums(self) -> Iterator[ColumnSum]:
+        for each in self.groups:
+            yield ColumnSum((self.column,), each.sum, each.count)
+            yield ColumnSum((self.column,) * 2, each.squares, each.count)
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        table = tables[self.inputs[0]]
+        totals = (table.total(self.column, self.column, result=each.squares) for each in self.groups)
+        return {self.column: of_any(*totals)}
+
+    def compile(self, builder: Builder) -> None:
+        source, (column, key) = self.columns_of(builder, [self.column, self.by])
+        check_squares(column)
+        amounts = [
+            (each.count, number_cell(each.sum, column.type), square_cell(each.squares, column))
+            for each in self.groups
+        ]
+        errors = [each.error for each in self.groups]
+        if min(errors) < 0:
+            # Sums are proven modulo r: cells that are no numbers have such squares.
+            raise StatementError("No numbers have the sums of the statement.")
+        if not any(errors):
+            raise StatementError(f"Column {self.column!r} is constant in both groups, and has no t.")
+        keys = key_slots([key], [each.key for each in self.groups])
+        x, there = builder.column(column), present(builder, [key, column])
+        family = builder.family()
+        row = builder.fingerprint([key], family.alpha)
+        _, once, twice = builder.powers(builder.challenge("group/delta"), 3)
+        family.tally(source, row, there * (1 + once * x + twice * (x * x)), left=True)
+        family.listed(list(zip(amounts, keys, strict=True)), once)
+
+
+def state_t_test(subject: BoundTable, name: str, by: str, known: Known) -> TTest:
+    """Computes and states a t-test.
+
+    Args:
+        known: as for `state_grouped`.
+
+    Raises:
+        StatementFalse: there are not two groups, or one has fewer than two values.
+        StatementError: the column is no exact number, or is constant in both groups, or keys must be named.
+    """
+    column, key = distinct(source_of(subject), [name, by])
+    check_squares(column)
+    rows = np.flatnonzero(active([column, key]))
+    groups = vectors.groups(hash_rows([[key]])[0][rows])
+    if len(groups.first) != 2 or min(groups.sizes) < 2:
+        raise StatementFalse(
+            f"Column {by!r} of `{subject.name}` makes {count_of(len(groups.first), 'group')} of the values of {name!r}"
+            f"{', one of a single value' if len(groups.first) == 2 else ''}.",
+            why="A t-test compares two groups of two values at least.",
+        )
+    keys = published_keys(subject, [key], rows[groups.first], known)
+    samples = []
+    for at, found in enumerate(keys):
+        total, squares = power_sums(cells_of(column)[rows[groups.of == at]], 2)
+        samples.append(
+            Sample(
+                key=(found[0],),
+                count=int(groups.sizes[at]),
+                sum=number_text(total, column.type),
+                squares=square_text(squares, column),
+            )
+        )
+    first, second = by_key(samples)
+    statement = TTest(inputs=(subject.dataset_id,), column=name, by=by, groups=(first, second))
+    statement.programs({subject.dataset_id: subject.record})
+    return statement

@@ -1,0 +1,177 @@
+"""The columns that a plan gives on one partition, as cells of the types of its result."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from typing import Final, NamedTuple
+
+from zkp_nb.circuits.partitions.splitting import EXTREMES
+from zkp_nb.circuits.plans.aggregates import summable
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.column_types import ColumnTypes
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.output import about_column
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, too_large
+from zkp_nb.circuits.plans.values import DAY, Value, described, of_column, unified
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.errors import StatementFalse
+from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, columns_of
+
+ROUND_FLOATS: Final = (
+    "Commit the columns of floats with a scale (scales=..., or --scale), and round quotients."
+)
+
+
+class Computed(NamedTuple):
+    """One column on the live rows. For a measure it is what each row contributes.
+
+    Attributes:
+        scanned: the input column that it is, if any.
+        function: of a measure; "" for any other column.
+    """
+
+    name: str
+    value: Value
+    scanned: SourceColumn | None
+    function: str = ""
+
+
+class Slots(NamedTuple):
+    """A value as terms, which are linear unless it is an amount. The first two are 0 where it is null."""
+
+    number: Term
+    tail: Term
+    null: Term
+
+    @classmethod
+    def of(cls, value: Value, *, is_amount: bool = False) -> Slots:
+        """The terms of a value whose divisor is 1."""
+        value = value.cleaned()
+        if value.words:
+            raise Unsupported(
+                "Packed strings cannot be part of a result over partitions.",
+                todo="Commit them without a width.",
+            )
+        return cls(
+            value.number if is_amount else value.number.flat(), (value.tail or ZERO).flat(), value.null.flat()
+        )
+
+
+class PartitionLowering(Lowering):
+    """Lowers a plan up to the aggregate at its top, or all of it, and leaves the rows where they are.
+
+    Args:
+        types: gives the scanned columns their windows.
+    """
+
+    def __init__(
+        self, circuit: Circuit, plan: op.Plan, sources: Mapping[str, Source], types: ColumnTypes | None = None
+    ) -> None:
+        # Nothing below reads the output: only the top aggregate and limits do.
+        super().__init__(circuit, plan, sources, next(iter(sources.values())))
+        self._types = types
+
+    @property
+    def scanned(self) -> Sequence[tuple[Value, SourceColumn]]:
+        """The input columns that it has read."""
+        return self._scanned
+
+    def computed(self) -> tuple[Rows, list[Computed]]:
+        """The live rows, and the plan's columns on them."""
+        plan, names = self._plan, op.names_of(self._plan, self._schemas)
+        exprs: list[tuple[Expr | None, str]] = [(Column(name=name), "") for name in names]
+        if isinstance(plan, op.Aggregate):
+            exprs = [*((it.expr, "") for it in plan.keys), *((it.arg, it.function) for it in plan.measures)]
+            plan = plan.input
+        self._require(plan, columns_of(*(expr for expr, _ in exprs)), {})
+        relation, found = self._lower(plan), []
+        scanned = {id(value): column for value, column in self._scanned}
+        for name, (expr, function) in zip(names, exprs, strict=True):
+            value = Value("number", ONE) if expr is None else relation.value(expr)
+            value = _contribution(relation.rows, value, function)
+            found.append(Computed(name, value, scanned.get(id(value)), function))
+        return relation.rows, found
+
+
+def _contribution(rows: Rows, value: Value, function: str) -> Value:
+    if function == "count":
+        return Value("number", value.present)
+    if value.kind == "real" or value.divisor != ONE or (function == "sum" and value.kind == "float64"):
+        raise Unsupported(
+            "Quotients and arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
+            todo=ROUND_FLOATS,
+        )
+    if function in EXTREMES and value.rest:
+        raise Unsupported(f"The {function} of {described(value)} cannot be proven on a partitioned dataset.")
+    return replace(summable(rows, value, function).cleaned(), null=ZERO) if function == "sum" else value
+
+
+def least_factor(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> int:
+    """The least number that cells of the type must be multiplied by for the column's values to be whole."""
+    return (
+        (column.value.unit / _unit(column, type_, like, rows)).denominator
+        if column.value.kind != "null"
+        else 1
+    )
+
+
+def as_cells(column: Computed, type_: ColumnType, factor: int, like: Source, rows: Rows) -> Slots:
+    """The column as cells of the type, times the factor.
+
+    Args:
+        like: any table.
+    """
+    ratio = Fraction(1)
+    if column.value.kind != "null":
+        ratio = column.value.unit * factor / _unit(column, type_, like, rows)
+    if ratio.denominator != 1:
+        raise StatementFalse(f"Column {column.name!r} has fewer digits than the plan gives.")
+    is_amount = column.function == "sum" and rows.circuit.version > 1
+    slots = Slots.of(replace(column.value, number=column.value.number * ratio.numerator), is_amount=is_amount)
+    if slots.number.size >= LIMIT:
+        raise too_large()
+    return slots
+
+
+def _unit(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> Fraction:
+    """The unit of a type that can hold the column."""
+    shown = of_column(SourceColumn(like, 0, column.name, type_, False), rows.space)
+    with about_column(column.name):
+        try:
+            unified(replace(column.value, literal=None), shown)
+        except Unsupported as error:
+            raise Unsupported(
+                f"Column {column.name!r} does not have the plan's type.", why=error.what
+            ) from None
+    return shown.unit
+
+
+def totals_types(columns: Sequence[Computed]) -> list[ColumnType]:
+    """Types for the keys and measures of an aggregate. They follow from the plan, so they disclose nothing."""
+    return [*map(_type_of, columns)]
+
+
+def _type_of(column: Computed) -> ColumnType:
+    value = column.value
+    if column.scanned and column.function != "sum":
+        return column.scanned.type
+    if value.kind in ("number", "null"):
+        scale = next((at for at in range(MAX_SCALE + 1) if (value.unit * 10**at).denominator == 1), None)
+        if scale is None:
+            raise Unsupported("A key or a sum of a partitioned dataset must be a decimal.", todo="Round it.")
+        if column.function == "sum" or value.number.size * value.unit * 10**scale >= 2**63:
+            return ColumnType.decimal(scale, 128)
+        return ColumnType.decimal(scale) if scale else ColumnType.integer()
+    if value.kind == "time" and value.unit % DAY == 0:
+        return ColumnType("date")
+    if value.kind in ("time", "zoned time", "duration"):
+        unit = next((name for name, each in UNITS.items() if (value.unit * each).denominator == 1), "ns")
+        return (
+            ColumnType.duration(unit) if value.kind == "duration" else ColumnType.timestamp(unit, value.zone)
+        )
+    return ColumnType(value.kind)

@@ -1,0 +1,114 @@
+"""Finds the circuit of a scalar function, and defines the functions that choose among their arguments."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial, reduce
+from inspect import signature
+from typing import Final
+
+from zkp_nb.circuits.plans import times
+from zkp_nb.circuits.plans.floats.functions import extreme
+from zkp_nb.circuits.plans.functions import Function, apply, is_true
+from zkp_nb.circuits.plans.keys import chain, constants, match
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.encodings import as_labels
+from zkp_nb.circuits.plans.terms import ONE, ZERO, all_bits, any_bit
+from zkp_nb.circuits.plans.values import Value, are_inexact, key_of, unified
+from zkp_nb.formats.plan.expressions import Unsupported
+
+_FEW: Final = 4
+"""Up to this many keys, comparing with each is cheaper than a lookup."""
+
+
+def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
+    """A function on every live row."""
+    if times.is_arithmetic(name, args):
+        return times.arithmetic(rows, name, args)
+    if name == "in" and len(args) > _FEW + 1 and all(map(_is_constant, args[1:])):
+        return _in(rows, *args)
+    function = FUNCTIONS.get(name)
+    if function is None:
+        return apply(rows, name, [*args])
+    try:
+        signature(function).bind(rows, *args)
+    except TypeError:
+        raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
+    return function(rows, *args)
+
+
+def _not_distinct(rows: Rows, a: Value, b: Value) -> Value:
+    equal = is_true(apply(rows, "=", [a, b]))
+    return Value("bool", (equal + all_bits([a.null, b.null])).within(0, 1))
+
+
+def _extreme(comparison: str, rows: Rows, first: Value, *others: Value) -> Value:
+    def better(a: Value, b: Value) -> Value:
+        wins = Value("bool", any_bit([b.null, is_true(apply(rows, comparison, [a, b]))]).flat())
+        return replace(apply(rows, "case", [wins, a, b]), null=all_bits([a.null, b.null]))
+
+    if are_inexact(first, *others):
+        return extreme(rows, 1 if comparison == ">=" else -1, [first, *others])
+    return reduce(better, others, first)
+
+
+def _is_constant(value: Value) -> bool:
+    return all(each.constant is not None for each in value.terms)
+
+
+def _looked_up(
+    rows: Rows, value: Value, keys: Sequence[Value], results: Sequence[Value]
+) -> list[Value] | None:
+    """Whether a value is among constant keys, and the result of the first such key. None if it cannot be a key."""
+    if are_inexact(value, *keys) or are_inexact(*results):
+        return None
+    value, *keys = unified(value, *keys)
+    results = unified(*as_labels(rows, results))
+    if value.divisor != ONE or not all(map(_is_constant, (*keys, *results))):
+        return None
+    probe, table = key_of([value], nulls=False), dict[tuple[int, ...], list[int]]()
+    for each, result in zip(keys, results, strict=True):
+        if each.null == ZERO:
+            parts = tuple(part.linear[1] for part in key_of([each], nulls=False).parts)
+            table.setdefault(parts, [term.linear[1] for term in result.terms])
+    if not table or any(len(each) != len(probe.parts) for each in table):
+        return None
+    source, columns = constants(rows.circuit, [[*key, *result] for key, result in table.items()])
+    key = probe._replace(
+        order=(*columns[: len(probe.order)],), rest=(*columns[len(probe.order) : len(probe.parts)],)
+    )
+    present = rows.where(value.present)
+    hit, terms = match(present, probe, chain(source, key, (present, probe)), columns[len(probe.parts) :])
+    typed = next((each for each in results if each.null == ZERO), results[0])
+    found = replace(typed.of_terms(iter(terms)), clean=False, literal=None)
+    return [Value("bool", all_bits([hit, value.present])), found]
+
+
+def _map(rows: Rows, value: Value, first: Value, *others: Value) -> Value:
+    if len(others) % 2:
+        raise Unsupported("The function 'map' takes a value, keys and results in pairs, and then a default.")
+    *pairs, default = first, *others
+    keys, results = pairs[::2], pairs[1::2]
+    found = _looked_up(rows, value, keys, results) if len(keys) > _FEW else None
+    if found is None:
+        found = [each if at % 2 else apply(rows, "=", [value, each]) for at, each in enumerate(pairs)]
+    return apply(rows, "case", [*found, default])
+
+
+def _in(rows: Rows, value: Value, *listed: Value) -> Value:
+    found = _looked_up(rows, value, listed, [Value("bool", ONE)] * len(listed))
+    if found is None:
+        return apply(rows, "in", [value, *listed])
+    hit = found[0].number.flat()
+    has_null = any(each.null == ONE for each in listed)
+    return Value("bool", hit, 1 - hit if has_null else value.null, clean=True)
+
+
+FUNCTIONS: Final[dict[str, Function]] = {
+    "not_distinct": _not_distinct,
+    "least": partial(_extreme, "<="),
+    "greatest": partial(_extreme, ">="),
+    "map": _map,
+    **times.FUNCTIONS,
+}

@@ -1,0 +1,298 @@
+"""The constraint system of one plan: its witness columns, its constraints, and the prover's public choices.
+
+Prover and verifier run the same lowering. Only the prover has data, so every witness is given as a function that the
+verifier never calls.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import cached_property, partial
+from hashlib import sha256
+from typing import Any, Final, Literal, TypeAlias, TypeVar, cast
+
+import numpy as np
+
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Nonnegative, Side, Zero, cells_of
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.leaks import Choice, Reveals
+from zkp_nb.circuits.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift
+from zkp_nb.circuits.programs.usage import Property
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.table import Table
+
+Version: TypeAlias = Literal[1, 2]
+
+LATEST: Final = 2
+"""The version of the lowering that the prover uses."""
+
+WIDTHS: Final = (64, 128, 192)
+"""The widths of range checks that a prover chooses from."""
+
+NARROW: Final = 32
+"""The width of all range checks of a space whose numbers allow it."""
+
+SMALL: Final = 256
+"""Up to this many rows cost so little that the prover discloses nothing to make them cheaper."""
+
+MAX_CONSTRAINTS: Final = 2000
+"""More do not fit one entry. The limit also bounds the work that a forged statement causes."""
+
+_FIELD: Final = ColumnType.decimal(0, 128)
+_WORD: Final = ColumnType.integer()
+
+T = TypeVar("T")
+
+
+class TooNarrow(StatementError):
+    """A compared number needs a wider range check."""
+
+
+class _WitnessTable(Table):
+    """Its cells are any field elements, so it is recognized by them and not by their values."""
+
+    @cached_property
+    def digest(self) -> bytes:
+        state = sha256(b"zkp_nb/witness/v1\x00%d\x00" % self.n_rows)
+        for column in self.columns:
+            state.update(column.type.kind.encode())
+            state.update(column.data[0].data)
+        return state.digest()
+
+
+class Circuit:
+    """Collects what a plan is lowered to.
+
+    Args:
+        width: no range check is wider. Any of `WIDTHS` is sound; one that is too small cannot be satisfied.
+        choices: those that the prover made; None for the prover.
+        tables: the data by dataset id, for the prover.
+        version: of the lowering. Version 1 is released, so its constraints never change.
+    """
+
+    def __init__(
+        self, width: int, choices: Sequence[int] | None = None, tables: Mapping[str, Table] | None = None,
+        version: Version = 1,
+    ) -> None:  # fmt: skip
+        self.width, self.proving, self.version = width, tables is not None, version
+        self.constraints: dict[Constraint, None] = {}
+        self.choices: list[int] = []
+        self.described_choices: list[Choice] = []
+        self._column = ""
+        self.witness_types: dict[int, list[ColumnType]] = {}
+        self.proven_types: dict[tuple[str, int], Property] = {}
+        """What its constraints prove of the types of committed columns, by dataset id and column number."""
+        self.untyped: set[tuple[str, int]] = set()
+        """Committed columns whose cells it only moves or fixes, so that it does not rely on their types."""
+        self.grounded: dict[Wire, tuple[int, int]] = {}
+        """Intervals that hold on all rows, and that rest on the window of no large table."""
+        self.bounded: dict[Wire, tuple[int, int]] = {}
+        """The intervals that comparisons on all rows prove of committed columns."""
+        self.hides_magnitudes = False
+        """The prover takes no windows, and the full width of every range check."""
+        self.is_part = False
+        """It is about one partition. All choose alike, so widths are not chosen, and windows have no unit or slack."""
+        self.settled_ties: tuple[int, ...] = ()
+        """The numbers of the operators whose ties it proves not to matter."""
+        self.has_total_order = False
+        """Whether it proves that no two rows of the output are tied in its order."""
+        self.string_literals: list[str] = []
+        self._given, self._tables = choices, tables or {}
+        self._cells: dict[Wire, Integers] = {}
+        self._spaces: dict[int, Space] = {}
+        self._made: dict[Hashable, Any] = {}
+        self._deferred: list[Callable[[], None]] = []
+        self._is_finished = False
+
+    def once(self, key: Hashable, make: Callable[[], T]) -> T:
+        """A gadget that is built only the first time that its key is asked for."""
+        if key not in self._made:
+            self._made[key] = make()
+        return cast("T", self._made[key])
+
+    def defer(self, action: Callable[[], None]) -> None:
+        """Runs an action at the end, when all that one constraint can prove together is known."""
+        self.check_open()
+        self._deferred.append(action)
+
+    def check_open(self, *, is_closed: bool = False) -> None:
+        """Refuses a witness column that comes after the deferred constraint that would prove it."""
+        if is_closed or self._is_finished:
+            raise StatementError("A gadget of the plan was extended after its constraint was made.")
+
+    def add_deferred(self) -> None:
+        """Runs the deferred actions."""
+        while self._deferred:
+            self._deferred.pop(0)()
+
+    def finish(self, committed: Collection[int]) -> None:
+        """Adds the deferred constraints. `committed` has the row counts of the inputs and the output."""
+        self.add_deferred()
+        self._is_finished = True
+        # A constraint is stated on the rows of some table, and a statement needs a constraint that reads one.
+        parts = [
+            it for each in self.constraints for it in (each.tallied if isinstance(each, Balance) else [each])
+        ]
+        lacking = {each.rows for each in parts}.difference(committed, self.witness_types)
+        for rows in sorted(lacking) if parts else [1]:
+            self.space(rows).bit(partial(integers.full, rows, 0))
+
+    def space(self, rows: int) -> Space:
+        """The columns with that many rows."""
+        return self._spaces.setdefault(rows, Space(self, rows))
+
+    def narrowable(self) -> tuple[int, ...]:
+        """The row counts of the spaces whose range checks can be cut to `NARROW` bits; for a verifier, that might."""
+        wide = [
+            it
+            for it in (self.constraints if self.version == 1 else ())
+            if isinstance(it, Nonnegative) and it.width > NARROW and it.rows > SMALL
+        ]
+        found = {each.rows for each in wide}
+        for each in wide if self.proving else ():
+            if each.rows in found:
+                values = self.space(each.rows).values
+                if integers.largest(values(each.term)[values(each.weight) != 0]) >> NARROW:
+                    found.remove(each.rows)
+        return tuple(sorted(found))
+
+    @contextmanager
+    def computing(self, column: str) -> Iterator[None]:
+        """Attributes choices to this column of the plan or of the output."""
+        outer, self._column = self._column, column
+        try:
+            yield
+        finally:
+            self._column = outer
+
+    def choose(self, options: int, pick: Callable[[], int], reveals: Reveals) -> int:
+        """A public number below `options`, which the prover picks. Every option must be sound."""
+        at = len(self.choices)
+        chosen = pick() if self._given is None else self._given[at] if at < len(self._given) else -1
+        if not 0 <= chosen < options:
+            raise StatementError("The choices of the statement do not fit its plan.")
+        self.choices.append(chosen)
+        self.described_choices.append(Choice(chosen, reveals, self._column))
+        return chosen
+
+    def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:
+        """The strategy that the prover takes for a join with a right space of that size."""
+        return cheapest()
+
+    def window_range(self, column: tuple[str, int], cells: Integers) -> tuple[int, int]:
+        """The least and the greatest number that the prover's window of a committed column must hold."""
+        return int(cells.min()), int(cells.max())
+
+    def add(self, constraint: Constraint) -> None:
+        """Adds a constraint; a repeated one is added once."""
+        self.constraints[constraint] = None
+        if len(self.constraints) > MAX_CONSTRAINTS:
+            raise Unsupported("The plan is too large for one receipt.", todo="Prove it in several steps.")
+
+    def balance(self, left: Sequence[Side], right: Sequence[Side], copies: tuple[Copy, ...] = ()) -> None:
+        """Adds a `Balance`, after making the keys of its sides linear."""
+
+        def flat(side: Side) -> Side:
+            key = tuple(term.flat() for term in side.key)
+            amounts = tuple(term.flat() if self.version == 1 else term for term in side.amounts)
+            return Side(side.rows, side.weight.flat(), key, amounts)
+
+        self.add(Balance(tuple(map(flat, left)), tuple(map(flat, right)), copies))
+
+    def allocate(self, rows: int, type_: ColumnType, cells: Callable[[], Integers]) -> Wire:
+        """A new column of the witness table with that many rows."""
+        types = self.witness_types.setdefault(rows, [])
+        wire = Wire("", rows, len(types))
+        types.append(type_)
+        if self.proving:
+            self._cells[wire] = integers.narrowed(cells())
+        return wire
+
+    def cells(self, wire: Wire) -> Integers:
+        """The cells of a wire, for the prover."""
+        if wire not in self._cells:
+            self._cells[wire] = cells_of(wire, self._tables.get(wire.dataset))
+        return self._cells[wire]
+
+    def columns(self) -> list[Column]:
+        """Those of the inputs and the output, for the prover."""
+        return [column for table in self._tables.values() for column in table.columns]
+
+    def witness_tables(self) -> list[Table]:
+        """The witness tables, for the prover. Their types depend on the plan alone, so they tell nothing."""
+
+        def column(rows: int, number: int, type_: ColumnType) -> Column:
+            numbers = self._cells[Wire("", rows, number)]
+            dtype = np.bool_ if type_.kind == "bool" else np.int64
+            cells = integers.to_field(numbers) if type_.wide else numbers.astype(dtype, copy=False)
+            return Column.of(f"w{number}", type_, [np.ascontiguousarray(cells)], None)
+
+        return [
+            _WitnessTable(rows, tuple(column(rows, *each) for each in enumerate(types)))
+            for rows, types in self.witness_types.items()
+        ]
+
+
+class Space:
+    """All columns with one number of rows: those of committed tables, and those of one witness table."""
+
+    def __init__(self, circuit: Circuit, rows: int) -> None:
+        self.circuit, self.rows = circuit, rows
+        self._stored: dict[Term, Term] = {}
+
+    def term(self, wire: Wire, low: int, high: int) -> Term:
+        """A column as a term."""
+        return Term((((wire, 1),), 0), low, high, self)
+
+    @property
+    def index(self) -> Term:
+        """The row number."""
+        return self.term(Wire("", self.rows, 0, "index"), 0, self.rows - 1)
+
+    def first(self, count: int) -> Term:
+        """1 on the first rows."""
+        if count in (0, self.rows):
+            return lift(int(count > 0))
+        return self.term(Wire("", self.rows, count, "first"), 0, 1)
+
+    def values(self, term: Term) -> Integers:
+        """A term on every row, for the prover."""
+        return evaluate(term, self.rows, self.circuit.cells)
+
+    def comparable(self, term: Term) -> Integers:
+        """The same only for comparing rows, so a committed column of uint64 stays as it is."""
+        return self.circuit.cells(term.wire) if term.wire else self.values(term)
+
+    def words(self, term: Term) -> Integers:
+        """The same modulo 2^64, as uint64."""
+        return evaluate_words(term, self.rows, self.circuit.cells)
+
+    def word(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:
+        """Like `wire`, for honest cells that fit int64. They are cheaper to commit, but no less free to lie."""
+        return self.term(self.circuit.allocate(self.rows, _WORD, cells), low, high)
+
+    def wire(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:
+        """An unconstrained witness column. The caller's constraints must imply the interval on live rows."""
+        return self.term(self.circuit.allocate(self.rows, _FIELD, cells), low, high)
+
+    def bit(self, cells: Callable[[], Integers], *, proven: bool = True) -> Term:
+        """A witness column that is 0 or 1 on every row; unless `proven`, the caller's constraints must imply that."""
+        bit = self.term(self.circuit.allocate(self.rows, ColumnType("bool"), cells), 0, 1)
+        if proven:
+            self.circuit.add(Zero(self.rows, ONE, (bit * (bit - 1),)))
+        return bit
+
+    def stored(self, term: Term, *, is_word: bool = False) -> Term:
+        """A witness column that equals the term on every row."""
+        if term not in self._stored:
+            allocate = self.word if is_word else self.wire
+            stored = self._stored[term] = allocate(term.low, term.high, lambda: self.values(term))
+            # Put together by hand: subtracting could store the term again.
+            linear = ((*term.linear[0], (stored.linear[0][0][0], -1)), term.linear[1])
+            self.circuit.add(Zero(self.rows, ONE, (Term(linear, 0, 0, self, term.products),)))
+        return self._stored[term].within(term.low, term.high)

@@ -1,0 +1,374 @@
+"""The four kinds of constraint that plans are lowered to. Each is one task of the statement."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache, cached_property, lru_cache
+from typing import Final, NamedTuple, TypeAlias
+
+import numpy as np
+
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words, lift
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.expr import Entry, Expr
+from zkp_nb.circuits.programs.sources import Cell, Source
+from zkp_nb.circuits.programs.witness import words
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.srs import MAX_SMALL_ROWS
+from zkp_nb.table import Table
+
+_FEW: Final = 32
+"""A table is small beside one with this many times its rows."""
+
+
+class Copy(NamedTuple):
+    """Two committed columns between which a constraint only moves cells, so it does not rely on their type."""
+
+    dataset: str
+    column: int
+    target: str
+    target_column: int
+
+
+@dataclass(frozen=True)
+class Zero:
+    """`weight * term` is 0 on every row, for each of the terms. Several terms are linear, and folded into one."""
+
+    rows: int
+    weight: Term
+    terms: tuple[Term, ...]
+    copies: tuple[Copy, ...] = ()
+
+
+@dataclass(frozen=True)
+class Nonnegative:
+    """On rows of weight 1, the term lies in [0, 2^w), where w is `width` rounded up to whole limbs unless `exact`."""
+
+    rows: int
+    weight: Term
+    term: Term
+    width: int
+    exact: bool = False
+
+
+@dataclass(frozen=True)
+class IsZero:
+    """On rows of weight 1, `result` is 1 where the term is 0, and 0 elsewhere."""
+
+    rows: int
+    weight: Term
+    term: Term
+    result: Term
+
+
+class Side(NamedTuple):
+    """Each row adds `weight` times its amounts to the totals of its key, which is linear."""
+
+    rows: int
+    weight: Term
+    key: tuple[Term, ...]
+    amounts: tuple[Term, ...] = (ONE,)
+
+    @property
+    def is_public(self) -> bool:
+        """Whether it reads no column."""
+        return all(each.constant is not None for each in (self.weight, *self.key, *self.amounts))
+
+
+class PublicRows(tuple[Side, ...]):
+    """The right sides of a public table, one for each row. There are thousands, so what follows from them is kept.
+
+    Attributes:
+        entries: their fractions.
+    """
+
+    entries: list[Entry]
+
+    @staticmethod
+    @lru_cache(maxsize=64)
+    def of(table: tuple[tuple[int, ...], ...]) -> PublicRows:
+        """Those of a table of integers."""
+        lifted = cache(lift)
+        rows = PublicRows(Side(1, ONE, (*map(lifted, row),)) for row in table)
+        rows.entries = [((1,), row) for row in table]
+        return rows
+
+    def __hash__(self) -> int:
+        return len(self)
+
+
+@dataclass(frozen=True)
+class Balance:
+    """For every key, the left sides have the same totals as the right sides."""
+
+    left: tuple[Side, ...]
+    right: tuple[Side, ...]
+    copies: tuple[Copy, ...] = ()
+
+    @cached_property
+    def tallied(self) -> list[Side]:
+        """The sides that a program sums. The verifier sums the others, which are public."""
+        sides = self.left if isinstance(self.right, PublicRows) else (*self.left, *self.right)
+        return [each for each in sides if not each.is_public] or [*self.left, *self.right]
+
+    @cached_property
+    def split(self) -> tuple[list[tuple[Side, bool]], list[Entry]]:
+        """The tallied sides, each with whether it is on the left, and the others as fractions on the right.
+
+        It is cached because a public table has thousands of sides, and packing compiles a balance many times.
+        """
+        if isinstance(self.right, PublicRows) and self.tallied == [*self.left]:
+            return [(side, True) for side in self.left], self.right.entries
+        own, tallied, entries = {*map(id, self.tallied)}, list[tuple[Side, bool]](), list[Entry]()
+        for sides, left in ((self.left, True), (self.right, False)):
+            for side in sides:
+                if id(side) in own:
+                    tallied.append((side, left))
+                else:
+                    factor = side.rows * side.weight.linear[1] * (-1 if left else 1)
+                    amounts = tuple(factor * each.linear[1] for each in side.amounts)
+                    entries.append((amounts, tuple(each.linear[1] for each in side.key)))
+        return tallied, entries
+
+    @property
+    def distinct(self) -> int | None:
+        """For a lookup of many rows in a small table, how many distinct values its fractions take at most."""
+        *small, large = sorted(self.tallied, key=lambda each: each.rows)
+        count = sum(each.rows for each in small)
+        is_lookup = all(each.constant is not None for each in large.amounts)
+        return 2 * count if is_lookup and 0 < _FEW * count <= large.rows else None
+
+    @property
+    def has_few_keys(self) -> bool:
+        """Whether it adds up amounts of a large table into a few totals."""
+        *small, large = sorted(self.tallied, key=lambda side: side.rows)
+        is_few = len(small) == 1 and _FEW * small[0].rows <= large.rows > MAX_SMALL_ROWS
+        return is_few and large in self.left and any(term.constant is None for term in large.amounts)
+
+
+Constraint: TypeAlias = Zero | Nonnegative | IsZero | Balance
+
+
+def terms_in(constraint: Constraint) -> Iterator[Sequence[Term]]:
+    """The terms of a constraint. Those of one sequence are folded with a challenge."""
+    match constraint:
+        case Balance():
+            yield from (
+                terms for side in constraint.tallied for terms in ([side.weight], side.key, side.amounts)
+            )
+        case Zero():
+            yield from ([constraint.weight], constraint.terms)
+        case Nonnegative():
+            yield from ([constraint.weight], [constraint.term])
+        case IsZero():
+            yield from ([constraint.weight], [constraint.term], [constraint.result])
+
+
+def wires_of(constraint: Constraint) -> Iterator[Wire]:
+    """The columns that a constraint reads."""
+    return (wire for terms in terms_in(constraint) for term in terms for wire in term.wires())
+
+
+def rows_of(constraint: Constraint) -> int:
+    """The rows of its largest space."""
+    return (
+        max(side.rows for side in constraint.tallied) if isinstance(constraint, Balance) else constraint.rows
+    )
+
+
+def plain_wires(constraints: Iterable[Constraint]) -> frozenset[Wire]:
+    """The columns that are operands of their own, from version 2 on. A sum of these needs no further operand."""
+    combinations: dict[frozenset[Wire], None] = {}
+    for terms in (it for constraint in constraints for it in terms_in(constraint)):
+        forms = [[term.linear for term in terms]]
+        forms += [[form] for term in terms for _, factors in term.products for form in factors]
+        for folded in forms:
+            wires = (wire for form in folded for wire, _ in form[0] if wire.part not in ("index", "first"))
+            combinations[frozenset(wires)] = None
+    plain = set[Wire]()
+    for combination in sorted(combinations, key=len):
+        if len(others := combination - plain) == 1:
+            plain |= others
+    return frozenset(plain)
+
+
+def packing_order(constraint: Constraint) -> tuple[int, int]:
+    """A sort key for the tasks of version 1, which were packed greedily."""
+    if isinstance(constraint, Balance):
+        return -max(each.rows for each in constraint.tallied), 0
+    if isinstance(constraint, Zero):
+        return -constraint.rows, 3 if len({*constraint.terms[0].wires()}) > 1 else 4
+    return -constraint.rows, 1 if isinstance(constraint, Nonnegative) else 2
+
+
+def cells_of(
+    wire: Wire, table: Table | None, read: Callable[[Cells], Integers] = integers.of_cells
+) -> Integers:
+    """The cells of a public column, or of a column of this table."""
+    if wire.part in ("index", "first"):
+        index = np.arange(wire.rows)
+        return index if wire.part == "index" else (index < wire.column).astype(np.int64)
+    assert table is not None
+    cells = next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part)
+    return read(cells if wire.step == 1 else cells // wire.step)
+
+
+class Compiler:
+    """Adds constraints to a program.
+
+    Args:
+        witnesses: the witness table of each row count.
+        tables: some table of each row count.
+        plain: see `plain_wires`; None for version 1.
+    """
+
+    def __init__(
+        self, builder: Builder, witnesses: Mapping[int, str], tables: Mapping[int, str],
+        plain: Collection[Wire] | None = None,
+    ) -> None:  # fmt: skip
+        self._builder, self._witnesses, self._tables, self._plain = builder, witnesses, tables, plain
+
+    def add(self, constraint: Constraint) -> None:
+        """Adds one."""
+        copies, table = (
+            constraint.copies if isinstance(constraint, Zero | Balance) else (),
+            self._builder.table,
+        )
+        with self._builder.copying(
+            [table(each.dataset).columns[each.column] for each in copies],
+            [table(each.target).columns[each.target_column] for each in copies],
+        ):
+            self._add(constraint)
+
+    def _add(self, constraint: Constraint) -> None:
+        if isinstance(constraint, Balance):
+            self._balance(constraint)
+            return
+        builder, rows = self._builder, constraint.rows
+        source, weight = self._source(rows), self._term(constraint.weight)
+        match constraint:
+            case Zero(terms=(term,)):
+                builder.require(source, weight * self._term(term))
+            case Zero(terms=terms):
+                builder.require(source, weight * self._folded(terms, builder.challenge("plan/delta")))
+            case Nonnegative(term=term, width=width, exact=exact):
+                builder.certified(weight, lambda: self._values(constraint.weight, rows))
+                arguments = source, self._term(term), width, weight, lambda: self._words(term, rows)
+                if self._plain is not None:
+                    builder.shared_range(*arguments, exact=exact)
+                else:
+                    (builder.range if exact else builder.nonnegative)(*arguments)
+            case IsZero(term=term, result=result):
+
+                def live() -> Integers:
+                    return integers.multiply(self._values(term, rows), self._values(constraint.weight, rows))
+
+                expr, bit = self._term(term), self._term(result)
+                inverse = builder.aux(source, "inverse", lambda: integers.inverses(live()))
+                builder.require(source, weight * bit * expr)
+                builder.require(source, weight * (expr * inverse + bit - 1))
+
+    def _balance(self, balance: Balance) -> None:
+        if self._plain is not None and not balance.split[1] and self._balance_without_family(balance):
+            return
+        # With one challenge for all keys, a key that several balances have is one operand.
+        family = self._builder.family(None if self._plain is None else "plan/alpha")
+        tallied, entries = balance.split
+        family.distinct = balance.distinct
+        for side, left in tallied:
+            key = self._folded(side.key, family.alpha)
+            amount = self._folded(side.amounts, self._builder.challenge("plan/delta"))
+            family.tally(self._source(side.rows), key, self._term(side.weight) * amount, left=left)
+        family.listed(entries, self._builder.challenge("plan/delta"))
+
+    def _balance_without_family(self, balance: Balance) -> bool:
+        """Adds a balance that has one key, or few keys and many rows, in a cheaper form. Returns whether it is one."""
+        builder, (sides, _) = self._builder, balance.split
+        has_one_key = len({side.key for side, _ in sides}) == 1 and all(
+            term.constant is not None for term in sides[0][0].key
+        )
+        if not (has_one_key or balance.has_few_keys):
+            return False
+        amounts = [self._folded(side.amounts, builder.challenge("plan/delta")) for side, _ in sides]
+        rows = [
+            (self._source(side.rows), self._term(side.weight), amount if left else 0 - amount)
+            for (side, left), amount in zip(sides, amounts, strict=True)
+        ]
+        if has_one_key:
+            terms = (builder.masked(source, weight * amount) for source, weight, amount in rows)
+            builder.cancel(sum(terms, builder.constant(0)))
+        else:
+            keys = (self._folded(side.key, builder.challenge("plan/alpha")) for side, _ in sides)
+            builder.weighted_totals([(it[0], it[1], key, it[2]) for it, key in zip(rows, keys, strict=True)])
+        return True
+
+    def _source(self, rows: int) -> Source:
+        return self._builder.table(self._tables[rows])
+
+    def _cell(self, wire: Wire) -> Cell:
+        source = self._builder.table(wire.dataset or self._witnesses[wire.rows])
+        return source.columns[wire.column].cell(wire.part)
+
+    def _values(self, term: Term, rows: int) -> Integers:
+        return evaluate(term, rows, lambda wire: cells_of(wire, self._table(wire)))
+
+    def _words(self, term: Term, rows: int) -> Integers:
+        return evaluate_words(term, rows, lambda wire: cells_of(wire, self._table(wire), words))
+
+    def _table(self, wire: Wire) -> Table | None:
+        return None if wire.part in ("index", "first") else self._cell(wire).source.table
+
+    def _term(self, term: Term) -> Expr:
+        return self._with_products(self._form(term.linear), term)
+
+    def _with_products(self, total: Expr, term: Term) -> Expr:
+        for factor, forms in term.products:
+            product = self._builder.constant(factor)
+            for form in forms:
+                product = product * self._form(form)
+            total = total + product
+        return total
+
+    def _form(self, form: Form) -> Expr:
+        if len(form[0]) == 1:  # the plain column, so that all its uses share one operand
+            ((wire, factor),), constant = form
+            return self._combined([(self._builder.constant(1), (((wire, 1),), 0))]) * factor + constant
+        return self._combined([(self._builder.constant(1), form)])
+
+    def _folded(self, terms: Sequence[Term], challenge: Expr) -> Expr:
+        powers = self._builder.powers(challenge, len(terms))
+        total = self._combined([(power, term.linear) for power, term in zip(powers, terms, strict=True)])
+        for power, term in zip(powers, terms, strict=True):
+            total = total + power * self._with_products(self._builder.constant(0), term)
+        return total
+
+    def _combined(self, forms: Sequence[tuple[Expr, Form]]) -> Expr:
+        """A sum of linear forms with scalar coefficients. All committed columns in it make one operand."""
+        builder = self._builder
+        total, committed = builder.constant(0), dict[Wire, Expr]()
+        for scalar, (wires, constant) in forms:
+            total = total + scalar * constant
+            for wire, factor in wires:
+                if wire.part == "index":
+                    total = total + scalar * factor * builder.index(self._source(wire.rows))
+                elif wire.part == "first":
+                    total = total + scalar * factor * builder.first(self._source(wire.rows), wire.column)
+                else:
+                    committed[wire] = scalar * factor + committed.get(wire, 0)
+        if self._plain is not None and all(wire in self._plain for wire in committed):
+            return sum((scalar * self._operand({wire: 1}) for wire, scalar in committed.items()), total)
+        return total + self._operand(committed) if committed else total
+
+    def _operand(self, scalars: Mapping[Wire, Expr | int]) -> Expr:
+        builder = self._builder
+        terms = [
+            (
+                scalar if wire.step == 1 else builder.inverse(builder.constant(wire.step)) * scalar,
+                self._cell(wire),
+            )
+            for wire, scalar in scalars.items()
+        ]
+        return builder.operand("plan", terms)

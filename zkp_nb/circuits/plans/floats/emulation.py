@@ -1,0 +1,70 @@
+"""What floating point gives for an expression. It only guides the prover where a decision is left open."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans.floats.decoding import floats_of
+from zkp_nb.circuits.plans.floats.leeway import Arithmetic
+from zkp_nb.circuits.plans.floats.reals import nearest_floats, origin_of
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.values import Value
+
+
+def _digits(constant: Integers) -> int:
+    """The constant is 0 on rows that are not live."""
+    return int(constant[np.abs(constant).argmax()])
+
+
+def _round_away(x: Integers, digits: Integers) -> Integers:
+    factor = 10.0 ** _digits(digits)
+    return np.asarray(np.copysign(np.floor(np.abs(x * factor) + 0.5), x) / factor)
+
+
+def _case(*args: Integers) -> Integers:
+    return np.select([each == 1 for each in args[:-1:2]], args[1::2], args[-1])
+
+
+# Functions of numpy are given by name, since verifiers run without it.
+ARITHMETIC: Final[dict[str, str | Callable[..., Any]]] = {
+    "+": "add", "-": "subtract", "*": "multiply", "/": "divide", "%": "fmod", "neg": "negative", "abs": "abs",
+    "floor_mod": "mod", "sqrt": "sqrt", "ln": "log", "log1p": "log1p", "log2": "log2", "log10": "log10",
+    "exp": "exp", "expm1": "expm1", "pow": "power", "sigmoid": lambda x: 1 / (1 + np.exp(-x)),
+    "to_float32": lambda x: x.astype(np.float32).astype(x.dtype), "case": _case,
+    "coalesce": lambda *args: np.select([~np.isnan(each) for each in args], args, np.nan),
+}  # fmt: skip
+
+DECISIONS: Final[dict[str, str | Callable[..., Any]]] = {
+    "=": "equal", "!=": "not_equal", "<": "less", "<=": "less_equal", ">": "greater", ">=": "greater_equal",
+    "sign": "sign", "floor": "floor", "ceil": "ceil", "trunc": "trunc", "floor_div": "floor_divide",
+    "round": _round_away, "round_even": lambda x, digits: np.round(x, _digits(digits)),
+    "trunc_div": lambda a, b: np.rint((a - np.fmod(a, b)) / b),
+}  # fmt: skip
+
+
+def emulated(rows: Rows, value: Value, arithmetic: Arithmetic) -> Integers:
+    """The floats of a value, with NaN for null."""
+    if origin := origin_of(value):
+        return called(rows, origin.function, origin.args, arithmetic)
+    if value.kind == "float64":
+        found = np.where(rows.values(value.null) != 0, np.nan, floats_of(rows, value.number))
+    else:
+        found = nearest_floats(rows, value)
+    with np.errstate(all="ignore"):
+        return found.astype(np.float32) if arithmetic == "float32" else found
+
+
+def called(rows: Rows, function: str, args: tuple[Value, ...], arithmetic: Arithmetic) -> Integers:
+    """The floats of a call."""
+    given = [emulated(rows, each, arithmetic) for each in args]
+    with np.errstate(all="ignore"):
+        if function == "round_even" and arithmetic == "python":
+            digits = _digits(given[1])
+            return np.array([round(each, digits) for each in given[0].tolist()])
+        known = (ARITHMETIC | DECISIONS)[function]
+        found = np.asarray((getattr(np, known) if isinstance(known, str) else known)(*given))
+    return found if found.dtype.kind == "f" else found.astype(np.float64)

@@ -1,0 +1,334 @@
+"""Logarithms and exponentials. All rest on one approximation of 2^f for f in [0, 1): a table and a cubic."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from decimal import Context, Decimal
+from fractions import Fraction
+from functools import cache
+from math import inf
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans.floats import compact, reals
+from zkp_nb.circuits.plans.floats.arithmetic import divide, integer_power, multiply, sqrt
+from zkp_nb.circuits.plans.floats.decisions import away_from_zero
+from zkp_nb.circuits.plans.floats.decoding import (
+    BIAS,
+    CODE_OF_ZERO,
+    FRACTION_BITS,
+    IMPLICIT,
+    TOP_EXPONENT,
+    codes,
+    exponents_of,
+    floats_of,
+)
+from zkp_nb.circuits.plans.floats.gadgets import (
+    big,
+    flag,
+    others,
+    pick,
+    power_of_two,
+    quotient,
+    ranged,
+    sign_and_size,
+    signed_range,
+)
+from zkp_nb.circuits.plans.floats.reals import (
+    EXACT,
+    TWO,
+    constant,
+    constant_of,
+    error_of,
+    fixed,
+    is_infinite,
+    made,
+    magnitude,
+    real,
+    scaled,
+    tight,
+    with_error,
+)
+from zkp_nb.circuits.plans.floats.tolerances import Imprecise, require_small
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.keys import constants, look_up
+from zkp_nb.circuits.plans.leaks import LARGEST, Leak, binary_range, either
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
+from zkp_nb.circuits.plans.values import Value
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.float_codes import code_of
+
+_DECIMALS: Final = Context(prec=60)
+LN_2: Final = Fraction(round(Fraction(_DECIMALS.ln(2)) * 2**96), 2**96)
+LN_10: Final = Fraction(round(Fraction(_DECIMALS.ln(10)) * 2**96), 2**96)
+_CONSTANT_ERROR: Final = TWO**-90
+"""The relative error of these constants and of their quotients is below this."""
+
+_PIECES: Final = 1024
+_REST_BITS: Final = 42
+_TABLE_BITS: Final = 56
+_CUBIC_BITS: Final = 174
+_POWER_BITS: Final = _TABLE_BITS + _CUBIC_BITS
+_CUBIC: Final = tuple(
+    round((LN_2 / IMPLICIT) ** n / factorial * 2**_CUBIC_BITS) for n, factorial in enumerate((1, 1, 2, 6))
+)
+POWER_ERROR: Final = TWO**-50
+"""The relative error of `_power`."""
+LOG_ERROR: Final = TWO**-46
+"""The absolute error of a base-2 logarithm."""
+
+_WINDOW: Final = 56
+"""Results of an exponential that are more binades below the largest one count as 0."""
+_SMALL: Final = TWO**-20
+"""Below this, `log1p` and `expm1` are their series, which keep the relative precision."""
+
+
+@cache
+def _table() -> list[tuple[int, int]]:
+    """2^f in the middle of each piece."""
+    step = int(Fraction(_DECIMALS.power(2, _DECIMALS.divide(Decimal(1), 2 * _PIECES))) * 2**160)
+    found, power = [], step
+    for piece in range(_PIECES):
+        found.append((piece, (power >> 159 - _TABLE_BITS) + 1 >> 1))
+        power = power * step * step >> 320
+    return found
+
+
+def _power(rows: Rows, cells: Callable[[], Integers]) -> tuple[Term, Term]:
+    """A witness f of 52 bits, and about 2^(f / 2^52) in units of 2^-230."""
+    piece = rows.space.wire(0, _PIECES - 1, lambda: cells() >> _REST_BITS)
+    rest = ranged(rows, rows.space.wire(0, 0, lambda: cells() & (1 << _REST_BITS) - 1), _REST_BITS)
+    table, (key, middles) = constants(rows.circuit, _table())
+    (middle,) = look_up(
+        rows, [piece], table, [key], [middles], lambda: np.where(rows.mask, rows.values(piece), -1)
+    )
+    v = rest - (1 << _REST_BITS - 1)
+    cubic = v * v * (v * _CUBIC[3] + _CUBIC[2]) + v * _CUBIC[1] + _CUBIC[0]
+    return piece * (1 << _REST_BITS) + rest, middle * cubic
+
+
+def _log_of_significand(rows: Rows, significand: Term, bits: int) -> Term:
+    """The base-2 logarithm of `significand / 2^bits` in units of 2^-52. That must be in [1, 2], up to 2^-47."""
+
+    @cache
+    def cells() -> Integers:
+        ratios = np.maximum(rows.values(significand).astype(np.float64) / 2.0**bits, 1.0)
+        return np.asarray(np.minimum(np.rint(np.log2(ratios) * IMPLICIT).astype(np.int64), IMPLICIT - 1))
+
+    found, power = _power(rows, cells)
+    # The interval of the significand is loose, so it is compared at a scale that cannot overflow.
+    spare = max(significand.size.bit_length() - bits - 16, 0)
+    if spare:
+        significand = ranged(rows, significand, bits + 1)
+    signed_range(rows, significand * (1 << _POWER_BITS - bits) - power, _POWER_BITS - 48 + 1)
+    return found
+
+
+def _log_of_integer(rows: Rows, number: Term) -> Term:
+    """The base-2 logarithm of a positive integer in units of 2^-52."""
+    bits = -(-number.high.bit_length() // 8) * 8
+
+    def shifts() -> Integers:
+        return np.array([bits - max(each, 1).bit_length() for each in rows.values(number).tolist()])
+
+    shift = rows.space.wire(0, bits - 1, shifts)
+    significand = number * power_of_two(rows, shift, bits)
+    return (bits - 1 - shift) * IMPLICIT + _log_of_significand(rows, significand, bits - 1)
+
+
+def _log_of_float(rows: Rows, value: Value) -> Value:
+    """The base-2 logarithm from the exponent and the significand, so that its range does not matter."""
+    code, null, infinite = codes(value, 1.0), value.null, ZERO
+    usual = cache(lambda: floats_of(rows, code)[rows.mask])
+    reveals = either(
+        "{subject} has a value outside [2^-1022, 2^1023)", "{subject} has only positive values", value.number
+    )
+    unusual = flag(rows, lambda: ((usual() < 2.0**-1022) | (usual() >= 2.0**1023)).any(), reveals)
+    regular = ONE
+    if unusual:
+        zero, top = rows.is_zero(code - CODE_OF_ZERO), rows.is_zero(code - code_of(inf))
+        negative = 1 - rows.is_nonnegative(code - CODE_OF_ZERO)
+        null, infinite = (null + negative).within(0, 1), (top - zero).within(-1, 1)
+        regular = (1 - negative - zero - top).within(0, 1)
+        code = select(regular, code, lift(code_of(1.0))).flat()
+    below = rows.space.wire(0, 0, lambda: np.maximum(exponents_of(floats_of(rows, code)) - 1, 0))
+    below = ranged(rows, below, 11)
+    significand = code - CODE_OF_ZERO - below * IMPLICIT
+    if unusual:
+        significand = ranged(rows, significand, FRACTION_BITS + 1)
+        # Only a subnormal float lacks the leading bit.
+        rows.zero(below * (1 - rows.is_nonnegative(significand - IMPLICIT)))
+        found = _log_of_integer(rows, significand) - FRACTION_BITS * IMPLICIT
+    else:
+        ranged(rows, TOP_EXPONENT - 3 - below, 11)
+        found = _log_of_significand(rows, significand, FRACTION_BITS)
+    number = (found + (below + 1 - BIAS) * IMPLICIT) * all_bits([value.present, regular])
+    return made(number, TWO**-FRACTION_BITS, LOG_ERROR, null, infinite)
+
+
+def _log_of_real(rows: Rows, value: Value) -> Value:
+    value = fixed(rows, value, 112)
+    away = away_from_zero(rows, value)
+    positive, top = away.signs.positive, rows.is_zero(value.infinite - 1)
+    regular = all_bits([value.present, 1 - is_infinite(value)])
+    is_all_positive = away.signs.negative == ZERO and positive == rows.where(regular).live
+    zero = ZERO if is_all_positive else regular - positive - away.signs.negative
+    null = value.null + away.signs.negative + is_infinite(value) - top
+    unit = Fraction(_DECIMALS.ln(value.unit.numerator)) - Fraction(_DECIMALS.ln(value.unit.denominator))
+    number = _log_of_integer(rows, away.size) + round(unit / LN_2 * IMPLICIT)
+    error = LOG_ERROR + TWO**-FRACTION_BITS + Fraction(3, 2) * error_of(value) / away.least
+    number = number if positive == rows.live else number * positive
+    return made(number, TWO**-FRACTION_BITS, error, null.within(0, 1), (top - zero).within(-1, 1))
+
+
+def _times_constant(value: Value, factor: Fraction) -> Value:
+    """A real times an approximated constant."""
+    found = scaled(value, factor)
+    return with_error(found, (magnitude(found) + error_of(found)) * _CONSTANT_ERROR)
+
+
+def _near_one(rows: Rows, value: Value) -> Value:
+    """The same real, which loses digits as a difference from 1 does."""
+    one = reals.as_addend(rows, constant(1), rows)
+    return replace(value, approximation=replace(reals.about(value), addends=(one,)))
+
+
+def log2(rows: Rows, value: Value) -> Value:
+    """The base-2 logarithm: -inf of 0, and null of a negative number."""
+    if value.kind == "float64":
+        reveals = either(
+            "{subject} lies in [2^-512, 2^512)", "{subject} has a value outside [2^-512, 2^512)", value.number
+        )
+        is_compact = compact.is_chosen(rows, lambda: compact.has_logarithm(rows, value), reveals)
+        return _near_one(rows, (compact.log2 if is_compact else _log_of_float)(rows, value))
+    return _near_one(rows, _log_of_real(rows, real(rows, value, "The logarithm")))
+
+
+def ln(rows: Rows, value: Value) -> Value:
+    """The natural logarithm."""
+    return _near_one(rows, _times_constant(log2(rows, value), LN_2))
+
+
+def log10(rows: Rows, value: Value) -> Value:
+    """The base-10 logarithm."""
+    return _near_one(rows, _times_constant(log2(rows, value), LN_2 / LN_10))
+
+
+def _series(rows: Rows, value: Value, sign: int) -> Value | None:
+    """x + sign x^2 / 2, if all values are so small that the further terms of `log1p` and `expm1` hardly matter."""
+    size = magnitude(value) + error_of(value)
+    if size > _SMALL or value.infinite != ZERO:
+        return None
+    return with_error(
+        reals.add(rows, value, scaled(multiply(rows, value, value), Fraction(sign, 2))), size**3
+    )
+
+
+def log1p(rows: Rows, value: Value) -> Value:
+    """ln(1 + x)."""
+    value = tight(rows, fixed(rows, real(rows, value, "The logarithm")))
+    return _series(rows, value, -1) or ln(rows, reals.add(rows, value, constant(1)))
+
+
+def exp2(rows: Rows, value: Value, end: int | None = None) -> Value:
+    """2^x.
+
+    Args:
+        end: an integer above all values; by default the prover picks one.
+    """
+    value = fixed(rows, value, 112)
+    regular = rows.where(all_bits([value.present, 1 - is_infinite(value)]))
+
+    @cache
+    def cells() -> Integers:
+        found = big(regular, value.number) * (value.unit.numerator << FRACTION_BITS) // value.unit.denominator
+        if found.max() >= (BIAS + 1) * IMPLICIT or found.min() < -(1 << 32) * IMPLICIT:
+            raise Unsupported(
+                "An exponential or a power overflows, or its exponent is below -10^9.",
+                todo="Clip the exponent first.",
+            )
+        return np.asarray(found)
+
+    wholes = cache(lambda: (cells() >> FRACTION_BITS).astype(np.int64))
+
+    def reveals(top: int) -> Leak:
+        return binary_range(LARGEST, top - 4 if top > -1088 else None, top)
+
+    if end is None:
+        end = pick(
+            rows, -1088, BIAS + 1, lambda: int(wholes()[regular.mask].max(initial=-1088)) + 1, reveals, 4
+        )
+    start = end - _WINDOW
+    inside = regular.subset(lambda: regular.mask & (wholes() >= start))
+    whole = rows.space.wire(-(1 << 34), end, wholes)
+    fraction, power = _power(rows, cache(lambda: (cells() & IMPLICIT - 1).astype(np.int64)))
+    factor = power_of_two(inside, whole - start, _WINDOW)
+    ranged(others(regular, inside), start - 1 - whole, 33)
+    others(rows, inside).zero(factor)
+    exponent = made(whole * IMPLICIT + fraction, TWO**-FRACTION_BITS, EXACT)
+    finite = made(value.number, value.unit, EXACT)
+    require_small(regular, reals.subtract(regular, finite, exponent), 4 * exponent.unit)
+    apart = error_of(value) + 4 * exponent.unit
+    if apart > 1:
+        raise Imprecise
+    significand = quotient(rows, power, lift(1 << _POWER_BITS - 60), 63)
+    error = TWO**end * (2 * POWER_ERROR + apart) + TWO ** (start + 1)
+    number = (significand * factor).within(0, 1 << 60 + _WINDOW + 1)
+    return made(
+        number, TWO ** (start - 60), error, value.null, rows.is_zero(value.infinite - 1), unsigned=True
+    )
+
+
+def exp(rows: Rows, value: Value, end: int | None = None) -> Value:
+    """e^x."""
+    value = tight(rows, fixed(rows, real(rows, value, "The exponential"), 112))
+    return exp2(rows, _times_constant(value, 1 / LN_2), end)
+
+
+def expm1(rows: Rows, value: Value) -> Value:
+    """e^x - 1."""
+    value = tight(rows, fixed(rows, real(rows, value, "The exponential")))
+    return _series(rows, value, 1) or reals.subtract(rows, exp(rows, value), constant(1))
+
+
+def sigmoid(rows: Rows, value: Value) -> Value:
+    """1 / (1 + e^-x), from e^-|x|, which cannot be large."""
+    value = fixed(rows, real(rows, value, "The sigmoid"), 112)
+    sign, size = sign_and_size(rows, value.number + value.infinite)
+    # The function's slope is at most 1/4, so the error of its argument is added at the end.
+    negative = made(is_infinite(value) - size, value.unit, EXACT, value.null, -is_infinite(value))
+    small = replace(exp(rows, negative, 1), infinite=ZERO)
+    one = int(1 / small.unit)
+    upper = quotient(rows, lift(one << 62), small.number + one, 64)  # 1 / (1 + e^-|x|) in units of 2^-62
+    number = ((2 * upper - (1 << 62)) * sign + (1 << 62)).within(0, 1 << 63) * value.present
+    found = made(
+        number, TWO**-63, error_of(small) + TWO**-61 + error_of(value) / 4, value.null, unsigned=True
+    )
+    return _near_one(rows, found)
+
+
+def power(rows: Rows, base: Value, exponent: Value) -> Value:
+    """base^exponent. Unless the exponent is a constant integer, a negative base is refused or gives null."""
+    exponent = real(rows, exponent, "The power")
+    known = constant_of(exponent)
+    if known is not None and known.denominator == 1:
+        if abs(known) > 64:
+            raise Unsupported("A constant integer exponent must lie between -64 and 64.")
+        return integer_power(rows, real(rows, base, "The power"), known.numerator)
+    if known is not None and abs(known) == Fraction(1, 2):
+        return sqrt(rows, base) if known > 0 else divide(rows, constant(1), sqrt(rows, base))
+    logarithm = log2(rows, base)
+    if known is None:
+        # A negative base has real powers for some exponents, and 0 and the infinities have 1 for the exponent 0.
+        missing = (logarithm.null - base.null) * exponent.present
+        if rows.circuit.proving and rows.values(missing).any():
+            raise Unsupported("A power of a negative number needs a constant exponent.")
+        rows.zero(missing)
+        exponent = reals.finite(rows, exponent, "An exponent")
+    product = multiply(rows, logarithm, exponent)
+    if known is None and logarithm.infinite != ZERO:
+        product = replace(product, null=any_bit([base.null, exponent.null]))
+    return exp2(rows, product)

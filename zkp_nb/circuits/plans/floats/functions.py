@@ -1,0 +1,283 @@
+"""The scalar functions of floats, and the choice between them and the exact functions of the same name."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from functools import partial, reduce
+from math import inf
+from struct import pack, unpack
+from typing import Final, Literal, TypeAlias
+
+import numpy as np
+
+from zkp_nb.circuits.plans.floats import arithmetic, decisions, exponentials, reals
+from zkp_nb.circuits.plans.floats.emulation import ARITHMETIC, DECISIONS, called
+from zkp_nb.circuits.plans.floats.gadgets import sign_and_size
+from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
+from zkp_nb.circuits.plans.floats.reals import constant_of, error_of, fixed, origin_of, real
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, TooLarge, all_bits, any_bit, lift, select
+from zkp_nb.circuits.plans.values import Origin, Value, unified
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.float_codes import code_of
+
+Function: TypeAlias = Callable[..., Value]
+Mode: TypeAlias = Literal["floor", "trunc", "away", "even"]
+
+_NUMERIC: Final = frozenset({"number", "bool", "null", "float64", "real"})
+_FLOATS: Final = frozenset({"float64", "real"})
+
+
+def _guide(rows: Rows, function: str, *args: Value) -> Integers:
+    return called(rows, function, args, leeway_of(rows.circuit).arithmetic).astype(np.float64)
+
+
+def _doubt(rows: Rows, function: str, args: Sequence[Value], result: Value) -> None:
+    """Notes that floating point may have decided otherwise."""
+
+    def differs(arithmetic: Arithmetic) -> bool:
+        ours = reals.nearest_floats(rows, result)
+        theirs = called(rows, function, tuple(args), arithmetic)
+        with np.errstate(over="ignore"):
+            return bool(np.any(rows.mask & ~np.isnan(ours) & (ours.astype(theirs.dtype) != theirs)))
+
+    leeway_of(rows.circuit).doubts.append(differs)
+
+
+# -- decisions ----------------------------------------------------------------------------------------
+
+
+def _compare(holds: Callable[[Term, Term], Term], rows: Rows, a: Value, b: Value) -> Value:
+    """A comparison, as a function of the bits `a > b` and `a < b`."""
+
+    def guide() -> Integers:
+        return _guide(rows, ">", a, b) - _guide(rows, "<", a, b)
+
+    found = decisions.compared(rows, real(rows, a, "A comparison"), real(rows, b, "A comparison"), guide)
+    return Value("bool", holds(*found).within(0, 1), any_bit([a.null, b.null]))
+
+
+_COMPARISONS: Final[dict[str, Function]] = {
+    "=": partial(_compare, lambda above, below: 1 - above - below),
+    "!=": partial(_compare, lambda above, below: above + below),
+    "<": partial(_compare, lambda _, below: below),
+    "<=": partial(_compare, lambda above, _: 1 - above),
+    ">": partial(_compare, lambda above, _: above),
+    ">=": partial(_compare, lambda _, below: 1 - below),
+}
+
+
+def _in(rows: Rows, value: Value, *listed: Value) -> Value:
+    found = [_COMPARISONS["="](rows, value, each) for each in listed]
+    true = any_bit(each.cleaned().number for each in found)
+    return Value("bool", true, all_bits([1 - true, any_bit(each.null for each in found)]), clean=True)
+
+
+def _sign(rows: Rows, value: Value) -> Value:
+    found = fixed(rows, real(rows, value, "The sign"))
+    signs = decisions.signs(rows, found, guide=lambda: _guide(rows, "sign", value))
+    above, below = decisions.whole_signs(rows, found, signs)
+    return Value("number", (above - below).within(-1, 1), value.null, clean=True)
+
+
+def _to_integer(function: str, mode: Mode, rows: Rows, value: Value) -> Value:
+    return decisions.rounded(rows, value, Fraction(1), mode, lambda: _guide(rows, function, value))
+
+
+def _ceil(rows: Rows, value: Value) -> Value:
+    opposite = reals.scaled(real(rows, value, "Rounding"), Fraction(-1))
+    found = decisions.rounded(rows, opposite, Fraction(1), "floor", lambda: -_guide(rows, "ceil", value))
+    return replace(found, number=-found.number, infinite=-found.infinite)
+
+
+def _to_digits(function: str, mode: Mode, rows: Rows, value: Value, digits: Value) -> Value:
+    places = constant_of(real(rows, digits, "Rounding"))
+    if places is None or places.denominator != 1 or abs(places) > 38:
+        raise Unsupported("The number of digits must be a constant integer between -38 and 38.")
+    step = Fraction(10) ** -places.numerator
+    return decisions.rounded(
+        rows, value, step, mode, lambda: np.rint(_guide(rows, function, value, digits) / float(step))
+    )
+
+
+def _whole_quotient(function: str, mode: Mode, rows: Rows, a: Value, b: Value) -> Value:
+    top, bottom = (
+        reals.finite(rows, real(rows, each, "Division"), "Division with a remainder") for each in (a, b)
+    )
+    ratio = arithmetic.divide(rows, top, bottom)
+    found = decisions.rounded(rows, ratio, Fraction(1), mode, lambda: _guide(rows, function, a, b))
+    if any(map(_is_fractional, (a, b))):
+        _doubt(rows, function, (a, b), found)
+    return found
+
+
+def _remainder(function: str, mode: Mode, rows: Rows, a: Value, b: Value) -> Value:
+    return reals.subtract(rows, a, arithmetic.multiply(rows, b, _whole_quotient(function, mode, rows, a, b)))
+
+
+def _is_finite(rows: Rows, value: Value) -> Value:
+    if value.kind == "float64":
+        either = rows.is_zero((value.number - code_of(inf)) * (value.number - code_of(-inf)))
+        return Value("bool", 1 - either, value.null)
+    return Value("bool", 1 - reals.is_infinite(real(rows, value, "The test for infinities")), value.null)
+
+
+# -- arithmetic ---------------------------------------------------------------------------------------
+
+
+def _divide(rows: Rows, a: Value, b: Value) -> Value:
+    """`1 / (1 + exp(x))` is the sigmoid, which stays precise where the exponential is large."""
+    total = origin_of(b)
+    for one, other in (total.args, total.args[::-1]) if total and total.function == "+" else ():
+        power = origin_of(other)
+        if power and power.function == "exp" and _number_of(a) == _number_of(one) == 1:
+            return exponentials.sigmoid(rows, reals.scaled(real(rows, power.args[0]), Fraction(-1)))
+    return arithmetic.divide(rows, a, b)
+
+
+def extreme(rows: Rows, sign: int, values: Sequence[Value]) -> Value:
+    """The greatest or least approximation, which is as near to the true one as each is."""
+
+    def better(a: Value, b: Value) -> Value:
+        beyond = a.number.size + b.number.size + 1
+        order = sign_and_size(rows, sign * (a.number - b.number + (a.infinite - b.infinite) * beyond))[0]
+        ahead = rows.is_zero(order - 1)
+        chosen = any_bit([b.null, all_bits([a.present, ahead])]).flat()
+        number, infinite = select(chosen, a.number, b.number), select(chosen, a.infinite, b.infinite)
+        return replace(a, number=number, infinite=infinite, null=all_bits([a.null, b.null]))
+
+    return reduce(better, unified(*reals.aligned(rows, values)))
+
+
+def _to_float32(rows: Rows, value: Value) -> Value:
+    """A constant is rounded. Other values stay as they are, which the sentence says; see `cast_notes`."""
+    leeway_of(rows.circuit).saw_float32 = True
+    if (number := _number_of(value)) is not None:
+        if abs(number) >= 2**128 - 2**103:
+            raise Unsupported("A constant is too large for a cast to float32.")
+        # As a committed float32 is: the shortest decimal that gives it.
+        single = pack("f", float(number))
+        decimals = (float(f"{unpack('f', single)[0]:.{digits}e}") for digits in range(9))
+        return Value("float64", lift(code_of(next(it for it in decimals if pack("f", it) == single))))
+    return real(rows, value, "A cast to float32")
+
+
+FUNCTIONS: Final[dict[str, Function]] = {
+    "sign": _sign,
+    "trunc": partial(_to_integer, "trunc", "trunc"),
+    "round_even": partial(_to_digits, "round_even", "even"),
+    "floor_div": partial(_whole_quotient, "floor_div", "floor"),
+    "floor_mod": partial(_remainder, "floor_div", "floor"),
+    "sqrt": arithmetic.sqrt,
+    "ln": exponentials.ln,
+    "log1p": exponentials.log1p,
+    "log2": exponentials.log2,
+    "log10": exponentials.log10,
+    "exp": lambda rows, value: exponentials.exp(rows, value),
+    "expm1": exponentials.expm1,
+    "pow": exponentials.power,
+    "sigmoid": exponentials.sigmoid,
+    "is_finite": _is_finite,
+    "to_float32": _to_float32,
+}
+"""Functions that have no other implementation."""
+
+_OVERLOADS: Final[dict[str, Function]] = {
+    **_COMPARISONS,
+    "in": _in,
+    "+": reals.add,
+    "-": reals.subtract,
+    "neg": lambda rows, value: reals.scaled(real(rows, value), Fraction(-1)),
+    "*": arithmetic.multiply,
+    "/": _divide,
+    "%": partial(_remainder, "trunc_div", "trunc"),
+    "abs": reals.absolute,
+    "floor": partial(_to_integer, "floor", "floor"),
+    "ceil": _ceil,
+    "round": partial(_to_digits, "round", "away"),
+}
+
+_ON_CODES: Final = frozenset({*_COMPARISONS, "in", "case", "coalesce"})
+"""Functions that need only the order of floats, which their codes have."""
+
+
+# -- dispatch -----------------------------------------------------------------------------------------
+
+
+def apply(rows: Rows, name: str, function: Function, args: Sequence[Value]) -> Value:
+    """A function on every live row, by its implementation for reals where the arguments need that."""
+    values = [at for at in range(len(args)) if name != "case" or at % 2 or at == len(args) - 1]
+    kinds = {args[at].kind for at in values}
+    if (
+        name == "is_null"
+        or not kinds <= _NUMERIC
+        or not (name in _OVERLOADS or name in FUNCTIONS or name in _ON_CODES)
+    ):
+        if name != "is_null" and any(each.kind == "real" for each in args):
+            raise Unsupported(
+                f"The function {name!r} is not supported for these types with calculated floats."
+            )
+        return function(rows, *args)
+    has_floats = not kinds.isdisjoint(_FLOATS)
+    coded = [_as_code(each) if at in values else each for at, each in enumerate(args)]
+    if (
+        name in _ON_CODES
+        and "float64" in kinds
+        and all(coded[at].kind in ("float64", "null") for at in values)
+    ):
+        return function(rows, *coded)
+    may_jump = (name in DECISIONS or name == "%") and _may_jump(name, args)
+    if name in ("case", "coalesce") and has_floats:
+        given = dict(zip(values, reals.aligned(rows, [args[at] for at in values]), strict=True))
+        found = function(rows, *(given.get(at, each) for at, each in enumerate(args)))
+    elif name in _OVERLOADS and (has_floats or (may_jump and leeway_of(rows.circuit).floating)):
+        found = _OVERLOADS[name](rows, *args)
+    else:
+        found = _exactly(rows, name, function, args)
+    if found.kind == "real" and not has_floats and not error_of(found) and found.infinite == ZERO:
+        found = replace(found, kind="number", approximation=None)
+    if may_jump and name in DECISIONS:
+        _doubt(rows, name, args, found)
+    elif may_jump:
+        leeway_of(rows.circuit).doubts.append(lambda _: True)
+    if name in ARITHMETIC and found.number.constant is None:
+        found = replace(found, origin=Origin(found.number, found.unit, name, tuple(args)))
+    return found
+
+
+def _exactly(rows: Rows, name: str, function: Function, args: Sequence[Value]) -> Value:
+    """Exact rationals that grow too large for the field are approximated."""
+    if name == "%" and any(each.divisor != ONE for each in args):
+        return _OVERLOADS[name](rows, *args)
+    try:
+        return function(rows, *args)
+    except TooLarge:
+        if name not in _OVERLOADS or not any(map(_is_fractional, args)):
+            raise
+    return _OVERLOADS[name](rows, *args)
+
+
+def _is_fractional(value: Value) -> bool:
+    return value.kind in _FLOATS or value.divisor != ONE or value.unit.denominator > 1
+
+
+def _may_jump(name: str, args: Sequence[Value]) -> bool:
+    """Whether floating point may decide otherwise. It compares committed decimals as they are."""
+    is_computed = any(origin_of(each) or each.kind in _FLOATS for each in args)
+    return any(map(_is_fractional, args)) and (is_computed or name not in _COMPARISONS)
+
+
+def _number_of(value: Value) -> Fraction | None:
+    is_known = value.kind in ("number", "bool") and value.null == ZERO and value.divisor == ONE
+    return value.number.constant * value.unit if is_known and value.number.constant is not None else None
+
+
+def _as_code(value: Value) -> Value:
+    """A constant number as the nearest float."""
+    number = _number_of(value)
+    return (
+        value if number is None or abs(number) >= 2**1023 else Value("float64", lift(code_of(float(number))))
+    )

@@ -1,0 +1,155 @@
+"""Integer gadgets with exact bounds and any width. Each holds on the live rows."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from fractions import Fraction
+from functools import partial
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.constraints import Nonnegative
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.keys import constants, look_up
+from zkp_nb.circuits.plans.leaks import LARGEST, Leak, Reveals, binary_range
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import LIMIT, ONE, Term, lift, too_large
+from zkp_nb.circuits.programs.compare import Mask
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH
+from zkp_nb.circuits.programs.size_classes import limb_bits
+from zkp_nb.errors import StatementFalse
+
+STEP: Final = 8
+"""Public bit counts and exponents are multiples of this, so they tell a magnitude only to a factor of 256."""
+
+
+def pick(rows: Rows, low: int, high: int, wanted: Callable[[], int], reveals: Reveals, step: int = 1) -> int:
+    """A public number from `low` to about `high` in such steps. The prover takes the first from `wanted` on."""
+    options = max(-((low - high) // step), 0) + 1
+    chosen = rows.circuit.choose(
+        options,
+        lambda: min(max(-((low - wanted()) // step), 0), options - 1),
+        lambda at: reveals(low + step * at),
+    )
+    return low + step * chosen
+
+
+def flag(rows: Rows, wanted: Callable[[], object], reveals: Reveals) -> bool:
+    """A public bit that the prover picks."""
+    return bool(rows.circuit.choose(2, lambda: int(bool(wanted())), reveals))
+
+
+def big(rows: Rows, term: Term) -> Integers:
+    """A term as Python integers, and 0 on rows that are not live; for the prover."""
+    return rows.values(term).astype(object)
+
+
+def ranged(rows: Rows, term: Term, bits: int) -> Term:
+    """Requires the term to lie in [0, 2^bits)."""
+    if max(term.size, 1 << bits) >= LIMIT:
+        raise too_large()
+    if rows.circuit.proving and ((values := rows.values(term)).min() < 0 or int(values.max()) >> bits):
+        raise StatementFalse("The table is not the result of the plan.")
+    if term.constant is not None:
+        rows.zero(lift(int(term.constant >> bits != 0)))
+        return term
+
+    def cells(start: int) -> Integers:
+        return np.asarray((big(rows, term) >> start) & 2**part - 1)
+
+    limb = limb_bits(rows.count)
+    rest, part = (
+        term,
+        MAX_WIDTH if rows.circuit.version == 1 or bits <= MAX_WIDTH else MAX_WIDTH // limb * limb,
+    )
+    for start in range(part, bits, part):
+        chunk = rows.space.wire(0, 0, partial(cells, start))
+        rows.circuit.add(Nonnegative(rows.count, rows.live, chunk, min(bits - start, part), exact=True))
+        rest = rest - chunk * (1 << start)
+    rows.circuit.add(Nonnegative(rows.count, rows.live, rest, min(bits, part), exact=True))
+    return term.within(0, (1 << bits) - 1)
+
+
+def at_least_zero(rows: Rows, term: Term, most: int | None = None) -> None:
+    """Requires the term not to be negative. An honest one is at most `most`, by default the end of its interval."""
+    bits = max(term.high if most is None else most, 1).bit_length()
+    if rows.circuit.version == 1:
+        ranged(rows, term, bits)
+    else:
+        rows.within_limbs(term, bits)
+
+
+def signed_range(rows: Rows, term: Term, bits: int) -> Term:
+    """Requires the term to lie in [-2^(bits-1), 2^(bits-1))."""
+    half = 1 << bits - 1
+    ranged(rows, term + half, bits)
+    return term.within(-half, half - 1)
+
+
+def integer(rows: Rows, bits: int, cells: Callable[[], Integers]) -> Term:
+    """A witness column of signed integers of that many bits."""
+    return signed_range(rows, rows.space.wire(0, 0, cells), bits)
+
+
+def tightened(rows: Rows, term: Term, unit: Fraction = Fraction(1)) -> Term:
+    """The same term, with an interval that the prover picks and proves. `unit` only describes that choice."""
+    most = term.size.bit_length()
+    if term.constant is not None or most <= 2 * STEP:
+        return term
+
+    def reveals(bits: int) -> Leak:
+        low, high = bits - STEP - 1 if bits > STEP else None, bits - 1 if bits < most else most
+        return binary_range(LARGEST, low, high, term, unit)
+
+    def make() -> tuple[int, int]:
+        bits = pick(
+            rows, STEP, most, lambda: integers.largest(rows.values(term)).bit_length() + 1, reveals, STEP
+        )
+        proven = signed_range(rows, term, bits) if bits <= most - STEP else term
+        return proven.low, proven.high
+
+    low, high = rows.circuit.once(("tightened", rows.count, rows.live, term), make)
+    return term.within(max(term.low, low), min(term.high, high))
+
+
+def quotient(rows: Rows, a: Term, b: Term, bits: int) -> Term:
+    """`a / b` rounded down, for a positive `b`. It must be a signed integer of that many bits."""
+    if a.constant is not None and b.constant is not None:
+        return lift(a.constant // b.constant)
+    found = integer(rows, bits, lambda: rows.values(a) // np.maximum(rows.values(b), 1))
+    rest, width = a - found * b, max(b.high - 1, 1).bit_length()
+    if b.constant == 1 << width:
+        ranged(rows, rest, width)
+    else:
+        ranged(rows, b - 1 - ranged(rows, rest, width), width)
+    return found.within(max(found.low, min(a.low, 0)), found.high)
+
+
+def sign_and_size(rows: Rows, term: Term) -> tuple[Term, Term]:
+    """The sign, which for 0 may be 1 or -1, and the absolute value."""
+    if term.low >= 0 or term.high <= 0:
+        return (ONE, term) if term.low >= 0 else (-ONE, -term)
+    sign = 2 * rows.space.bit(lambda: rows.values(term) > 0) - 1
+    size = (sign * term).within(-term.size, term.size)
+    at_least_zero(rows, size)
+    return sign, size.within(0, term.size)
+
+
+def power_of_two(rows: Rows, exponent: Term, count: int) -> Term:
+    """2^exponent; requires the exponent to be one of the first `count` natural numbers."""
+    table, (key, power) = constants(rows.circuit, [(each, 1 << each) for each in range(count)])
+    return look_up(
+        rows, [exponent], table, [key], [power], lambda: np.where(rows.mask, rows.values(exponent), -1)
+    )[0]
+
+
+def others(rows: Rows, some: Rows) -> Rows:
+    """The live rows that are not in a subset of them."""
+    return Rows(rows.space, (rows.live - some.live).within(0, 1))
+
+
+def only(rows: Rows, row: int) -> Mask:
+    """The mask of one row."""
+    return np.asarray(np.arange(rows.count) == row)

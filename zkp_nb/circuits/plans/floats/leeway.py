@@ -1,0 +1,146 @@
+"""What a circuit leaves open: the tolerances of output columns, and the margins of decisions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from typing import Annotated, Final, Literal, TypeAlias
+
+import numpy as np
+from pydantic import Field
+
+from zkp_nb.circuits.freedom import Bound, number_text, power_of_ten
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.statement import DocumentModel
+from zkp_nb.circuits.wording import listed, quoted
+from zkp_nb.formats.plan import expressions
+from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
+
+Arithmetic: TypeAlias = Literal["numpy", "python", "float32"]
+"""How the user's library may have computed. Python differs from numpy only in how it rounds to digits."""
+
+Decision: TypeAlias = Literal["comparison", "rounding", "sign", "key", "order", "output order"]
+
+Exponent: TypeAlias = Annotated[int, Field(ge=-400, le=400)]
+
+_OPEN: Final[dict[Decision, str]] = {
+    "comparison": "a comparison of numbers within {} of each other may go either way",
+    "rounding": "a number may be off by up to {} before it is rounded",
+    "sign": "a number within {} of 0 may count as 0 or have either sign",
+    "key": "keys within {} of each other may count as equal or as different",
+    "order": "numbers within {} of each other may be in either order",
+    "output order": "rows whose sort keys are within {} of each other may be listed in either order",
+}
+
+
+class FloatTerms(DocumentModel):
+    """The fields of a statement that `Leeway` gives. The verifier derives them from the choices, and compares."""
+
+    floating: bool
+    tolerances: tuple[tuple[str, Exponent], ...]
+    margins: tuple[tuple[Decision, Exponent], ...]
+    compact: bool = Field(default=False, exclude_if=lambda compact: not compact)
+    relative: tuple[tuple[str, Exponent, Exponent], ...] = Field(default=(), exclude_if=lambda it: not it)
+
+    def notes(self) -> list[str]:
+        """What they leave open, as clauses of the sentence."""
+        columns: dict[str, list[str]] = {}
+        for name, bound in self.bounds().items():
+            columns.setdefault(str(bound), []).append(quoted(name))
+        return [
+            *(f"{listed(names)} to within {bound}" for bound, names in columns.items()),
+            *(margin_text(*margin) for margin in self.margins),
+        ]
+
+    def bounds(self) -> dict[str, Bound]:
+        """The tolerance of each column that has one."""
+        found = {name: Bound(power_of_ten(exponent)) for name, exponent in self.tolerances}
+        for name, relative, worst in self.relative:
+            absolute = found[name].absolute if name in found else 0
+            found[name] = Bound(absolute, power_of_ten(relative), power_of_ten(worst))
+        return found
+
+
+def margin_text(decision: Decision, exponent: int) -> str:
+    """What a margin leaves open."""
+    return _OPEN[decision].format(number_text(power_of_ten(exponent)))
+
+
+def cast_notes(plan: Plan) -> list[str]:
+    """The clause of the sentence for casts to float32, which the circuit carries out only for constants."""
+    exprs = (expr for each in operators_of(plan) for expr in expressions_of(each))
+    calls = (it for expr in exprs for it in expressions.walk(expr) if isinstance(it, expressions.Call))
+    casts = (arg for each in calls if each.function == "to_float32" for arg in each.args)
+    is_skipped = not all(isinstance(each, expressions.Literal) for each in casts)
+    return ["casts to FLOAT are taken not to round"] if is_skipped else []
+
+
+@dataclass
+class Leeway:
+    """Tolerances and margins are powers of ten, and are given by their exponents.
+
+    Attributes:
+        floating: decisions and results that could be exact may follow floating point instead. It is public.
+        arithmetic: that the prover then follows.
+        tolerances: the absolute ones, by the name of the output column.
+        relative: the relative ones, which add to those, each with a bound on the sum of both.
+        margins: the largest of each kind of decision.
+        doubts: for the prover, whether each decision or result could be another in some arithmetic.
+        allows_compact: the gadgets for large tables may be used.
+        is_compact: that has made a difference to the circuit. It is public.
+        saw_float32: for the prover, whether the plan has met float32 values.
+    """
+
+    floating: bool = False
+    arithmetic: Arithmetic = "numpy"
+    tolerances: dict[str, int] = field(default_factory=dict)
+    relative: dict[str, tuple[int, int]] = field(default_factory=dict)
+    margins: dict[Decision, int] = field(default_factory=dict)
+    doubts: list[Callable[[Arithmetic], bool]] = field(default_factory=list)
+    saw_float32: bool = False
+    allows_compact: bool = False
+    is_compact: bool = False
+
+    def may_be_compact(self) -> bool:
+        """`allows_compact`, for a caller whose part of the circuit depends on it."""
+        self.is_compact = self.allows_compact
+        return self.is_compact
+
+    def follow(self, arithmetic: Arithmetic | None) -> None:
+        """Makes the prover follow this arithmetic; with None, that of real numbers."""
+        self.floating, self.arithmetic = arithmetic is not None, arithmetic or "numpy"
+
+    def alternatives(self) -> Iterator[Arithmetic]:
+        """The arithmetics that may give another result than this circuit has."""
+        known: list[Arithmetic] = ["numpy", "python", "float32"] if self.saw_float32 else ["numpy", "python"]
+        return (each for each in known if any(doubt(each) for doubt in self.doubts))
+
+    def terms(self) -> FloatTerms | None:
+        """What the statement says of it."""
+        if not (self.floating or self.tolerances or self.relative or self.margins or self.is_compact):
+            return None
+        return FloatTerms(
+            floating=self.floating,
+            tolerances=tuple(self.tolerances.items()),
+            margins=tuple(self.margins.items()),
+            compact=self.is_compact,
+            relative=tuple((name, *exponents) for name, exponents in self.relative.items()),
+        )
+
+    def leave_open(self, decision: Decision, exponent: int) -> None:
+        """Records the margin of one decision."""
+        self.margins[decision] = max(exponent, self.margins.get(decision, exponent))
+
+    def note(self, floats: Integers) -> None:
+        """Looks whether an output column was calculated in float32. Numbers of few digits do not tell their type."""
+        some = floats[np.isfinite(floats) & (np.abs(floats) < 1e38)][:200]
+        singles = some.astype(np.float32)
+        # A float32 is committed as the decimal that it prints as, unless it was cast to float64.
+        is_single = (singles.astype(str).astype(np.float64) == some) | (singles == some)
+        self.saw_float32 |= bool(is_single.all()) and any(float(f"{each:.6g}") != each for each in some)
+
+
+def leeway_of(circuit: Circuit) -> Leeway:
+    """That of a circuit."""
+    return circuit.once("leeway", Leeway)

@@ -1,0 +1,292 @@
+"""Values of the kind `real`, and the operations on them that cannot fail.
+
+A real is within `approximation.error` of the true value. It is cleaned, and its number is 0 where it is infinite.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from fractions import Fraction
+from math import ceil, gcd, lcm
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans.floats.decoding import decoded
+from zkp_nb.circuits.plans.floats.gadgets import (
+    STEP,
+    big,
+    flag,
+    integer,
+    pick,
+    quotient,
+    sign_and_size,
+    tightened,
+)
+from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.leaks import LARGEST, Leak, binary_range, either
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, lift, too_large
+from zkp_nb.circuits.plans.values import Addend, Approximation, Origin, Value, as_number
+from zkp_nb.formats.plan.expressions import Unsupported
+
+ROOM: Final = 200
+"""Bits of the largest number. More would leave no room for a sum over all rows."""
+
+_MAX_ADDENDS: Final = 4
+_MAX_UNIT_BITS: Final = 8192
+"""It bounds the work that a forged statement causes."""
+
+TWO: Final = Fraction(2)
+EXACT: Final = Fraction(0)
+
+
+def precision(rows: Rows) -> int:
+    """The bits of an approximated result."""
+    return 64 if rows.circuit.width == 64 else 96
+
+
+def exponent_of(number: Fraction) -> int:
+    """An e with 2^(e-2) < number < 2^e, for a positive number."""
+    return number.numerator.bit_length() - number.denominator.bit_length() + 1
+
+
+def made(
+    number: Term, unit: Fraction, error: Fraction, null: Term = ZERO, infinite: Term = ZERO, *,
+    unsigned: bool = False, addends: Sequence[Addend] = (),
+) -> Value:  # fmt: skip
+    """A real whose number is 0 on its nulls and infinities. Its error is rounded up to 32 bits."""
+    if (
+        max(each.numerator.bit_length() + each.denominator.bit_length() for each in (unit, error))
+        > _MAX_UNIT_BITS
+    ):
+        raise too_large()
+    last = TWO ** (exponent_of(error) - 32)
+    about = Approximation(ceil(error / last) * last, unsigned, tuple(addends[:_MAX_ADDENDS]))
+    return Value("real", number, null, unit, clean=True, infinite=infinite, approximation=about)
+
+
+def constant(number: Fraction | int) -> Value:
+    """An exact constant."""
+    sign = (number > 0) - (number < 0)
+    return made(lift(sign), abs(Fraction(number)) or Fraction(1), EXACT, unsigned=number >= 0)
+
+
+def constant_of(value: Value) -> Fraction | None:
+    """The value of a finite constant that is exact and not null."""
+    number, divisor = value.number.constant, value.divisor.constant
+    if number is None or divisor is None or (value.null, value.infinite) != (ZERO, ZERO) or error_of(value):
+        return None
+    return number * value.unit / divisor
+
+
+def about(value: Value) -> Approximation:
+    """What is known of a real."""
+    assert value.approximation, "A real was rebuilt without its error bound."
+    return value.approximation
+
+
+def error_of(value: Value) -> Fraction:
+    """How far a real can be from the true value."""
+    return about(value).error
+
+
+def magnitude(value: Value) -> Fraction:
+    """An upper bound on the absolute value of the approximation."""
+    return value.number.size * value.unit / max(value.divisor.low, 1)
+
+
+def with_error(value: Value, more: Fraction) -> Value:
+    """The same real, with a larger error bound."""
+    return replace(value, approximation=replace(about(value), error=error_of(value) + more))
+
+
+def is_infinite(value: Value) -> Term:
+    """The bit that a real is one of the infinities."""
+    return (value.infinite * value.infinite).within(0, 1)
+
+
+def origin_of(value: Value) -> Origin | None:
+    """The call that made this very value."""
+    origin = value.origin
+    return origin if origin and origin.number is value.number and origin.unit == value.unit else None
+
+
+def real(rows: Rows, value: Value, use: str = "Arithmetic") -> Value:
+    """A float, a number or a flag as a real. It may have a divisor."""
+    if value.kind == "float64":
+        return decoded(rows, value).value
+    if value.kind == "real":
+        return value.cleaned()
+    origin, value = origin_of(value), as_number(value, use).cleaned()
+    terms = origin.args if origin and origin.function in ("+", "-") else ()
+    addends = [
+        Addend(rows, it.cleaned().number, it.unit, EXACT, rows)
+        for it in terms
+        if it.kind == "number" and it.divisor == ONE
+    ]
+    return replace(
+        value,
+        kind="real",
+        literal=None,
+        approximation=Approximation(EXACT, value.number.low >= 0, (*addends,)),
+    )
+
+
+def tight(rows: Rows, value: Value) -> Value:
+    """The same real, with a proven bound on its magnitude."""
+    return replace(value, number=tightened(rows, value.number, value.unit))
+
+
+def fixed(rows: Rows, value: Value, bits: int = ROOM) -> Value:
+    """A real without a divisor, whose number has at most that many bits."""
+    value = real(rows, value)
+    if value.divisor.constant is not None:
+        value = replace(value, unit=value.unit / value.divisor.constant, divisor=ONE)
+        value = tight(rows, value) if value.number.size >> bits else value
+        if not value.number.size >> bits:
+            return value
+    bits = bits if bits < 128 and value.divisor == ONE else min(bits, precision(rows))
+    key = ("fixed", rows.count, rows.live, value.number, value.divisor, bits)
+    number, shift, is_exact = rows.circuit.once(
+        key, lambda: _rescaled(rows, value.number, value.divisor, bits, value.unit)
+    )
+    unit = value.unit * TWO**shift
+    return with_error(replace(value, number=number, unit=unit, divisor=ONE), EXACT if is_exact else unit)
+
+
+def _rescaled(rows: Rows, a: Term, b: Term, bits: int, unit: Fraction) -> tuple[Term, int, bool]:
+    """A q of that many bits and an s for which q 2^s is `a / b` rounded down, and whether nothing is lost."""
+    b = tightened(rows, b) if b.high >> 64 else b
+    lowest = -b.high.bit_length() // STEP * STEP
+
+    def needed() -> int:
+        scaled = (np.abs(big(rows, a)) << -lowest) // np.maximum(rows.values(b), 1)
+        return int(scaled.max()).bit_length() + lowest + 1
+
+    def reveals(top: int) -> Leak:
+        return binary_range(LARGEST, top - STEP - 1 if top > lowest + STEP else None, top - 1, unit=unit)
+
+    shift = pick(rows, lowest, a.size.bit_length() + 1, needed, reveals, STEP) - bits
+    if shift < 0 and a.size << -shift >= LIMIT >> 1:
+        a = tightened(rows, a, unit)
+    a, b = a * (1 << max(-shift, 0)), b * (1 << max(shift, 0))
+    remainders = either("a division is exact in binary on every row", "a division is not exact in binary")
+    if not flag(rows, lambda: not (big(rows, a) % np.maximum(rows.values(b), 1)).any(), remainders):
+        return quotient(rows, a, b, bits), shift, False
+    found = integer(rows, bits, lambda: big(rows, a) // np.maximum(rows.values(b), 1))
+    rows.zero(a - found * b)
+    return found, shift, True
+
+
+def in_unit(value: Value, unit: Fraction) -> Value:
+    """A real without a divisor in another unit, by a rounded constant factor."""
+    factor = round(value.unit / unit) if value.number.size else 0
+    lost = abs(value.unit - factor * unit) * value.number.size
+    return with_error(replace(value, number=value.number * factor, unit=unit), lost)
+
+
+def aligned(rows: Rows, values: Sequence[Value]) -> list[Value]:
+    """Reals without divisors in one unit: exactly if there is room."""
+    found = [fixed(rows, each) for each in values]
+    units = [each.unit for each in found if each.number.size] or [Fraction(1)]
+    unit = Fraction(gcd(*(each.numerator for each in units)), lcm(*(each.denominator for each in units)))
+    if max(map(magnitude, found)) / unit >= 1 << ROOM:
+        found = [tight(rows, each) for each in found]
+    if max(map(magnitude, found)) / unit >= 1 << ROOM:
+        found = [fixed(rows, each, 112) for each in found]
+        bits = max(each.number.size for each in found).bit_length() + precision(rows) - STEP
+        unit = TWO ** (exponent_of(max(map(magnitude, found))) - bits)
+    return [in_unit(each, unit) for each in found]
+
+
+def addends_of(rows: Rows, value: Value) -> list[Addend]:
+    """The values whose cancellation may have given this one, on exactly these rows."""
+    return [each for each in about(value).addends if each.on is rows]
+
+
+def as_addend(rows: Rows, value: Value, on: Rows) -> Addend:
+    """A real without a divisor as one of the addends of a value on other rows."""
+    return Addend(rows, value.number, value.unit, error_of(value), on)
+
+
+def scaled(value: Value, factor: Fraction) -> Value:
+    """A real times a constant that is not 0."""
+    known, size, sign = about(value), abs(factor), 1 if factor > 0 else -1
+    addends = [each._replace(unit=each.unit * size, error=each.error * size) for each in known.addends]
+    found = made(
+        value.number * sign, value.unit * size, known.error * size, value.null, value.infinite * sign,
+        unsigned=known.unsigned and factor > 0, addends=addends,
+    )  # fmt: skip
+    return replace(found, divisor=value.divisor)
+
+
+def add(rows: Rows, a: Value, b: Value) -> Value:
+    """The sum. That of opposite infinities is null."""
+    a, b = aligned(rows, [a, b])
+    null, number, infinite = any_bit([a.null, b.null]), a.number + b.number, a.infinite + b.infinite
+    if (a.infinite, b.infinite) != (ZERO, ZERO):
+        both = (a.infinite * b.infinite).flat()
+        if both != ZERO:
+            opposite = rows.is_zero(both + 1)
+            null, infinite = any_bit([null, opposite]), a.infinite + b.infinite * (1 - is_infinite(a))
+        infinite = (infinite * (1 - null)).within(-1, 1)
+        number *= all_bits([1 - is_infinite(a), 1 - is_infinite(b)])
+    if (a.null, b.null) != (null, null) and not (a.null == null and b.number == ZERO):
+        number *= 1 - null
+    addends = [*addends_of(rows, a), *addends_of(rows, b), as_addend(rows, a, rows), as_addend(rows, b, rows)]
+    return made(
+        number, a.unit, error_of(a) + error_of(b), null, infinite,
+        unsigned=about(a).unsigned and about(b).unsigned, addends=addends[-_MAX_ADDENDS:],
+    )  # fmt: skip
+
+
+def subtract(rows: Rows, a: Value, b: Value) -> Value:
+    """The difference."""
+    return add(rows, a, scaled(real(rows, b), Fraction(-1)))
+
+
+def finite_product(rows: Rows, a: Value, b: Value) -> Value:
+    """The product, where an infinity counts as 0."""
+    square = a == b
+    a, b = fixed(rows, a), fixed(rows, b)
+    if (a.number.size * b.number.size) >> ROOM:
+        a, b = fixed(rows, a, ROOM // 2), fixed(rows, b, ROOM // 2)
+    a, b = tight(rows, a) if error_of(b) else a, tight(rows, b) if error_of(a) else b
+    error = magnitude(a) * error_of(b) + (magnitude(b) + error_of(b)) * error_of(a)
+    unsigned = square or (about(a).unsigned and about(b).unsigned)
+    return made(a.number * b.number, a.unit * b.unit, error, any_bit([a.null, b.null]), unsigned=unsigned)
+
+
+def absolute(rows: Rows, value: Value) -> Value:
+    """The absolute value."""
+    value = fixed(rows, value)
+    size = sign_and_size(rows, value.number)[1]
+    return made(
+        size, value.unit, error_of(value), value.null, is_infinite(value),
+        unsigned=True, addends=about(value).addends,
+    )  # fmt: skip
+
+
+def finite(rows: Rows, value: Value, use: str) -> Value:
+    """The same real, proven to have no infinity."""
+    if rows.circuit.proving and rows.values(value.infinite).any():
+        raise Unsupported(
+            f"{use} is not supported for infinite values.",
+            todo="Replace them by null, or filter them out first.",
+        )
+    rows.zero(value.infinite)
+    return replace(value, infinite=ZERO)
+
+
+def nearest_floats(rows: Rows, value: Value) -> Integers:
+    """The floats nearest to a real or a number, and NaN for null; for the prover."""
+    numbers = big(rows, value.number) * value.unit.numerator
+    divisors = np.maximum(rows.values(value.divisor), 1).astype(object) * value.unit.denominator
+    limit = divisors * int(np.finfo(np.float64).max)
+    found = (np.clip(numbers, -limit, limit) / divisors).astype(np.float64)
+    infinite = rows.values(value.infinite)
+    return np.where(
+        rows.values(value.null) != 0, np.nan, np.where(infinite, np.copysign(np.inf, infinite), found)
+    )

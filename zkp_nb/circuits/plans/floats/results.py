@@ -1,0 +1,190 @@
+"""Compares a calculated value with an output column that has it only within a tolerance."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from functools import cache
+from math import floor
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.floats import compact, reals
+from zkp_nb.circuits.plans.floats.decoding import codes, decoded, floats_of
+from zkp_nb.circuits.plans.floats.emulation import emulated
+from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, flag, pick
+from zkp_nb.circuits.plans.floats.leeway import leeway_of
+from zkp_nb.circuits.plans.floats.reals import error_of
+from zkp_nb.circuits.plans.floats.relative import (
+    TIGHT,
+    Deviation,
+    refine_rounded,
+    require_relative,
+    rounding_reach,
+    wants_relative,
+)
+from zkp_nb.circuits.plans.floats.tolerances import (
+    EXPONENTS,
+    LOOSEST,
+    TEN,
+    Imprecise,
+    decade,
+    provable,
+    require_small,
+    tolerance,
+)
+from zkp_nb.circuits.plans.leaks import LARGEST, Leak, either
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import ONE, ZERO
+from zkp_nb.circuits.plans.values import Addend, Value, as_number
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.errors import StatementFalse
+
+DIGITS: Final = 9
+"""Digits of a column's magnitude that are proven by default."""
+
+_ORDINARY: Final = "{subject} has finite values within 60 binary orders of magnitude"
+_NOT_ORDINARY: Final = "{subject} has only zeros, infinities, float32 values or a wide range of magnitudes"
+
+
+def is_approximate(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
+    """Whether a value and its output column are compared as reals."""
+    kinds = {value.kind, committed.kind}
+    if not kinds <= {"number", "bool", "float64", "real"} or committed.kind == "bool":
+        return False
+    if kinds != {"float64"} and not kinds.isdisjoint(("float64", "real")):
+        return True
+    is_whole = value.divisor == ONE and value.unit.denominator == 1
+    if kinds != {"number"} or column.type.rounded or is_whole:
+        return False
+    # A float that happens to have few digits is committed as a decimal.
+    leeway = leeway_of(target.circuit)
+    leeway.doubts.append(lambda arithmetic: arithmetic == "numpy")
+    return leeway.floating
+
+
+def is_compact_copy(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
+    """Whether a float on the output's rows is compared with a rounded column without being decoded."""
+    if value.kind != "float64" or not column.type.rounded:
+        return False
+    unit, reach = committed.unit, rounding_reach(target, committed.unit)
+    return compact.is_chosen(
+        target,
+        lambda: (
+            not wants_relative(column, reach)
+            and compact.can_compare(floats_of(target, codes(value)), unit, reach)
+        ),
+        either(_ORDINARY, _NOT_ORDINARY, value.number),
+    )
+
+
+def require_near(
+    target: Rows, value: Value, committed: Value, column: SourceColumn, addends: Sequence[Addend]
+) -> None:
+    """Requires the column to be within a tolerance of a value. Their nulls are the same.
+
+    Args:
+        value: a real without a divisor, or a float for which `is_compact_copy` holds.
+    """
+    if value.kind == "float64":
+        compact.require_within(
+            target, value, reals.real(target, committed), rounding_reach(target, committed.unit)
+        )
+        return
+    if (
+        committed.kind == "float64"
+        and error_of(value)
+        and _is_compactly_near(target, value, committed, column)
+    ):
+        return
+    if committed.kind == "float64":
+        shown, head = decoded(target, committed)
+    else:
+        shown, head = reals.real(target, as_number(committed, "A tolerance")), None
+    if target.circuit.proving and target.values(shown.infinite - value.infinite).any():
+        raise _false(column)
+    target.zero(shown.infinite - value.infinite)
+    excess = reals.subtract(target, *(replace(each, null=ZERO, infinite=ZERO) for each in (shown, value)))
+    error = error_of(excess)
+    exact = either("{subject} has no rounding error", "{subject} has a rounding error", committed.number)
+    if column.type.rounded:
+        reach = rounding_reach(target, committed.unit)
+        _within_last_digit(target, excess, reach, column)
+        refine_rounded(target, column, reach, Deviation(excess, shown))
+    elif flag(target, lambda: _is_exact(target, excess, shown), exact):
+        target.zero((shown.present - reals.is_infinite(shown)) if error else excess.number)
+    else:
+        if target.circuit.proving:
+            leeway_of(target.circuit).note(emulated(target, committed, "numpy"))
+
+        def absolute(at_most: Callable[[], int] | None = None) -> int:
+            own, more = [reals.as_addend(target, shown, target)], [*addends]
+            zeros = either("{subject} has only zeros", "{subject} has a nonzero value", committed.number)
+            if flag(target, lambda: not target.values(shown.number).any(), zeros):
+                # A column of zeros has no magnitude of its own.
+                target.zero(shown.number)
+                more.append(reals.as_addend(target, reals.constant(1), target))
+            exponent = tolerance(own, more, DIGITS, lambda: provable(target, excess), error, head, at_most)
+            if exponent is None:
+                raise _false(column)
+            leeway_of(target.circuit).tolerances[column.name] = exponent
+            return exponent
+
+        if target.circuit.version == 1:
+            require_small(target, excess, TEN ** absolute())
+        else:
+            require_relative(target, column.name, Deviation(excess, shown), absolute)
+
+
+def _is_compactly_near(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
+    """Compares a float column by the gadget for large tables, if the prover chooses that."""
+    floats = cache(lambda: floats_of(target, codes(committed)))
+
+    def usual() -> int:
+        exponent = decade(Fraction(float(np.abs(floats()).max()))) - DIGITS
+        # This gadget has only an absolute tolerance, so a larger one would make the step weak.
+        return exponent if target.circuit.version == 1 else min(exponent, TIGHT)
+
+    def fits() -> bool:
+        if not np.isfinite(floats()).all() or 2 * error_of(value) > TEN ** usual():
+            return False
+        leeway.note(floats())
+        return not leeway.saw_float32 and compact.can_compare(floats(), value.unit, TEN ** usual())
+
+    def reveals(exponent: int) -> Leak:
+        high = None if target.circuit.version > 1 and exponent == TIGHT else TEN ** (exponent + DIGITS + 1)
+        return Leak(LARGEST, TEN ** (exponent + DIGITS), high, committed.number)
+
+    leeway = leeway_of(target.circuit)
+    if not compact.is_chosen(target, fits, either(_ORDINARY, _NOT_ORDINARY, committed.number)):
+        return False
+    exponent = leeway.tolerances[column.name] = pick(target, *EXPONENTS, usual, reveals)
+    target.zero(value.infinite)
+    compact.require_within(target, committed, value, TEN**exponent, TEN ** (exponent + LOOSEST))
+    return True
+
+
+def _is_exact(target: Rows, excess: Value, shown: Value) -> bool:
+    """With an error bound, only a column without finite values is."""
+    left = shown.present - reals.is_infinite(shown) if error_of(excess) else excess.number
+    return not target.values(left).any()
+
+
+def _within_last_digit(target: Rows, excess: Value, digit: Fraction, column: SourceColumn) -> None:
+    if (4 if target.circuit.version == 1 else 128) * error_of(excess) > digit:
+        raise Imprecise
+    units = floor((digit - error_of(excess)) / excess.unit)
+    if target.circuit.proving and integers.largest(target.values(excess.number)) > units:
+        raise _false(column)
+    if units.bit_count() == 1 and units > 1 and target.circuit.version == 1:
+        require_small(target, excess, digit)
+    else:
+        at_least_zero(target, units + excess.number, 2 * units)
+        at_least_zero(target, units - excess.number, 2 * units)
+
+
+def _false(column: SourceColumn) -> StatementFalse:
+    return StatementFalse(f"Column {column.name!r} is not within the tolerance of what the plan gives.")

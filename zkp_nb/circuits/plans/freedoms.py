@@ -1,0 +1,48 @@
+"""What a proven plan leaves to the prover."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.plans.floats.leeway import FloatTerms, margin_text
+from zkp_nb.circuits.wording import listed
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.operators import Plan, Schemas
+from zkp_nb.formats.plan.ties import numbered, open_ties
+
+
+def tie_freedoms(plan: Plan, schemas: Schemas, settled: Collection[int], output: str) -> Iterator[Freedom]:
+    """The ties that may decide the result.
+
+    Args:
+        settled: the numbers of the operators whose ties are proven not to matter.
+        output: what the result is called.
+    """
+    sites = open_ties(plan, schemas)
+    numbers = numbered(plan) if sites else {}
+    words = {"sort": "a limit", "window": "a window function", "aggregate": "a first or last value"}
+    if found := sorted({words[site.op] for site in sites if numbers[site] not in settled}):
+        yield Freedom(
+            Cause.TIES,
+            f"{output} depends on the order of tied rows in {listed(found)}: the prover could pick it. "
+            "Sort by a key without ties.",
+        )
+
+
+def margin_freedoms(plan: Plan, floats: FloatTerms | None, output: str) -> Iterator[Freedom]:
+    """The decisions about floats that may go either way. One that only orders the output changes no row."""
+    harmless = ("output order",) if _reads_order(plan) else ("output order", "order")
+    margins = [margin for margin in (floats.margins if floats else ()) if margin[0] not in harmless]
+    if margins:
+        clauses = listed(margin_text(*margin) for margin in margins)
+        yield Freedom(Cause.MARGIN, f"In {output}, {clauses}: the prover could pick.")
+
+
+def _reads_order(plan: Plan) -> bool:
+    return any(
+        bool(it.limit or it.offset)
+        if isinstance(it, op.Sort)
+        else isinstance(it, op.Window | op.Aggregate) and any(measure.order for measure in it.measures)
+        for it in op.operators_of(plan)
+    )

@@ -1,0 +1,271 @@
+"""Lowers a plan to a circuit. Only the columns that the output depends on are computed or carried along."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+from functools import partial, reduce
+from itertools import chain, repeat
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans.aggregates import Picking, aggregate, check_measure, grouped
+from zkp_nb.circuits.plans.circuit import SMALL, Circuit
+from zkp_nb.circuits.plans.column_types import ColumnTypes
+from zkp_nb.circuits.plans.floats.decisions import as_key
+from zkp_nb.circuits.plans.floats.measures import Measures
+from zkp_nb.circuits.plans.guide import Guide
+from zkp_nb.circuits.plans.joins import inner_join, outer_join
+from zkp_nb.circuits.plans.ordering import Order, sliced
+from zkp_nb.circuits.plans.output import require_output
+from zkp_nb.circuits.plans.placement import Placement
+from zkp_nb.circuits.plans.relation import Relation, union
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.encodings import choose_label_encoding
+from zkp_nb.circuits.plans.strings.order import Budget
+from zkp_nb.circuits.plans.ties import Site
+from zkp_nb.circuits.plans.values import Value, of_column
+from zkp_nb.circuits.plans.windows import windowed
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import (
+    Column,
+    Expr,
+    Literal,
+    Opaque,
+    Unsupported,
+    columns_of,
+    conjuncts,
+    walk,
+)
+from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of, names_of
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.ties import numbered
+
+MAX_JOINED: Final = 16
+"""Tables in one inner join. Choosing their order takes cubic time."""
+
+
+class Lowering:
+    """One plan. Equal parts of it are lowered once.
+
+    Args:
+        sources: the tables that it scans, by their names in it.
+    """
+
+    def __init__(self, circuit: Circuit, plan: Plan, sources: Mapping[str, Source], output: Source) -> None:
+        self._circuit, self._plan, self._sources, self._output = circuit, plan, sources, output
+        self._schemas = {name: source.names for name, source in sources.items()}
+        parts = (it for each in op.operators_of(plan) for expr in expressions_of(each) for it in walk(expr))
+        circuit.string_literals += [
+            it.value for it in parts if isinstance(it, Literal) and it.type == "string"
+        ]
+        self._needed: dict[Plan, set[str]] = {}
+        self._shown: dict[Plan, dict[str, SourceColumn]] = {}
+        self._readers: Counter[Plan] = Counter()
+        self._lowered: dict[Plan, Relation] = {}
+        self._scanned: list[tuple[Value, SourceColumn]] = []
+        self._sites: dict[Plan, Site] = {}
+        self._types: ColumnTypes | None = None
+
+    def run(self) -> int:
+        """Adds all constraints, and returns by how many of the top sort's keys the output is proven to be ordered."""
+        choose_label_encoding(self._circuit, self._sources.values(), self._output)
+        plan, sort = self._plan, top_sort(self._plan)
+        exprs: list[Expr] = [Column(name=name) for name in names_of(plan, self._schemas)]
+        if isinstance(plan, op.Project):
+            exprs, plan = [each.expr for each in plan.columns], plan.input
+        keys = sort.keys if sort else ()
+        if self._circuit.version > 1:
+            self._types = ColumnTypes(self._circuit, self._plan, self._sources, self._output)
+        outputs = zip(exprs, self._output.columns, strict=False)
+        shown = {expr.name: column for expr, column in outputs if isinstance(expr, Column)}
+        self._require(plan, columns_of(*exprs, *(each.expr for each in keys)), shown)
+        relation = self._lower(plan)
+        Budget.of(self._circuit).reach_output()
+        order = Order.by(relation, keys)
+        names = chain(self._output.names, repeat(""))
+        values = [
+            None if isinstance(expr, Opaque) else self._value(relation, name, expr)
+            for name, expr in zip(names, exprs, strict=False)
+        ]
+        copies = self._copies(values)
+        computed = [None if at in copies else value for at, value in enumerate(values)]
+        placement = Placement(relation.rows, order, [*copies.values()])
+        require_output(placement, computed, self._output)
+        if self._types:
+            self._circuit.untyped |= {(self._output.dataset, at) for at in copies}
+            self._circuit.add_deferred()
+            self._types.close()
+            self._circuit.has_total_order = bool(order.values) and not placement.site.is_open
+            settled = (plan for plan, site in self._sites.items() if not site.is_open)
+            numbers = numbered(self._plan)
+            self._circuit.settled_ties = tuple(sorted(numbers[plan] for plan in settled if plan in numbers))
+        self._circuit.finish({each.extent.rows for each in (*self._sources.values(), self._output)})
+        return order.keys
+
+    def _site(self, plan: Plan, words: str, values: Mapping[str, Value]) -> Site:
+        site = self._sites[plan] = Site(self._circuit, words, [*values.values()])
+        return site
+
+    def _value(self, relation: Relation, name: str, expr: Expr) -> Value:
+        with self._circuit.computing(name):
+            return relation.value(expr)
+
+    def _copies(self, values: Sequence[Value | None]) -> dict[int, tuple[SourceColumn, SourceColumn]]:
+        """The output columns that are input columns of the same type."""
+        scanned = {id(value): column for value, column in self._scanned}
+        return {
+            shown.number: (own, shown)
+            for value, shown in zip(values, self._output.columns, strict=False)
+            if (own := scanned.get(id(value))) and own.type == shown.type
+        }
+
+    def _require(self, plan: Plan, names: Collection[str], shown: Mapping[str, SourceColumn]) -> None:
+        """Notes which columns of an operator and of its inputs are read, and which of them reach the output."""
+        own, is_new = names_of(plan, self._schemas), plan not in self._needed
+        needed = self._needed.setdefault(plan, set())
+        shown = self._shown[plan] = {**shown, **self._shown.get(plan, {})}
+        if not is_new and needed.issuperset({*names}.intersection(own)):
+            return
+        needed.update({*names}.intersection(own))
+        self._readers.update(inputs_of(plan) if is_new else ())
+        match plan:
+            case op.Project():
+                wanted = columns_of(*(each.expr for each in plan.columns if each.name in needed))
+                shown = _renamed(plan.columns, shown)
+            case op.Aggregate():
+                read = (expr for each in plan.measures if each.name in needed for expr in each.exprs)
+                wanted, shown = (
+                    columns_of(*(each.expr for each in plan.keys), *read),
+                    _renamed(plan.keys, shown),
+                )
+            case op.Window():
+                read = (expr for each in plan.measures if each.name in needed for expr in each.exprs)
+                wanted = needed | columns_of(*plan.partition, *read)
+            case op.Union():
+                for each in plan.inputs:
+                    its = dict(zip(own, names_of(each, self._schemas), strict=True))
+                    theirs = {its[name]: column for name, column in shown.items() if name in its}
+                    self._require(each, {its[name] for name in needed}, theirs)
+                return
+            case op.Sort(limit=None, offset=0):
+                wanted = needed
+            case _:
+                wanted = needed | columns_of(*expressions_of(plan))
+        for each in inputs_of(plan):
+            self._require(each, wanted, shown)
+
+    def _lower(self, plan: Plan) -> Relation:
+        """A relation with at least the needed columns of the plan, and no column that it lacks."""
+        if plan not in self._lowered:
+            self._lowered[plan] = self._relation(plan, self._needed[plan])
+        return self._lowered[plan]
+
+    def _relation(self, plan: Plan, needed: Collection[str]) -> Relation:
+        match plan:
+            case op.Scan():
+                return self._scan(plan, needed)
+            case op.Project():
+                relation = self._lower(plan.input)
+                columns = (column for column in plan.columns if column.name in needed)
+                named = {column.name: self._value(relation, column.name, column.expr) for column in columns}
+                return Relation(relation.rows, named)
+            case op.Filter() | op.Join(how="inner"):
+                inputs, conditions = self._flattened(plan)
+                if len(inputs) > MAX_JOINED:
+                    raise Unsupported(f"A join may have at most {MAX_JOINED} tables.")
+                return inner_join([*map(self._lower, inputs)], conditions, needed)
+            case op.Join():
+                left, right = map(self._lower, inputs_of(plan))
+                return outer_join(plan.how, left, right, conjuncts(plan.on), needed)
+            case op.Aggregate() | op.Window():
+                return self._aggregated(plan, needed)
+            case op.Union():
+                names = names_of(plan, self._schemas)
+                return reduce(union, [self._as_named(each, names, needed) for each in plan.inputs])
+            case op.Sort():
+                relation = self._lower(plan.input)
+                if plan.limit is None and not plan.offset:
+                    return relation
+                guide = Guide(relation.rows, relation.columns, self._shown[plan])
+                site = self._site(plan, "a limit", relation.only(needed))
+                return sliced(relation, plan.keys, plan.offset, plan.limit, guide.is_shown, site)
+
+    def _scan(self, plan: op.Scan, needed: Collection[str]) -> Relation:
+        source = self._sources[plan.table]
+        space = self._circuit.space(max(source.extent.rows, 1))
+        read = self._types.value if self._types and source.extent.rows else partial(of_column, space=space)
+        columns = {each.name: read(each) for each in source.columns if each.name in needed}
+        if plan.position is not None:
+            columns[plan.position] = Value("number", space.index)
+        if source.extent.rows:
+            self._scanned += [(columns[each.name], each) for each in source.columns if each.name in needed]
+            return Relation(Rows(space), columns)
+        # An empty table is one dead row, whose cells are a witness column of zeros.
+        dead = space.bit(lambda: np.zeros(1, np.bool_), proven=False)
+        Rows(space).zero(dead)
+        for name, value in columns.items():
+            terms = (it if it.constant is not None else dead.within(it.low, it.high) for it in value.terms)
+            columns[name] = value.of_terms(terms)
+        return Relation(Rows(space, dead), columns)
+
+    def _aggregated(self, plan: op.Aggregate | op.Window, needed: Collection[str]) -> Relation:
+        measures = [each for each in plan.measures if each.name in needed]
+        relation, shown = self._lower(plan.input), self._shown[plan]
+        for each in plan.measures:
+            check_measure(each, in_window=isinstance(plan, op.Window))
+        rows, exact = relation.rows, Measures(relation, measures)
+        if isinstance(plan, op.Window):
+            guide = Guide(rows, relation.columns, shown, is_sorted=top_sort(self._plan) is not None)
+            values = [as_key(rows, relation.value(each)) for each in plan.partition if measures]
+            site = self._site(plan, "a window", relation.only(needed))
+            found = windowed(exact.relation, values, exact.measures, guide, site).only(
+                {each.name for each in measures}
+            )
+            return Relation(rows, relation.columns | exact.results(rows, found))
+        keys = {each.name: relation.value(each.expr) for each in plan.keys}
+        guide, values = Guide(rows, keys, shown), [as_key(rows, each) for each in keys.values()]
+        count = self._output.extent.rows
+        is_few = keys and 0 < 2 * count <= rows.count > SMALL and plan == _counted(self._plan)
+        groups = grouped(rows, values, count if is_few else None)
+        picking = Picking(guide, self._site(plan, "a first or last value", {}), exact.measures)
+        found = {
+            each.name: aggregate(exact.relation, groups, values, each, picking) for each in exact.measures
+        }
+        moved = {
+            name: it.of_terms(iter(groups.on_heads(it.terms))) for name, it in keys.items() if name in needed
+        }
+        return Relation(groups.heads, moved | exact.results(groups.heads, found))
+
+    def _as_named(self, plan: Plan, names: Sequence[str], needed: Collection[str]) -> Relation:
+        relation, pairs = self._lower(plan), zip(names, names_of(plan, self._schemas), strict=True)
+        return Relation(relation.rows, {name: relation.columns[its] for name, its in pairs if name in needed})
+
+    def _flattened(self, plan: op.Filter | op.Join) -> tuple[list[Plan], list[Expr]]:
+        """Nested filters and inner joins as their other inputs, and all of their conditions."""
+        inputs, conditions = list[Plan](), list[Expr]()
+        for each in inputs_of(plan):
+            is_inner = isinstance(each, op.Filter) or (isinstance(each, op.Join) and each.how == "inner")
+            if isinstance(each, op.Filter | op.Join) and is_inner and self._readers[each] == 1:
+                more, own = self._flattened(each)
+                inputs, conditions = inputs + more, conditions + own
+            else:
+                inputs.append(each)
+        return inputs, conditions + conjuncts(*expressions_of(plan))
+
+
+def _counted(plan: Plan) -> Plan:
+    """The lowest operator that has as many rows as the output."""
+    match plan:
+        case op.Project() | op.Window() | op.Sort(limit=None, offset=0):
+            return _counted(plan.input)
+    return plan
+
+
+def _renamed(columns: Sequence[op.Named], shown: Mapping[str, SourceColumn]) -> dict[str, SourceColumn]:
+    """The output columns, by the names that they have before a projection."""
+    return {
+        it.expr.name: shown[it.name] for it in columns if isinstance(it.expr, Column) and it.name in shown
+    }

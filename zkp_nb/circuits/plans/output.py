@@ -1,0 +1,215 @@
+"""Ties the result of a plan to the committed output table."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import cache
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.floats import compact, reals
+from zkp_nb.circuits.plans.floats.emulation import emulated
+from zkp_nb.circuits.plans.floats.relative import Deviation, refine_rounded, rounding_reach
+from zkp_nb.circuits.plans.floats.results import is_approximate, is_compact_copy, require_near
+from zkp_nb.circuits.plans.functions import difference
+from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.leaks import either
+from zkp_nb.circuits.plans.placement import Placement
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.encodings import same_encoding
+from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, too_large
+from zkp_nb.circuits.plans.values import Value, of_column, rebuilt, terms_of, unified
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.plan.expressions import Unsupported
+
+_SPREAD: Final = 16
+"""Values that are less than this many times the observed error apart may belong to either row."""
+
+
+class _Tied(NamedTuple):
+    """An output column.
+
+    Attributes:
+        ours, theirs: terms of the result and of the output that must be equal.
+        inexact: the value, if it is compared with `shown` on the output's rows.
+    """
+
+    column: SourceColumn
+    ours: list[Term]
+    theirs: list[Term]
+    shown: Value
+    inexact: Value | None = None
+
+
+@contextmanager
+def about_column(name: str) -> Iterator[None]:
+    """Attributes errors to this output column."""
+    try:
+        yield
+    except StatementError as error:
+        error.column = error.column or name
+        raise
+
+
+def require_output(placement: Placement, columns: Sequence[Value | None], output: Source) -> None:
+    """Requires the live rows to be those of the output, in the placement's order.
+
+    A column of a rounded type may differ from the exact result by its `rounding_reach`, and a calculated float by a
+    tolerance. Nothing is required of a column whose value is None.
+    """
+    rows = placement.rows
+    if len(columns) != len(output.columns):
+        raise StatementFalse(f"The plan has {len(columns)} columns, and the table has {len(output.columns)}.")
+    if not output.extent.rows:
+        rows.zero(ONE)
+        return
+    target, tied = Rows(rows.circuit.space(output.extent.rows)), list[_Tied]()
+    is_whole = rows.count == target.count
+    if is_whole and not placement.order.values and any(each and each.kind == "real" for each in columns):
+        # Any order will do, and in this one the wide numbers need not be moved.
+        placement.in_order |= compact.is_chosen(
+            rows,
+            lambda: True,
+            either("the output has the row order of the input", "the output may have any row order"),
+        )
+    for value, column in zip(columns, output.columns, strict=True):
+        if value is not None:
+            with about_column(column.name), rows.circuit.computing(column.name):
+                tied.append(_tied(rows, target, value, column, in_place=is_whole and placement.in_order))
+    ours, theirs = placement.copied_terms(target)
+    ours += [term for each in tied for term in each.ours]
+    theirs += [term for each in tied for term in each.theirs]
+    inexact = {at: each.inexact for at, each in enumerate(tied) if each.inexact}
+    places = cache(lambda: _places(placement, target, [*zip(ours, theirs, strict=True)], tied))
+    try:
+        copies = placement.tie(target, ours, theirs, terms_of(inexact), places)
+    except StatementFalse as error:
+        error.column = _misfit(placement, target, tied)
+        raise
+    for at, value in rebuilt(inexact, copies).items():
+        column, shown = tied[at].column, tied[at].shown
+        with about_column(column.name), rows.circuit.computing(column.name):
+            if value.kind in ("real", "float64"):
+                addends = reals.addends_of(rows, value) if value.approximation else []
+                require_near(target, value, shown, column, addends)
+                continue
+            excess = difference(target, shown, value).flat()
+            if column.type.rounded:
+                _require_rounded(target, column, shown, value, excess)
+            else:
+                target.zero(excess)
+
+
+def _require_rounded(target: Rows, column: SourceColumn, shown: Value, value: Value, excess: Term) -> None:
+    """Requires an exact value to be near its rounded column. `excess` is their difference times the divisor."""
+    reach = rounding_reach(target, of_column(column, target.space).unit)
+    step = reach / shown.unit
+    for side in (excess, -excess):
+        target.nonnegative(value.divisor * step.numerator + side * step.denominator)
+    if target.circuit.version > 1:
+        sides = (reals.made(term, shown.unit, reals.EXACT) for term in (excess, shown.number * value.divisor))
+        refine_rounded(target, column, reach, Deviation(*sides))
+
+
+def _tied(rows: Rows, target: Rows, value: Value, column: SourceColumn, *, in_place: bool) -> _Tied:
+    shown = of_column(column, target.space)
+    if is_approximate(target, value, shown, column):
+        if not (in_place and is_compact_copy(target, value, shown, column)):
+            value = reals.fixed(rows, value)
+        return _Tied(column, [value.null], [shown.null], shown, value)
+    value, shown = same_encoding([rows, target], [value, shown])
+    try:
+        value, shown = unified(replace(value, literal=None), shown)
+    except Unsupported as error:
+        # A column of nulls is committed as integers, whatever kind of values it lacks.
+        if not column.nullable or (rows.circuit.proving and rows.values(value.present).any()):
+            raise Unsupported(
+                f"Column {column.name!r} does not have the plan's type.", why=error.what
+            ) from None
+        rows.zero(value.present)
+        value, shown = unified(Value("null", ZERO, ONE), shown)
+    value = value.cleaned()
+    if column.type.rounded or value.divisor != ONE:
+        return _Tied(column, [value.null], [shown.null], shown, value)
+    if max(value.number.size, shown.number.size) >= LIMIT:
+        raise too_large()
+    if rows.circuit.version > 1 and shown.number.wire and shown.number.wire.dataset:
+        # Its cells are the result's, whatever its type holds. Those of a converted string are not.
+        rows.circuit.untyped.add((column.source.dataset, column.number))
+    ours, theirs = ([each.null, each.number, *(each.rest or [ZERO])] for each in (value, shown))
+    return _Tied(column, ours, theirs, shown)
+
+
+def _ranks(rows: Rows, target: Rows, pairs: Sequence[tuple[Term, Term]]) -> list[Places]:
+    """The rank of each live row and of each output row by these terms; for the prover."""
+    live = rows.mask
+    both = [np.concatenate([rows.values(a)[live], target.values(b)]) for a, b in pairs]
+    return np.split(integers.ranks(both, 2 * target.count), 2)
+
+
+def _places(
+    placement: Placement, target: Rows, pairs: Sequence[tuple[Term, Term]], tied: Sequence[_Tied]
+) -> Places:
+    """The live row that each output row is."""
+    rows = placement.rows
+    live = np.flatnonzero(rows.mask)
+    if len(live) != target.count:
+        raise StatementFalse(f"The plan gives {len(live):,} rows, and the table has {target.count:,}.")
+    own, given = _ranks(rows, target, pairs)
+    if not np.array_equal(np.sort(own), np.sort(given)):
+        raise StatementFalse("The table does not have the rows that the plan gives.")
+    order = placement.order.ranks(rows)[live]
+    ours: list[Integers] = [own]
+    theirs: list[Integers] = [given]
+    floats: list[tuple[Integers, Integers]] = []
+    # Inexact values pair the rows only where the exact ones and the order leave a choice.
+    if min(len(live) - len(np.unique(each)) for each in (own, order)):
+        floats = [
+            (
+                np.nan_to_num(reals.nearest_floats(rows, each.inexact)[live]),
+                np.nan_to_num(emulated(target, each.shown, "numpy")),
+            )
+            for each in tied
+            if each.inexact
+        ]
+    for a, b in floats:
+        for side, clusters in zip((ours, theirs), _clusters(a, b), strict=True):
+            side.append(clusters)
+    if placement.order.values:
+        ours.append(order)
+    else:
+        ours, theirs = ours + [a for a, _ in floats], theirs + [b for _, b in floats]
+    found = np.empty(len(live), np.int64)
+    found[np.lexsort(theirs[::-1])] = live[np.lexsort(ours[::-1])]
+    return found
+
+
+def _clusters(a: Integers, b: Integers) -> list[Places]:
+    """Numbers for the values of two columns that are nearly the same multiset: the same for values that are near."""
+    a, b = a / 64, b / 64  # so that differences do not overflow
+    both = np.concatenate([a, b])
+    order, found = np.argsort(both), np.zeros(len(both), np.int64)
+    found[order[1:]] = np.cumsum(np.diff(both[order]) > _SPREAD * np.abs(np.sort(a) - np.sort(b)).max())
+    return np.split(found, 2)
+
+
+def _misfit(placement: Placement, target: Rows, tied: Sequence[_Tied]) -> str | None:
+    """The first column that does not have the plan's values in any order."""
+    rows = placement.rows
+    if rows.mask.sum() != target.count:
+        return None
+    pairs: Mapping[str, list[tuple[Term, Term]]] = {
+        shown.name: [
+            *zip(*Placement(rows, placement.order, [(own, shown)]).copied_terms(target), strict=True)
+        ]
+        for own, shown in placement.copies
+    } | {each.column.name: [*zip(each.ours, each.theirs, strict=True)] for each in tied}
+    ranks = ((name, _ranks(rows, target, terms)) for name, terms in pairs.items())
+    return next(
+        (name for name, (own, given) in ranks if not np.array_equal(np.sort(own), np.sort(given))), None
+    )

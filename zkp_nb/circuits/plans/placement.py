@@ -1,0 +1,97 @@
+"""Moves the live rows of a result to the rows of the output table, in the order that the plan requires."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import cache
+
+import numpy as np
+
+from zkp_nb.circuits.plans.constraints import Copy, Zero
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.circuits.plans.keys import copied
+from zkp_nb.circuits.plans.ordering import Order, require_ascending
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, Wire
+from zkp_nb.circuits.plans.ties import Site
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.errors import StatementFalse
+
+
+class Placement:
+    """Where the live rows go.
+
+    Args:
+        copies: input columns that are output columns of the same type. Their cells are compared as they are.
+    """
+
+    def __init__(self, rows: Rows, order: Order, copies: Sequence[tuple[SourceColumn, SourceColumn]]) -> None:
+        self.rows, self.order, self.copies = rows, order, copies
+        self.in_order = rows.count == 1 or order.is_position(rows)
+        """Whether the output has the live rows in the order in which they lie."""
+        self.site = Site(rows.circuit, "the output")
+        """It is open unless the order of the output is proven to be total."""
+
+    def copied_terms(self, target: Rows) -> tuple[list[Term], list[Term]]:
+        """The terms that each side begins with: 1, and the parts of the copied columns."""
+        ours = [term for column, _ in self.copies for term in _parts(column, self.rows)]
+        return [ONE, *ours], [ONE, *(term for _, column in self.copies for term in _parts(column, target))]
+
+    def tie(
+        self, target: Rows, ours: Sequence[Term], theirs: Sequence[Term], sent: Sequence[Term],
+        search: Callable[[], Places],
+    ) -> list[Term]:  # fmt: skip
+        """Requires the live rows to be the target's, with `ours` equal to `theirs`; returns `sent` on its rows.
+
+        Args:
+            search: the live row that each target row is. It is not called where the order tells that.
+        """
+        rows, circuit, in_order = self.rows, self.rows.circuit, self.in_order
+        places = cache(lambda: np.resize(np.flatnonzero(rows.mask), target.count)) if in_order else search
+        if circuit.proving and in_order:
+            self._check(target, ours, theirs, places())
+        elif circuit.proving:
+            search()
+        copies = self._only_copied(
+            [*ours[len(self.copied_terms(target)[0]) :], *sent, *self.order.terms(), rows.live]
+        )
+        if in_order and rows.count == target.count:
+            differences = [1 - rows.live, *(a - b for a, b in zip(ours, theirs, strict=True))]
+            for each in differences:
+                if each.products:
+                    target.zero(each)
+            if linear := tuple(each for each in differences if not each.products and each != ZERO):
+                circuit.add(Zero(rows.count, ONE, linear, copies))
+            self.site.is_open = not (rows.count == 1 or self.order.is_position(rows))
+            return [*sent]
+        carried = [*sent, *self.order.terms()]
+        moved = copied(carried, rows.space, target.space, places)
+        circuit.balance([rows.side([*ours, *carried])], [target.side([*theirs, *moved])], copies)
+        require_ascending(target, self.order.of_terms(moved[len(sent) :]), self.site)
+        return moved[: len(sent)]
+
+    def _only_copied(self, others: Sequence[Term]) -> tuple[Copy, ...]:
+        """The copies of columns that none of the other terms reads. They need no type proof."""
+        read = {(wire.dataset, wire.column) for term in others for wire in term.wires()}
+        return tuple(
+            Copy(own.source.dataset, own.number, shown.source.dataset, shown.number)
+            for own, shown in self.copies
+            if read.isdisjoint((each.source.dataset, each.number) for each in (own, shown))
+            and own.source.dataset != shown.source.dataset
+        )
+
+    def _check(self, target: Rows, ours: Sequence[Term], theirs: Sequence[Term], places: Places) -> None:
+        if (count := int(self.rows.mask.sum())) != target.count:
+            raise StatementFalse(f"The plan gives {count:,} rows, and the table has {target.count:,}.")
+        for a, b in zip(ours, theirs, strict=True):
+            if not np.array_equal(self.rows.space.values(a)[places], target.space.values(b)):
+                raise StatementFalse("The table does not have the rows that the plan gives, in their order.")
+
+
+def _parts(column: SourceColumn, rows: Rows) -> list[Term]:
+    """Cells that are only tested for equality, so their interval is nominal."""
+
+    def term(part: str) -> Term:
+        return rows.space.term(Wire(column.source.dataset, rows.count, column.number, part), 0, 1)
+
+    return [*map(term, column.parts), term("null") if column.nullable else ZERO]

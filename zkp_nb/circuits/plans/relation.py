@@ -1,0 +1,97 @@
+"""A relation during lowering: live rows of a space, and the value of each column on them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
+
+import numpy as np
+
+from zkp_nb.circuits.plans.calls import evaluate
+from zkp_nb.circuits.plans.floats.reals import fixed
+from zkp_nb.circuits.plans.functions import is_true
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.encodings import as_labels, same_encoding
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, select
+from zkp_nb.circuits.plans.values import Value, are_inexact, of_literal, rebuilt, terms_of, unified
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque, Unsupported
+from zkp_nb.srs import MAX_ROWS
+
+
+class Relation:
+    """Columns are terms, so selecting, renaming and linear arithmetic cost nothing."""
+
+    def __init__(self, rows: Rows, columns: Mapping[str, Value]) -> None:
+        self.rows, self.columns = rows, dict(columns)
+        self._values: dict[Expr, Value] = {}
+
+    def value(self, expr: Expr) -> Value:
+        """An expression on every live row."""
+        if isinstance(expr, Column):
+            return self.columns[expr.name]
+        if isinstance(expr, Literal):
+            return of_literal(expr)
+        if isinstance(expr, Opaque):
+            raise Unsupported(expr.reason or "Only a whole output column can be left unproven.")
+        if expr not in self._values:
+            self._values[expr] = evaluate(self.rows, expr.function, [*map(self.value, expr.args)])
+        return self._values[expr]
+
+    def holds(self, conditions: Iterable[Expr]) -> Term:
+        """The bit that all conditions are true."""
+        return all_bits([is_true(self.value(each)) for each in conditions])
+
+    def where(self, bit: Term) -> Relation:
+        """The live rows on which the bit is 1."""
+        if bit == ONE:
+            return self
+        found = Relation(self.rows.where(bit), self.columns)
+        found._values.update(self._values)
+        return found
+
+    def only(self, names: Collection[str]) -> dict[str, Value]:
+        """Those of its columns that are named."""
+        return {name: value for name, value in self.columns.items() if name in names}
+
+
+def null_unless(bit: Term, value: Value) -> Value:
+    """The value where the bit is 1, and null elsewhere, whatever its terms hold there."""
+    if bit == ONE:
+        return value
+    null = Value(value.kind, ZERO, ONE, words=(ZERO,) * len(value.words))
+    terms = (select(bit, *pair) for pair in zip(value.terms, null.terms, strict=True))
+    return replace(value.of_terms(terms), literal=None)
+
+
+def union(first: Relation, second: Relation) -> Relation:
+    """The rows of two relations with the same column names, in a space that has room for all."""
+
+    def paired(a: Value, b: Value) -> list[Value]:
+        if are_inexact(a, b):
+            a, b = fixed(first.rows, a, 120), fixed(second.rows, b, 120)
+        return unified(*same_encoding([first.rows, second.rows], as_labels(first.rows, [a, b])))
+
+    pairs = {name: paired(value, second.columns[name]) for name, value in first.columns.items()}
+    values = [{name: pair[at] for name, pair in pairs.items()} for at in (0, 1)]
+    terms, sides = [*map(terms_of, values)], (first.rows, second.rows)
+    if first.rows.count + second.rows.count > MAX_ROWS:
+        raise Unsupported(
+            f"The inputs of a union or an outer join have more than {MAX_ROWS:,} rows together."
+        )
+    space = first.rows.circuit.space(first.rows.count + second.rows.count)
+
+    def stacked(a: Term, b: Term) -> Term:
+        if a == b and a.constant is not None:
+            return a
+        return space.wire(
+            min(a.low, b.low),
+            max(a.high, b.high),
+            lambda: np.concatenate([sides[0].values(a), sides[1].values(b)]),
+        )
+
+    rows = Rows(space, space.bit(lambda: np.concatenate([each.mask for each in sides])))
+    copies = [stacked(a, b) for a, b in zip(*terms, strict=True)]
+    left = [side.side([ONE, *own]) for side, own in zip(sides, terms, strict=True)]
+    space.circuit.balance(left, [rows.side([ONE, *copies])])
+    found = rebuilt(values[0], copies)
+    return Relation(rows, {name: replace(value, clean=False, literal=None) for name, value in found.items()})

@@ -1,0 +1,27 @@
+"""The user's settings for proving plans, from the environment."""
+
+from __future__ import annotations
+
+import os
+
+from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF
+from zkp_nb.errors import ZkpError
+
+
+def hides_magnitudes() -> bool:
+    """Whether windows are turned off, so that a proof does not tell how large the exact numbers of a column are."""
+    setting = os.environ.get("ZKP_NB_WINDOWS") or "on"
+    if setting not in ("on", "off"):
+        raise ZkpError("The environment variable ZKP_NB_WINDOWS cannot be used.", todo="Set it to on or off.")
+    return setting == "off"
+
+
+def max_proof() -> int:
+    """The most bytes of one proof."""
+    setting = os.environ.get("ZKP_NB_MAX_PROOF_BYTES") or str(MAX_LARGE_PROOF)
+    if not (setting.isascii() and setting.isdecimal() and MAX_PROOF <= int(setting) <= MAX_LARGE_PROOF):
+        raise ZkpError(
+            "The environment variable ZKP_NB_MAX_PROOF_BYTES cannot be used.",
+            todo=f"Set it to a whole number from {MAX_PROOF} to {MAX_LARGE_PROOF}.",
+        )
+    return int(setting)

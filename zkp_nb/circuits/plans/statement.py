@@ -1,0 +1,404 @@
+"""The statement that a table is the result of a plan."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import lru_cache, partial
+from itertools import groupby
+from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
+from weakref import WeakKeyDictionary, ref
+
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.compilation import Source as StatementSource
+from zkp_nb.circuits.decimals import decimal_text
+from zkp_nb.circuits.freedom import Bound, Cause, Freedom
+from zkp_nb.circuits.plans import settings
+from zkp_nb.circuits.plans.circuit import LATEST, NARROW, WIDTHS, Circuit, TooNarrow, Version
+from zkp_nb.circuits.plans.constraints import (
+    Compiler,
+    Constraint,
+    Nonnegative,
+    packing_order,
+    plain_wires,
+    rows_of,
+    wires_of,
+)
+from zkp_nb.circuits.plans.floats import compact
+from zkp_nb.circuits.plans.floats.leeway import Arithmetic, FloatTerms, cast_notes, leeway_of
+from zkp_nb.circuits.plans.floats.relative import ROUNDING_REACH
+from zkp_nb.circuits.plans.freedoms import margin_freedoms, tie_freedoms
+from zkp_nb.circuits.plans.lowering import Lowering
+from zkp_nb.circuits.plans.terms import Wire
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF
+from zkp_nb.circuits.programs.size_classes import SizedTask, size_class
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.statement import FormatVersion, Records, Statement, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells.types import MAX_SCALE
+from zkp_nb.formats.plan.expressions import Opaque
+from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
+from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
+from zkp_nb.formats.plan.text import describe
+from zkp_nb.formats.plan.ties import numbered, ties_in_order
+from zkp_nb.proving.bound_table import BoundTable, records_of
+from zkp_nb.proving.statements.witness_tables import WitnessTables
+from zkp_nb.table import Table
+
+_MAX_PLAIN: Final = 128
+"""Plain columns that one constraint reads as operands of their own. With many more it would fit no proof."""
+
+
+@register
+class PlanStatement(Statement):
+    """The output is the result of a plan over the inputs, which are in the order of `tables_of(plan)`.
+
+    Attributes:
+        version: of the lowering.
+        width: of the widest range check.
+        narrow: the row counts of the tables whose range checks have at most 32 bits.
+        choices: what the prover chose, such as the order and the strategies of joins.
+        ordered_by: how many keys of the top sort the output is proven to be ordered by.
+        rounded: the output columns of a rounded type with their scales.
+        renamed: the names of all output columns if they are not those of the plan; otherwise empty.
+        has_rowid: an input has a column called `rowid`, which is otherwise the name of row numbers in the sentence.
+        floats: the tolerances of calculated floats; None if the result is exact.
+        ties: the operators whose ties are proven not to matter, by their numbers in `plan.ties.numbered`.
+        total_order: no two rows of the output are tied in the keys that it is ordered by.
+        max_proof: the most bytes of each proof, from version 2 on.
+        hides_magnitudes: windows and widths were turned off, so taking none tells nothing. No constraint reads it.
+    """
+
+    kind: ClassVar[str] = "plan"
+    strength: ClassVar[int] = 10
+    shape: ClassVar[tuple[int, int, int] | None] = None
+
+    plan: Plan
+    width: int
+    narrow: tuple[int, ...]
+    choices: tuple[int, ...]
+    ordered_by: int
+    rounded: tuple[tuple[str, Annotated[int, Field(ge=0, le=MAX_SCALE)]], ...]
+    renamed: tuple[str, ...]
+    has_rowid: bool
+    floats: FloatTerms | None = Field(default=None, exclude_if=lambda terms: terms is None)
+    version: Version = Field(default=1, exclude_if=lambda version: version == 1)
+    ties: tuple[int, ...] = Field(default=(), exclude_if=lambda ties: not ties)
+    total_order: bool = Field(default=False, exclude_if=lambda total: not total)
+    max_proof: int = Field(
+        default=MAX_LARGE_PROOF,
+        ge=MAX_PROOF,
+        le=MAX_LARGE_PROOF,
+        exclude_if=lambda most: most == MAX_LARGE_PROOF,
+    )
+    hides_magnitudes: bool = Field(default=False, exclude_if=lambda hides: not hides)
+
+    @model_validator(mode="after")
+    def _fits(self) -> Self:
+        if (
+            len(self.inputs) != len(tables_of(self.plan))
+            or len(self.outputs) != 1
+            or self.width not in WIDTHS
+            or (self.version == 1 and (self.max_proof != MAX_LARGE_PROOF or self.hides_magnitudes))
+        ):
+            raise StatementError(
+                "A statement of kind 'plan' names the wrong number of datasets, or a wrong width."
+            )
+        return self
+
+    @property
+    def format_version(self) -> FormatVersion:
+        return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
+
+    @property
+    def has_size_classes(self) -> bool:
+        return self.version > 1
+
+    @property
+    def proof_limit(self) -> int:
+        return self.max_proof if self.version > 1 else MAX_PROOF
+
+    @property
+    def rounds(self) -> frozenset[str]:
+        return frozenset(name for name, _ in self.rounded)
+
+    @property
+    def unproven(self) -> tuple[str, ...]:
+        columns = self.plan.columns if isinstance(self.plan, Project) else ()
+        names = self.renamed or [each.name for each in columns]
+        return tuple(
+            name for name, each in zip(names, columns, strict=False) if isinstance(each.expr, Opaque)
+        )
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        output = name_of(names, self.outputs[0])
+        yield from tie_freedoms(self.plan, self._schemas(records), self.ties, output)
+        yield from margin_freedoms(self.plan, self.floats, output)
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        found = self.floats.bounds() if self.floats else {}
+        for name, scale in self.rounded:
+            reach = float(ROUNDING_REACH[self.version] / 10**scale)
+            found[name] = replace(found[name], worst=reach) if name in found else Bound(reach)
+        return {name: bound for name, bound in found.items() if name not in self.unproven}
+
+    def positions(self, records: Records) -> tuple[list[str], list[str] | None]:
+        """The inputs on whose row order its content depends, and its own order; None if that is open anyway."""
+        ids, schemas = dict(zip(tables_of(self.plan), self.inputs, strict=True)), self._schemas(records)
+        content, order = ([ids[name] for name in it] for it in position_dependence(self.plan, schemas))
+        is_sharp = not self.floats or {"order", "output order"}.isdisjoint(dict(self.floats.margins))
+        is_total = self.total_order or (is_sharp and has_total_order(self.plan, schemas, self.ordered_by))
+        sites = ties_in_order(self.plan, schemas) if is_total else ()
+        is_total &= not sites or {numbered(self.plan)[site] for site in sites} <= {*self.ties}
+        return content, order if is_total else None
+
+    def _schemas(self, records: Records) -> Schemas:
+        tables = zip(tables_of(self.plan), self.inputs, strict=True)
+        return {name: [column.name for column in records[table].columns] for name, table in tables}
+
+    def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
+        has_ties = any(freedom.cause is Cause.TIES for freedom in self.freedoms(records, names))
+        return self.sentence(names, has_ties=has_ties)
+
+    def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
+        """`has_ties`: tied rows can decide the result, which only the records of the inputs show."""
+        tables = {
+            table: names.get(each, each[:12])
+            for table, each in zip(tables_of(self.plan), self.inputs, strict=True)
+        }
+        notes, sort = [], top_sort(self.plan)
+        if sort and self.ordered_by < len(sort.keys):
+            only = f"only for the first {count_of(self.ordered_by, 'sort key')}"
+            notes.append(f"its order is proven {only}" if self.ordered_by else "its order is not proven")
+        if not sort and any(isinstance(each, Sort) for each in operators_of(self.plan)):
+            notes.append("its order is not proven")
+        if self.unproven:
+            notes.insert(0, f"nothing is proven about {listed(map(quoted, self.unproven))}")
+        if self.renamed:
+            notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
+        for name, scale in self.rounded:
+            reach = decimal_text(1, scale) if self.version == 1 else decimal_text(51, scale + 2)
+            notes.append(f"{quoted(name)} to within {reach}")
+        inexact = [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]
+        notes += inexact
+        result = "a possible result" if has_ties else "the result" if inexact else "exactly the result"
+        remark = f" ({'; '.join(notes)})" if notes else ""
+        query = describe(self.plan, tables, has_rowid=self.has_rowid)
+        return f"{name_of(names, self.outputs[0])} is {result}{remark} of {query}."
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        named, circuit = self._named_tables(builder), self.cached_circuit(builder)
+        sources = [builder.table(each) for each in self.witnesses]
+        shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
+        if shapes != [
+            (rows, [(each, False) for each in types]) for rows, types in circuit.witness_types.items()
+        ]:
+            raise StatementError("The witness tables of the statement do not fit its plan.")
+        for (dataset, number), proven in circuit.proven_types.items():
+            builder.table(dataset).columns[number].proven(proven)
+        witnesses = {each.extent.rows: each.dataset for each in sources}
+        tables = {each.extent.rows: each.dataset for each in named} | witnesses
+
+        if self.version > 1:
+            return sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
+
+        def task(constraint: Constraint, builder: Builder) -> None:
+            if isinstance(constraint, Nonnegative) and constraint.rows in self.narrow:
+                constraint = replace(constraint, width=min(constraint.width, NARROW))
+            Compiler(builder, witnesses, tables).add(constraint)
+
+        return [partial(task, each) for each in sorted(circuit.constraints, key=packing_order)]
+
+    def _named_tables(self, builder: Builder) -> list[Source]:
+        return [builder.table(dataset, may_be_empty=True) for dataset in (*self.inputs, *self.outputs)]
+
+    def cached_circuit(self, builder: Builder) -> Circuit:
+        """`circuit`, shared between callers, which must not change it."""
+        # Its layouts are found before the witness tables are committed, and the circuit does not name those.
+        bare = self.model_construct(None, **dict(self) | {"witnesses": ()})
+        records = {table.dataset: table.record for table in self._named_tables(builder)}
+        return _circuit_of(StatementSource(bare, records))
+
+    def circuit(self, builder: Builder) -> Circuit:
+        """Its constraints.
+
+        Raises:
+            StatementError: the plan does not fit the records, or the other fields do not fit the plan.
+        """
+        circuit = Circuit(self.width, self.choices, version=self.version)
+        circuit.hides_magnitudes = self.hides_magnitudes
+        output = builder.table(self.outputs[0], may_be_empty=True)
+        inputs = (builder.table(each, may_be_empty=True) for each in self.inputs)
+        sources = dict(zip(tables_of(self.plan), inputs, strict=True))
+        leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
+        leeway_of(circuit).allows_compact = bool(self.floats and self.floats.compact)
+        ordered_by = Lowering(circuit, self.plan, sources, output).run()
+        found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
+        if self.has_rowid != _has_rowid(sources.values()):
+            raise StatementError("The parameters of the statement do not fit its tables.")
+        narrow = tuple(each for each in circuit.narrowable() if each in self.narrow)
+        derived = narrow, leeway_of(circuit).terms(), *found
+        stated = self.narrow, self.floats, self.ordered_by, self.rounded, self.renamed, self.choices
+        if derived != stated or (circuit.settled_ties, circuit.has_total_order) != (
+            self.ties,
+            self.total_order,
+        ):
+            raise StatementError("The parameters of the statement do not fit its plan.")
+        return circuit
+
+
+@lru_cache(maxsize=1)
+def _circuit_of(source: StatementSource) -> Circuit:
+    assert isinstance(source.statement, PlanStatement)
+    return source.statement.circuit(Builder(source.records))
+
+
+def sized_tasks(
+    circuit: Circuit, witnesses: Mapping[int, str], tables: Mapping[int, str], *, is_capped: bool
+) -> list[Task]:
+    """The constraints of version 2, the largest size class first."""
+
+    def task(constraint: Constraint, plain: frozenset[Wire], builder: Builder) -> None:
+        wires = {*wires_of(constraint)}
+        keys = {(wire.dataset, wire.column) for wire in wires} & circuit.untyped
+        plain = plain if len(wires & plain) <= _MAX_PLAIN else frozenset()
+        with builder.copying([builder.table(dataset).columns[number] for dataset, number in keys]):
+            Compiler(builder, witnesses, tables, plain).add(constraint)
+
+    found: list[Task] = []
+    ordered = sorted(circuit.constraints, key=lambda constraint: -size_class(rows_of(constraint)))
+    for _, group in groupby(ordered, lambda constraint: size_class(rows_of(constraint))):
+        constraints = [*group]
+        # A capped proof may have no room for all the columns of one sum.
+        plain = frozenset[Wire]() if is_capped else plain_wires(constraints)
+        found += [SizedTask(rows_of(it), partial(task, it, plain)) for it in constraints]
+    return found
+
+
+def stated_of_tables(plan: Plan, sources: Mapping[str, Source], output: Source) -> dict[str, Any]:
+    """The fields of a statement that follow from the records of the tables that the plan reads, and of its output."""
+    return {
+        "has_rowid": _has_rowid(sources.values()),
+        "rounded": _rounded(output),
+        "renamed": _renamed(plan, sources, output),
+    }
+
+
+def _rounded(output: Source) -> tuple[tuple[str, int], ...]:
+    return tuple((each.name, each.type.scale or 0) for each in output.columns if each.type.rounded)
+
+
+def _has_rowid(sources: Iterable[Source]) -> bool:
+    return any(name.lower() == "rowid" for each in sources for name in each.names)
+
+
+def _renamed(plan: Plan, sources: Mapping[str, Source], output: Source) -> tuple[str, ...]:
+    names = names_of(plan, {name: each.names for name, each in sources.items()})
+    return () if names == output.names else output.names
+
+
+def evaluated(
+    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version = LATEST
+) -> tuple[Circuit, int]:
+    """The circuit with its witness, and by how many keys the output is ordered.
+
+    Raises:
+        StatementFalse: the output is not the result of the plan.
+        Unsupported: the plan cannot be proven for these types.
+    """
+    builder = Builder(records_of(*tables.values(), output))
+    sources = {name: builder.table(each.dataset_id, may_be_empty=True) for name, each in tables.items()}
+    data = {each.dataset_id: each.table for each in (*tables.values(), output)}
+
+    circuit: Circuit
+    is_large = any(each.n_rows >= compact.LARGE for each in data.values())
+
+    def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
+        nonlocal circuit
+        circuit = Circuit(width, tables=data, version=version)
+        circuit.hides_magnitudes = version > 1 and settings.hides_magnitudes()
+        leeway = leeway_of(circuit)
+        leeway.follow(arithmetic)
+        leeway.allows_compact = allows_compact
+        try:
+            return circuit, Lowering(circuit, plan, sources, output.source).run()
+        except StatementError:
+            if not leeway.is_compact:
+                raise
+        # The gadgets for large tables have fewer digits, and take the rows to be in place.
+        return lowered(width, arithmetic, allows_compact=False)
+
+    def following(arithmetic: Arithmetic | None) -> tuple[Circuit, int]:
+        for width in WIDTHS:
+            try:
+                return lowered(width, arithmetic, allows_compact=is_large and width == WIDTHS[0])
+            except TooNarrow:
+                if width == WIDTHS[-1]:
+                    raise
+        raise AssertionError("there is no width")
+
+    try:
+        return following(None)
+    except StatementFalse as error:
+        failure = error
+    # The user's library computed in floating point, which may have decided a boundary case the other way.
+    for arithmetic in leeway_of(circuit).alternatives():
+        try:
+            return following(arithmetic)
+        except StatementFalse as error:
+            failure = error if error.column or not failure.column else failure
+        except StatementError:
+            continue
+    raise failure
+
+
+class Evaluation(NamedTuple):
+    """What a statement takes from the prover's circuit. Nothing in it depends on the ids of the datasets."""
+
+    witnesses: list[Table]
+    fields: dict[str, Any]
+
+
+_EVALUATED: Final[WeakKeyDictionary[Table, tuple[object, Evaluation]]] = WeakKeyDictionary()
+"""The latest evaluation of each output, and what it was of. A plan is tried before its output is committed, and the
+step to a copy of floats is stated again for every fact."""
+
+
+def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> Evaluation:
+    """`evaluated`, unless it is known for these very tables. Raises as that does."""
+    ids = [each.dataset_id for each in (*tables.values(), output)]
+    inputs = {name: ref(each.table) for name, each in tables.items()}
+    asked = plan, inputs, [*map(ids.index, ids)], settings.hides_magnitudes(), settings.max_proof()
+    known = _EVALUATED.get(output.table)
+    if known is None or known[0] != asked:
+        circuit, ordered_by = evaluated(plan, tables, output)
+        fields = {
+            "max_proof": settings.max_proof() if circuit.version > 1 else MAX_LARGE_PROOF,
+            "version": circuit.version, "width": circuit.width, "narrow": circuit.narrowable(),
+            "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
+            "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
+            "hides_magnitudes": circuit.hides_magnitudes,
+        }  # fmt: skip
+        found = Evaluation(circuit.witness_tables(), fields)
+        known = _EVALUATED[output.table] = asked, found
+    return known[1]
+
+
+def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
+    """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`."""
+    found, witnesses = evaluation_of(plan, tables, output), WitnessTables(output)
+    for number, table in enumerate(found.witnesses, 1):
+        witnesses.add(table, f"{output.name[:150]}: witness {number}")
+    statement = PlanStatement(
+        inputs=tuple(tables[each].dataset_id for each in tables_of(plan)),
+        outputs=(output.dataset_id,),
+        witnesses=witnesses.ids,
+        plan=plan,
+        **found.fields,
+        **stated_of_tables(plan, {name: tables[name].source for name in tables_of(plan)}, output.source),
+    )
+    return witnesses.committed(statement, *tables.values())

@@ -1,0 +1,157 @@
+"""The memory of packed strings, and the conversion of a packed string to its hash where the two encodings meet."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+from functools import cache, partial
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.keys import constants
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings import symbols
+from zkp_nb.circuits.plans.strings.lookups import (
+    Query,
+    Texts,
+    column,
+    look_up_all,
+    padded,
+    rounded_size,
+    too_many_strings,
+)
+from zkp_nb.circuits.plans.strings.memory import HashedMemory, Memory, Strings, on_live_rows
+from zkp_nb.circuits.plans.strings.runs import MAX_STEPS, Runs
+from zkp_nb.circuits.plans.strings.sha256 import GAP
+from zkp_nb.circuits.plans.strings.symbols import Symbols
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
+from zkp_nb.circuits.plans.values import NOMINAL, Value, packed_literals
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.formats.cells import packed
+
+_LABELS: Final = "packed labels"
+
+_SYMBOLS_PER_BLOCK: Final = 256
+"""How many symbols of packed strings cost about as much to order as one block of SHA-256."""
+
+
+def memory_of(rows: Rows, *values: Value) -> Memory:
+    """The memory for values of one encoding."""
+    return (PackedMemory if any(each.words for each in values) else HashedMemory).of(rows.circuit)
+
+
+def choose_label_encoding(circuit: Circuit, inputs: Collection[Source], output: Source) -> None:
+    """Lets strings that no column gives be packed, if a table has packed strings and no new column is hashed."""
+    given = [column for source in inputs for column in source.columns if column.type.kind == "text"]
+    shown = [column for column in output.columns if column.type.kind == "text"]
+    hashed = {column.name for column in given if not column.type.words}
+    is_packed = any(column.type.words for column in (*given, *shown)) and all(
+        column.type.words or column.name in hashed for column in shown
+    )
+    circuit.once(_LABELS, lambda: circuit.version > 1 and is_packed)
+
+
+def packs_labels(circuit: Circuit) -> bool:
+    """Whether strings that come from literals or numbers alone are packed."""
+    return circuit.once(_LABELS, bool)
+
+
+def as_labels(rows: Rows, values: Sequence[Value]) -> list[Value]:
+    """The values that a row chooses from, with their literals packed unless a hashed string is among them."""
+    only_literals = not any(value.tail and not value.literal for value in values)
+    return packed_literals(values, always=only_literals and packs_labels(rows.circuit))
+
+
+def same_encoding(rows: Sequence[Rows], values: Sequence[Value]) -> list[Value]:
+    """Values, each on its own rows, with all strings packed or all hashed. Literals take the encoding of the others."""
+    if not any(each.tail and not each.literal for each in values):
+        return packed_literals(values)
+    return [_hashed(own, each) if each.words else each for own, each in zip(rows, values, strict=True)]
+
+
+def _hashed(rows: Rows, value: Value) -> Value:
+    """The prover supplies a hash, and the packed string walks through its message."""
+    if value.null == ONE:
+        return Value("text", ZERO, ONE, tail=ZERO, clean=True)
+
+    def make() -> Value:
+        present, memory = rows.where(value.present), HashedMemory.of(rows.circuit)
+        table = Symbols.of(present, value)
+        found, strings = memory.made(present, table.distinct, table.places)
+        present.zero(_address(table, memory) - strings.address)
+        return replace(found, null=value.null)
+
+    return rows.once((_hashed, value.terms), make)
+
+
+def _address(table: Symbols, memory: Memory) -> Term:
+    """Where the memory holds the string of each row of a value."""
+    space = table.table.space
+    addresses = cache(lambda: memory.addresses(table.texts()))
+    lengths = cache(lambda: np.count_nonzero(table.cells(), axis=1))
+
+    def offset(at: int) -> Integers:
+        return np.asarray(np.minimum(lengths(), at))
+
+    start = column(space, addresses)
+    states = [start, *(start + column(space, partial(offset, at + 1)) for at in range(len(table.columns)))]
+    Runs.of(memory).require_walks(
+        table.walk([*states, states[-1]], lambda at: addresses() % GAP + offset(at))
+    )
+    return table.spread(start)
+
+
+class PackedMemory(Memory):
+    """A witness table of any symbols, whose row numbers are the addresses. Walks tie it to the packed strings."""
+
+    def texts_of(self, rows: Rows, value: Value) -> tuple[list[bytes], Places]:
+        return symbols.texts_of(rows, value)
+
+    def has_room(self, texts: Sequence[bytes], blocks: int) -> bool:
+        lengths = [len(each) for each in texts if each not in self._addresses]
+        room = min(blocks * _SYMBOLS_PER_BLOCK, MAX_STEPS - self._next - 1)
+        return max(lengths, default=0) <= packed.MAX_LENGTH and sum(lengths) + len(lengths) <= room
+
+    def _admit(self, text: bytes) -> None:
+        if self._next > MAX_STEPS:
+            raise too_many_strings()
+
+    def _supplied(self, rows: Rows, texts: Texts, places: Callable[[], Places]) -> Value:
+        width = symbols.chosen_width(self.circuit, texts)
+        count = packed.words_for(width)
+        cells = cache(lambda: np.array([packed.pack_scalar(it, count) for it in texts()], object))
+
+        def part(at: int, high: int) -> Term:
+            def distinct() -> Integers:
+                return cells().reshape(-1, 1 + count)[:, at]
+
+            return rows.space.wire(0, high, lambda: on_live_rows(rows, places, distinct))
+
+        value = Value("text", part(0, 2**64 - 1), words=tuple(part(1 + at, NOMINAL) for at in range(count)))
+        Symbols.of(rows, value, (width, texts, places))
+        return value
+
+    def _placed(self, rows: Rows, value: Value, texts: Texts, places: Callable[[], Places]) -> Strings:
+        table = Symbols.of(rows, value)
+        return Strings(self, rows, _address(table, self), table.distinct, table.places)
+
+    def close(self, reads: Sequence[Query]) -> None:
+        space = self.circuit.space(
+            rounded_size(
+                self.circuit, 256, MAX_STEPS, lambda: self._next, "bytes in the distinct packed strings"
+            )
+        )
+        table, cells = Rows(space), cache(lambda: padded(self._symbols(), space.rows))
+        symbol, more = column(space, cells, 255), column(space, lambda: np.sign(cells()), 1)
+        listed = constants(self.circuit, [(each, int(each > 0)) for each in range(256)])
+        look_up_all([Query(table.side([symbol, more]), cells)], *listed, 1)
+        look_up_all(reads, table, [space.index, symbol], 2)
+        look_up_all(self.walks, table, [space.index, symbol, space.index + more], 7)
+
+    def _symbols(self) -> Integers:
+        # 0xFF plus 1 wraps around to the symbol 0.
+        data = np.frombuffer(b"".join(each + b"\xff" for each in self._addresses), np.uint8)
+        return (data + np.uint8(1)).astype(np.int64)

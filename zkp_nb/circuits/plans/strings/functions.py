@@ -1,0 +1,279 @@
+"""The string functions of plans. Each runs a transducer once for each distinct string."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from functools import cache, lru_cache, partial
+from inspect import signature
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.circuits.plans.leaks import rounded_up
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings import letters, parsing, programs
+from zkp_nb.circuits.plans.strings.acceptors import accepted
+from zkp_nb.circuits.plans.strings.ascii_case import case_of_ascii
+from zkp_nb.circuits.plans.strings.encodings import PackedMemory, memory_of, packs_labels, same_encoding
+from zkp_nb.circuits.plans.strings.machines import too_complex
+from zkp_nb.circuits.plans.strings.memory import HashedMemory, Strings
+from zkp_nb.circuits.plans.strings.runs import Runs, Work, written_strings
+from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift
+from zkp_nb.circuits.plans.values import DAY, Value, described
+from zkp_nb.formats.plan.expressions import Unsupported
+
+MAX_CONSTANT: Final = 1000
+"""Characters of a pattern, a separator or a replacement."""
+
+_MAX_PLAN_WORK: Final = 8_000_000
+"""Bounds the compiler's steps for all patterns of a plan. One with few transitions can still take seconds."""
+
+_LEAST_WORK: Final = 100_000
+"""What a pattern counts for beside those steps: parsing it and building its program."""
+
+_BIT: Final = (0, 1)
+_COUNT: Final = (0, 2**21)
+"""The table of hashes holds no longer string."""
+
+_DIGITS: Final = (0, 10**parsing.DIGITS - 1)
+_SCALES: Final = (0, 2, 6, parsing.DIGITS)
+_NULL: Final = Value("null", ZERO, ONE, clean=True)
+_NO_NUMBER: Final = (
+    f"Numbers in strings can have {parsing.DIGITS} digits before the point and {parsing.DIGITS} after it, "
+    "and can neither have an exponent nor be infinite."
+)
+
+
+@lru_cache(maxsize=64)
+def _compiled(make: Callable[..., Transducer], *constants: object) -> Transducer:
+    return make(*constants)
+
+
+def _checked(name: str, value: Value) -> Value:
+    if value.kind != "text":
+        raise Unsupported(f"The function {name!r} takes strings, and not {described(value)}.")
+    return value
+
+
+def _constant(name: str, type_: type, value: Value) -> object:
+    if type_ is str and value.kind == "text" and value.literal:
+        if len(value.literal.value) > MAX_CONSTANT:
+            raise too_complex()
+        return value.literal.value
+    if type_ is int and value.kind == "number" and value.terms[1:3] == (ZERO, ONE):
+        number = value.number.linear[1] * value.unit
+        if value.number.constant is not None and number.denominator == 1:
+            return number.numerator
+    kind = "string" if type_ is str else "integer"
+    raise Unsupported(f"An argument of the function {name!r} must be a constant {kind}.")
+
+
+def _transducer(
+    rows: Rows, name: str, make: Callable[..., Transducer], types: Sequence[type], args: Sequence[Value]
+) -> Transducer:
+    try:
+        signature(make).bind(*args)
+    except TypeError:
+        raise Unsupported(f"The function {name!r} does not take {len(args) + 1} arguments.") from None
+    constants = tuple(_constant(name, *each) for each in zip(types, args, strict=False))
+    compiled = rows.circuit.once("transducers", dict[object, Transducer])
+    if (name, constants) not in compiled:
+        compiled[name, constants] = _compiled(make, *constants)
+        if sum(each.work + _LEAST_WORK for each in compiled.values()) > _MAX_PLAN_WORK:
+            raise Unsupported(
+                "The plan has too many string patterns, or too complex ones.",
+                todo="Prove it in several steps.",
+            )
+    return compiled[name, constants]
+
+
+def _steps(transducer: Transducer, texts: Callable[[], Sequence[bytes]], limit: str) -> Callable[[], Steps]:
+    @cache
+    def steps() -> Steps:
+        found = transducer.run(texts())
+        if found is None:
+            raise Unsupported("A string function cannot be proven for one of the strings.", why=limit)
+        return found
+
+    return steps
+
+
+def _read(
+    strings: Strings, transducer: Transducer, bounds: Sequence[tuple[int, int]], limit: str = ""
+) -> list[Term]:
+    """The registers of a transducer that writes nothing. They mean nothing on other rows than those of the strings."""
+    rows, steps = strings.rows, _steps(transducer, strings.texts, limit)
+
+    @cache
+    def work() -> Work:
+        origins = strings.memory.addresses(strings.texts())
+        return Work(steps(), origins, np.zeros_like(origins))
+
+    ends = strings.address, ZERO
+    return Runs.of(strings.memory).require(rows, transducer.automaton, ends, bounds, work, strings.places)
+
+
+def _registers(
+    rows: Rows, value: Value, transducer: Transducer, bounds: Sequence[tuple[int, int]], limit: str = ""
+) -> list[Term]:
+    """The registers for each string, and 0 for null."""
+
+    def make() -> list[Term]:
+        strings = memory_of(rows, value).opened(rows, value)
+        return [(each * value.present).flat() for each in _read(strings, transducer, bounds, limit)]
+
+    return rows.once((transducer.automaton, value.terms), make)
+
+
+def _test(name: str, rows: Rows, value: Value, *args: Value) -> Value:
+    transducer = _transducer(rows, name, programs.TESTS[name], (str, str), args)
+    bit = accepted(rows, value, transducer.automaton) if _checked(name, value).words else None
+    if bit is None:
+        (bit,) = _registers(rows, value, transducer, [_BIT])
+    return Value("bool", bit, value.null, clean=True)
+
+
+def _length(rows: Rows, value: Value) -> Value:
+    (count,) = _registers(rows, _checked("length", value), _compiled(programs.length), [_COUNT])
+    return Value("number", count, value.null, clean=True)
+
+
+def _rewritten(name: str, rows: Rows, value: Value, *args: Value) -> Value:
+    transducer, memory = _transducer(rows, name, *programs.REWRITES[name], args), memory_of(rows, value)
+    automaton = transducer.automaton
+
+    def make() -> Value:
+        strings = memory.opened(rows, value)
+        steps = _steps(transducer, strings.texts, letters.LIMIT)
+        results = cache(lambda: written_strings(automaton, steps()))
+        result, made = memory.made(strings.rows, results, strings.places)
+        work = cache(lambda: Work(steps(), memory.addresses(strings.texts()), memory.addresses(results())))
+        bounds, ends = [_BIT] * transducer.registers, (strings.address, made.address)
+        found = Runs.of(memory).require(strings.rows, automaton, ends, bounds, work, strings.places)
+        return replace(result, null=(1 - all_bits([value.present, *found])).flat())
+
+    return rows.once((automaton, _checked(name, value).terms), make)
+
+
+def _case_mapped(name: str, rows: Rows, value: Value) -> Value:
+    is_direct = rows.circuit.version > 1 and _checked(name, value).words
+    found = case_of_ascii(rows, value, upper=name == "upper") if is_direct else None
+    return found or _rewritten(name, rows, value)
+
+
+def _concat(rows: Rows, first: Value, *others: Value) -> Value:
+    given = [_checked("concat", each) for each in (first, *others)]
+    values = same_encoding([rows] * len(given), given)
+    null, memory = any_bit(each.null for each in values).flat(), memory_of(rows, *values)
+    present = rows.where(1 - null)
+    parts = [memory.opened(present, replace(each, null=ZERO)) for each in values]
+
+    @cache
+    def combinations() -> tuple[list[list[bytes]], Places]:
+        """The string of each part in each distinct combination, and the combination of each row."""
+        places = integers.ranks([each.places() for each in parts], len(parts[0].places()))
+        some = np.unique(places, return_index=True)[1]
+        return [[each.texts()[at] for at in each.places()[some].tolist()] for each in parts], places
+
+    def joined(count: int) -> list[bytes]:
+        return [b"".join(each[:count]) for each in zip(*combinations()[0], strict=True)]
+
+    def work(at: int, transducer: Transducer) -> Work:
+        texts, before = combinations()[0][at], np.array([*map(len, joined(at))], np.int64)
+        steps = _steps(transducer, lambda: texts, "")()
+        return Work(steps, memory.addresses(texts), memory.addresses(made.texts()) + before)
+
+    result, made = memory.made(present, cache(partial(joined, len(parts))), lambda: combinations()[1])
+    target = made.address
+    for at, part in enumerate(parts):
+        copy = _compiled(programs.copy, at == len(parts) - 1)
+        own, ends = cache(partial(work, at, copy)), (part.address, target)
+        target += Runs.of(memory).require(present, copy.automaton, ends, [_COUNT], own, made.places)[0]
+    return replace(result, null=null)
+
+
+def _to_number(rows: Rows, value: Value) -> Value:
+    strings = memory_of(rows, value).opened(rows, _checked("to_number", value))
+
+    def least_scale() -> int:
+        fits = (_compiled(parsing.number, each).run(strings.texts()) is not None for each in _SCALES[:-1])
+        return next((at for at, fit in enumerate(fits) if fit), len(_SCALES) - 1)
+
+    reveals = rounded_up(
+        "the most decimal places of a number in {subject} is {range}", [*_SCALES], value.number
+    )
+    scale = _SCALES[rows.circuit.choose(len(_SCALES), least_scale, reveals)]
+    bounds = [_BIT, _BIT, _DIGITS, (0, 10**scale - 1)]
+    read, negative, whole, fraction = _registers(
+        rows, value, _compiled(parsing.number, scale), bounds, _NO_NUMBER
+    )
+    number = (1 - 2 * negative) * (whole * 10**scale + fraction)
+    return Value("number", number, 1 - read, Fraction(1, 10**scale), clean=True)
+
+
+def _to_string(rows: Rows, value: Value) -> Value:
+    """The one string that reads as the integer."""
+    if value.kind == "text":
+        return value
+    if value.kind != "number" or value.divisor != ONE:
+        raise Unsupported(
+            f"Only integers can be converted to strings, and not {described(value)} or quotients."
+        )
+    present, unit = rows.where(value.present), value.unit
+
+    @cache
+    def distinct() -> tuple[list[bytes], Places]:
+        numbers, places = np.unique(present.values(value.number)[present.mask], return_inverse=True)
+        return [str(each * unit).encode() for each in numbers.tolist()], places
+
+    memory = (PackedMemory if packs_labels(rows.circuit) else HashedMemory).of(rows.circuit)
+    result, made = memory.made(present, lambda: distinct()[0], lambda: distinct()[1])
+    limit = f"Only integers of at most {parsing.DIGITS} digits can be converted to strings."
+    _, negative, whole = _read(made, _compiled(parsing.integer), [_BIT, _BIT, _DIGITS], limit)
+    present.zero((1 - 2 * negative) * whole * unit.denominator - value.number * unit.numerator)
+    return replace(result, null=value.null)
+
+
+def _strptime(rows: Rows, value: Value, form: Value) -> Value:
+    transducer = _transducer(rows, "strptime", parsing.time, [str], [form])
+    bounds = [_BIT, (0, 9999), (0, 364), (-3, 30), _BIT, (0, 86_400 * 10**6 - 1)]
+    read, year, day, spare, late, micros = _registers(rows, _checked("strptime", value), transducer, bounds)
+    leap_days, leap = ZERO, ZERO
+    for sign, period in ((1, 4), (-1, 100), (1, 400)):
+        quotient, remainder = rows.divide(year, lift(period))
+        leap_days, leap = leap_days + sign * quotient, leap + sign * rows.is_zero(remainder)
+    # This year's leap day is counted, but has not been yet before March. January has every day that can be read.
+    early_leap = (leap.within(0, 1) * (1 - late)).flat()
+    exists = all_bits([read, rows.is_nonnegative(spare + early_leap), 1 - rows.is_zero(year)])
+    days = 365 * year + leap_days - early_leap + day - 719_527
+    if not any(each.amounts[parsing.MICROSECONDS] for each in transducer.automaton.transitions):
+        return Value("time", days, (1 - exists).flat(), DAY)
+    return Value("time", days * (86_400 * 10**6) + micros, (1 - exists).flat(), Fraction(1, 10**6))
+
+
+def _with_arity(name: str, function: Callable[..., Value], rows: Rows, *args: Value) -> Value:
+    try:
+        signature(function).bind(rows, *args)
+    except TypeError:
+        raise Unsupported(f"The function {name!r} does not take {len(args)} arguments.") from None
+    return _NULL if any(each.null == ONE for each in args) else function(rows, *args)
+
+
+_FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
+    **{name: partial(_test, name) for name in programs.TESTS},
+    **{name: partial(_rewritten, name) for name in programs.REWRITES},
+    **{name: partial(_case_mapped, name) for name in ("lower", "upper")},
+    "length": _length,
+    "concat": _concat,
+    "to_number": _to_number,
+    "to_string": _to_string,
+    "strptime": _strptime,
+}
+FUNCTIONS: Final[dict[str, Callable[..., Value]]] = {
+    name: partial(_with_arity, name, function) for name, function in _FUNCTIONS.items()
+}

@@ -1,0 +1,65 @@
+"""Case mapping, for the letters whose mapping is the same in every library and in every version of Unicode."""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import Final
+
+from zkp_nb.circuits.plans.strings import machines as m
+from zkp_nb.formats.plan.expressions import Unsupported
+
+_CASED: Final = ((0, 0x17F), (0x386, 0x3CE), (0x400, 0x45F))
+"""ASCII, Latin-1, Latin Extended-A, modern Greek, and the Cyrillic of the Slavic languages."""
+
+_CASELESS: Final = (
+    (0x590, 0xFFF), (0x2000, 0x20FF), (0x2190, 0x23FF), (0x2500, 0x2BFF), (0x3000, 0x9FFF), (0xAC00, 0xD7FF),
+    (0xFE00, 0xFE3F), (0xFFC0, 0xFFFF), (0x1F000, 0x1FFFF),
+)  # fmt: skip
+"""Hebrew, Arabic, Indic scripts and Thai; punctuation, currencies and symbols; CJK and Hangul; emoji."""
+
+LIMIT: Final = "Case is mapped for Latin, Greek and Cyrillic letters, except for a few such as ß, İ and Σ."
+
+
+@cache
+def _mapping(upper: bool) -> dict[str, str]:
+    """Leaves out the letters that become several, or one of another length, or whose mapping depends on the context."""
+    letters = (chr(code) for low, high in _CASED for code in range(low, high + 1))
+    pairs = ((each, each.upper() if upper else each.lower()) for each in letters if upper or each != "Σ")
+    return {old: new for old, new in pairs if len(new) == 1 and len(new.encode()) == len(old.encode())}
+
+
+def case_mapped(*, upper: bool) -> m.Piece:
+    """Copies a string in upper or lower case. It is not defined for characters whose mapping is not known here."""
+    tails: dict[tuple[bytes, bytes], dict[int, list[tuple[int, int]]]] = {}
+    for old, new in _mapping(upper).items():
+        before, after = old.encode(), new.encode()
+        shifts = tails.setdefault((before[:-1], after[:-1]), {})
+        shifts.setdefault(after[-1] - before[-1], []).append((before[-1], before[-1]))
+    options = [
+        m.sequence(
+            *(m.byte((old, old), shift=new - old) for old, new in zip(*leads, strict=True)),
+            m.either(*(m.byte(*ranges, shift=shift) for shift, ranges in shifts.items())),
+        )
+        for leads, shifts in tails.items()
+    ]
+    return m.repeat(m.either(*options, m.character(_CASELESS, copy=True)))
+
+
+def in_any_case(codes: m.Ranges) -> m.Ranges:
+    """These code points, and those with the same lower case."""
+
+    def has(letter: str) -> bool:
+        return any(low <= ord(letter) <= high for low, high in codes)
+
+    lower = _mapping(False) | {"Σ": "σ"}
+    wanted = {new for old, new in lower.items() if has(old)}
+    return m.merged([*codes, *((ord(old), ord(old)) for old, new in lower.items() if new in wanted)])
+
+
+def check_foldable(pattern: str) -> None:
+    """Refuses a pattern that ignores case and has a character whose case is not known here."""
+    for each in pattern:
+        if each not in _mapping(False) and not any(a <= ord(each) <= b for a, b in _CASELESS):
+            raise Unsupported(
+                "A pattern that ignores case has a character whose case is not known.", why=LIMIT
+            )

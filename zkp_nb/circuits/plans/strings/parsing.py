@@ -1,0 +1,145 @@
+"""The transducers that read numbers and times. Each digit adds its value times that of its place to a register."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+from itertools import accumulate
+from typing import Final
+
+from zkp_nb.circuits.plans.strings import machines as m
+from zkp_nb.circuits.plans.strings.patterns import like, regular_expression
+from zkp_nb.circuits.plans.strings.transducers import Transducer
+from zkp_nb.formats.plan.expressions import Unsupported
+
+DIGITS: Final = 18
+"""Before the point, and after it."""
+
+READ, NEGATIVE, WHOLE, FRACTION = range(4)
+"""The registers of a number. The first says that there is one."""
+
+_, YEAR, DAY_OF_YEAR, SPARE_DAYS, AFTER_FEBRUARY, MICROSECONDS = range(6)
+"""Those of a time. Days are those of a common year; the spare ones are what the month has after the day."""
+
+_BLANK: Final = m.byte((9, 13), (32, 32))
+_NUMBER: Final = r"(?i)[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|inf|infinity)"
+_MONTH_DAYS: Final = (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)
+_MONTHS: Final = (
+    "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November",
+    "December",
+)  # fmt: skip
+_WEEKDAYS: Final = ("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday")
+_HOUR: Final = 3600 * 10**6
+
+
+def _digit(register: int, place: int, least: int = 0) -> m.Piece:
+    return m.either(*(m.sequence(m.add(register, it * place), m.literal(str(it))) for it in range(least, 10)))
+
+
+def _whole(machine: m.Machine, then: int) -> int:
+    """Digits without a leading zero."""
+    options = []
+    for place in range(DIGITS):
+        options.append(_digit(WHOLE, 10**place, 1)(machine, then))
+        then = _digit(WHOLE, 10**place)(machine, then)
+    return machine.add(m.Choice(options))
+
+
+def _places(register: int, count: int) -> m.Piece:
+    """From one to so many digits after a point, in units of the last."""
+
+    def build(machine: m.Machine, then: int) -> int:
+        first = _digit(register, 1)(machine, then)
+        for place in range(1, count):
+            first = _digit(register, 10**place)(machine, machine.add(m.Choice([first, then])))
+        return first
+
+    return build
+
+
+def integer() -> Transducer:
+    """Reads an integer as it is printed, and accepts no other string."""
+    negative = m.sequence(m.add(NEGATIVE), m.literal("-"))
+    return Transducer(m.either(m.literal("0"), m.sequence(m.either(negative, m.NOTHING), _whole)), 3)
+
+
+def number(scale: int) -> Transducer:
+    """Reads a decimal with so many places. It is not defined for other numbers, such as those with an exponent."""
+    zero, point, blanks = m.literal("0"), m.literal("."), m.repeat(_BLANK)
+    sign = m.either(m.sequence(m.add(NEGATIVE), m.literal("-")), m.literal("+"), m.NOTHING)
+    surplus = m.either(zero, m.sequence(m.refuse, m.byte((48, 57))))
+    fraction = m.sequence(_places(FRACTION, scale) if scale else surplus, m.repeat(surplus))
+    whole = m.either(m.sequence(m.repeat(zero), _whole), m.repeat(zero, 1))
+    after = m.either(m.sequence(point, m.either(fraction, m.NOTHING)), m.NOTHING)
+    decimal = m.sequence(sign, m.either(m.sequence(whole, after), m.sequence(point, fraction)), m.add(READ))
+    other = m.sequence(m.refuse, regular_expression(_NUMBER).piece)
+    return Transducer(m.either(m.sequence(blanks, m.either(decimal, other), blanks), m.REST), 4)
+
+
+def _listed(texts: Iterable[tuple[str, m.Piece]]) -> m.Piece:
+    """One of these strings in any case, the longest first, and then what belongs to it."""
+    branches: dict[str, list[tuple[str, m.Piece]]] = {}
+    for text, piece in texts:
+        branches.setdefault(text[:1], []).append((text[1:], piece))
+    ends = [piece for _, piece in branches.pop("", [])]
+    longer = (m.sequence(like(first, "", ignore_case=True), _listed(it)) for first, it in branches.items())
+    return m.either(*longer, *ends)
+
+
+def _counted(values: range, effect: Callable[[int], m.Piece]) -> m.Piece:
+    """One of these numbers in one or two digits."""
+    return _listed((text, effect(it)) for it in values for text in dict.fromkeys((f"{it:02}", str(it))))
+
+
+def _month(month: int) -> m.Piece:
+    before, days = [0, *accumulate(_MONTH_DAYS)][month - 1], _MONTH_DAYS[month - 1]
+    return m.sequence(m.add(DAY_OF_YEAR, before), m.add(SPARE_DAYS, days), m.add(AFTER_FEBRUARY, month > 2))
+
+
+def _day(day: int) -> m.Piece:
+    return m.sequence(m.add(DAY_OF_YEAR, day - 1), m.add(SPARE_DAYS, -day))
+
+
+def _directives(letters: str) -> dict[str, m.Piece]:
+    def count(values: range, unit: int, modulus: int = 60) -> m.Piece:
+        return _counted(values, lambda value: m.add(MICROSECONDS, value % modulus * unit))
+
+    return {
+        "Y": m.sequence(*(_digit(YEAR, 10**place) for place in (3, 2, 1, 0))),
+        "y": _listed((f"{it:02}", m.add(YEAR, it + (2000 if it < 69 else 1900))) for it in range(100)),
+        "m": _counted(range(1, 13), _month),
+        "b": _listed((name[:3], _month(at)) for at, name in enumerate(_MONTHS, 1)),
+        "B": _listed((name, _month(at)) for at, name in enumerate(_MONTHS, 1)),
+        "d": _counted(range(1, 32), _day),
+        "a": _listed((name[:3], m.NOTHING) for name in _WEEKDAYS),
+        "A": _listed((name, m.NOTHING) for name in _WEEKDAYS),
+        "H": count(range(24), _HOUR),
+        "I": count(range(1, 13), _HOUR, 12),
+        "p": _listed([("AM", m.NOTHING), ("PM", m.add(MICROSECONDS, 12 * _HOUR * ("I" in letters)))]),
+        "M": count(range(60), 60 * 10**6),
+        "S": count(range(60), 10**6),
+        "f": _places(MICROSECONDS, 6),
+        "%": m.literal("%"),
+    }
+
+
+def time(form: str) -> Transducer:
+    """Reads a time in a format of `strptime`. Whether its month has its day is left to the caller."""
+    tokens = re.findall(r"%.?|[ \t\n\r\f\v]+|.", form, re.DOTALL)
+    letters = "".join(each[1:] or "?" for each in tokens if each[0] == "%")
+    directives = _directives(letters)
+    fields = [sum(map(letters.count, same)) for same in ("Yy", "mbB", "d", "HI", "p", "M", "S", "f")]
+    if not {*letters} <= {*directives} or max(fields) > 1:
+        raise Unsupported(
+            "A format of times has an unknown directive, or gives a field twice.",
+            why=f"Known are {' '.join(f'%{each}' for each in directives)}.",
+        )
+    pieces = [
+        it for it, given in zip((m.add(YEAR, 1900), _month(1), _day(1)), fields, strict=False) if not given
+    ]
+    for each in tokens:
+        if each[0] == "%":
+            pieces.append(directives[each[1]])
+        else:
+            pieces.append(m.repeat(_BLANK, 1) if each[0] in " \t\n\r\f\v" else m.literal(each))
+    return Transducer(m.either(m.sequence(*pieces, m.add(READ)), m.REST), 6)

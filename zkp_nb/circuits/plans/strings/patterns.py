@@ -1,0 +1,191 @@
+"""Regular expressions and LIKE patterns as programs. The syntax is what RE2 and Python's `re` have in common.
+
+The parser is our own because a verifier must compile a pattern to the same table in every version of Python.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final, NamedTuple
+
+from zkp_nb.circuits.plans.strings import machines as m
+from zkp_nb.circuits.plans.strings.letters import check_foldable, in_any_case
+from zkp_nb.formats.plan.expressions import Unsupported
+
+_MAX_DEPTH: Final = 24
+
+_SETS: Final[dict[str, m.Ranges]] = {"d": ((48, 57),), "w": m.WORD, "s": ((9, 10), (12, 13), (32, 32))}
+_CONTROLS: Final = {"a": "\a", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v"}
+_ANCHORS: Final[dict[str, m.Condition]] = {
+    "^": "start", "\\A": "start", "$": "end", "\\z": "end", "\\Z": "end", "\\b": "boundary", "\\B": "no boundary",
+}  # fmt: skip
+_ANCHOR: Final = re.compile(r"[$^]|\\[AzZbB]")
+_FLAGS: Final = re.compile(r"(?:\(\?[is]+\))*")
+_GROUP: Final = re.compile(r"\((?:(\?:)|\?P?<[A-Za-z0-9_]+>|(?!\?))")
+_QUANTIFIER: Final = re.compile(r"(?:([*+?])|\{([0-9]+)(,([0-9]*))?\})(\??)")
+_ESCAPE: Final = re.compile(r"\\(?:x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|([afnrtv])|([^0-9A-Za-z]))")
+_SET: Final = re.compile(r"\\([dwsDWS])")
+
+
+class Part(NamedTuple):
+    """A part of a pattern.
+
+    Attributes:
+        may_be_empty: it can match without reading a character.
+        captures: it contains the group that is copied.
+    """
+
+    piece: m.Piece
+    may_be_empty: bool = False
+    captures: bool = False
+
+
+def regular_expression(pattern: str, group: int | None = None, captured: m.Piece = m.NOTHING) -> Part:
+    """A program that skips a match, but for one group, which it copies. Group 0 is the whole match.
+
+    Args:
+        captured: follows the group, if that takes part in the match.
+    """
+    parser = _Parser(pattern, group, captured)
+    found = parser.alternatives(0, copy=group == 0)
+    if parser.at < len(pattern):
+        raise _unreadable("a parenthesis that is not opened")
+    if group == 0:
+        return found._replace(piece=m.sequence(found.piece, captured))
+    if group is not None and not found.captures:
+        raise Unsupported("A regular expression lacks the group that is asked for.")
+    return found
+
+
+def like(pattern: str, escape: str, *, ignore_case: bool) -> m.Piece:
+    """A program that skips a string which matches a LIKE pattern."""
+    if ignore_case:
+        check_foldable(pattern)
+    pieces, letters = [], iter(pattern)
+    for each in letters:
+        if each in "%_" and each != escape:
+            pieces.append(m.repeat(m.SKIP, lazy=True) if each == "%" else m.character())
+            continue
+        if not (codes := m.codes_of(next(letters, "") if each == escape else each)):
+            raise Unsupported("A LIKE pattern ends with its escape character.")
+        pieces.append(m.character(in_any_case(codes) if ignore_case else codes))
+    return m.sequence(*pieces)
+
+
+def _unreadable(what: str) -> Unsupported:
+    return Unsupported(
+        f"A regular expression has {what}.",
+        why="Supported are classes, groups, alternatives, repetition, anchors, and (?i) or (?s) at the start.",
+    )
+
+
+class _Parser:
+    def __init__(self, pattern: str, group: int | None, captured: m.Piece) -> None:
+        self._pattern, self._group, self._captured = pattern, group, captured
+        self.at = self._groups = 0
+        flags = self._take(_FLAGS)
+        self._flags = flags[0] if flags else ""
+        if "i" in self._flags:
+            check_foldable(pattern)
+
+    def _take(self, token: re.Pattern[str]) -> re.Match[str] | None:
+        found = token.match(self._pattern, self.at)
+        self.at = found.end() if found else self.at
+        return found
+
+    def _skip(self, text: str) -> bool:
+        found = self._pattern.startswith(text, self.at)
+        self.at += found * len(text)
+        return found
+
+    def alternatives(self, depth: int, *, copy: bool) -> Part:
+        if depth > _MAX_DEPTH:
+            raise _unreadable(f"more than {_MAX_DEPTH} nested groups")
+        options: list[list[Part]] = [[]]
+        while self._pattern[self.at : self.at + 1] not in ("", ")"):
+            if self._skip("|"):
+                options.append([])
+            else:
+                options[-1].append(self._repeated(self._atom(depth, copy)))
+        return Part(
+            m.either(*(m.sequence(*(each.piece for each in parts)) for parts in options)),
+            any(all(each.may_be_empty for each in parts) for parts in options),
+            any(each.captures for parts in options for each in parts),
+        )
+
+    def _repeated(self, part: Part) -> Part:
+        found = self._take(_QUANTIFIER)
+        if not found:
+            return part
+        sign, least, comma, most, lazy = found.groups()
+        if max(len(least or ""), len(most or "")) > 4:
+            raise m.too_complex()
+        low, high = {"*": (0, None), "+": (1, None), "?": (0, 1)}.get(sign) or (
+            int(least),
+            int(most) if most else None if comma else int(least),
+        )
+        if high is not None and high < low:
+            raise _unreadable("a repetition whose bounds are in the wrong order")
+        if high != 1 and (part.may_be_empty or part.captures):
+            raise _unreadable("a repetition of the extracted group, or of a part that can be empty")
+        piece = m.repeat(part.piece, low, high, lazy=bool(lazy))
+        return Part(piece, part.may_be_empty or not low, part.captures)
+
+    def _atom(self, depth: int, copy: bool) -> Part:
+        if anchor := self._take(_ANCHOR):
+            return Part(m.check(_ANCHORS[anchor[0]]), may_be_empty=True)
+        if opened := self._take(_GROUP):
+            self._groups += not opened[1]
+            is_wanted = not opened[1] and self._groups == self._group
+            inner = self.alternatives(depth + 1, copy=copy or is_wanted)
+            if not self._skip(")"):
+                raise _unreadable("a parenthesis that is not closed")
+            return (
+                Part(m.sequence(inner.piece, self._captured), inner.may_be_empty, True)
+                if is_wanted
+                else inner
+            )
+        if self._pattern.startswith(("(", "{,"), self.at) or _QUANTIFIER.match(self._pattern, self.at):
+            raise _unreadable("a lookaround, an inner flag, or a quantifier of an unknown form or of nothing")
+        if self._skip("."):
+            codes = m.complement(() if "s" in self._flags else m.codes_of("\n"))
+        else:
+            codes = self._class() if self._skip("[") else self._set() or self._folded(self._letter())
+        return Part(m.character(codes, copy=copy))
+
+    def _class(self) -> m.Ranges:
+        is_negated, ranges = self._skip("^"), list[tuple[int, int]]()
+        while not ranges or not self._skip("]"):
+            if self._pattern.startswith("[:", self.at):
+                raise _unreadable("a POSIX class")
+            if named := self._set():
+                ranges += named
+                continue
+            low = high = self._letter()
+            if not self._pattern.startswith("-]", self.at) and self._skip("-"):
+                high = self._letter()
+            if high < low:
+                raise _unreadable("a range of characters in the wrong order")
+            ranges += self._folded(low, high)
+        return m.complement(ranges) if is_negated else m.merged(ranges)
+
+    def _set(self) -> m.Ranges:
+        found = self._take(_SET)
+        return () if not found else _SETS.get(found[1]) or m.complement(_SETS[found[1].lower()])
+
+    def _letter(self) -> int:
+        if found := self._take(_ESCAPE):
+            digits = found[1] or found[2]
+            return int(digits, 16) if digits else ord(found[4] or _CONTROLS[found[3]])
+        letter = self._pattern[self.at : self.at + 1]
+        if letter in ("", "\\"):
+            raise _unreadable("a backreference, an unknown escape, or a class that is not closed")
+        self.at += 1
+        return ord(letter)
+
+    def _folded(self, low: int, high: int | None = None) -> m.Ranges:
+        codes = ((low, low if high is None else high),)
+        if "i" not in self._flags:
+            return codes
+        check_foldable("".join(map(chr, codes[0])))
+        return in_any_case(codes)

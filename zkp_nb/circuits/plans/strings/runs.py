@@ -1,0 +1,229 @@
+"""One witness table for the runs of all automata of a plan: a row for each transition that is taken."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import cache, partial
+from itertools import accumulate
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.plans.circuit import Space
+from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.keys import constants
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.lookups import (
+    Query,
+    column,
+    look_up_all,
+    padded,
+    ramps,
+    require_zero,
+    rounded_size,
+)
+from zkp_nb.circuits.plans.strings.machines import too_complex
+from zkp_nb.circuits.plans.strings.memory import Memory, on_live_rows
+from zkp_nb.circuits.plans.strings.sha256 import GAP
+from zkp_nb.circuits.plans.strings.transducers import Automaton, Steps, Transition
+from zkp_nb.circuits.plans.terms import ZERO, Term, lift
+
+MAX_STEPS: Final = 2**23
+"""Transitions that are taken in one plan."""
+
+MAX_LISTED: Final = 49_152
+"""Transitions of all automata of one plan."""
+
+_IDLE: Final = Automaton((0,), (Transition(0, 0, 0, 0, 0, 0, 0, 1),))
+"""Automaton 0 fills the table."""
+
+_FIELDS: Final = ("automaton", *Transition._fields[:-1])
+
+
+class Work(NamedTuple):
+    """The runs of one automaton, for the prover.
+
+    Attributes:
+        origins: the address from which each reads.
+        targets: the address from which each writes.
+    """
+
+    steps: Steps
+    origins: Places
+    targets: Places
+
+
+def register_totals(automaton: Automaton, steps: Steps, register: int) -> Integers:
+    """The result of each run in one register, for the prover."""
+    amounts = np.array([each.amounts[register] for each in automaton.transitions], np.int64)
+    # Sums over many runs may wrap around, which their differences undo.
+    return np.diff(np.cumsum(amounts[steps.transitions])[np.cumsum(steps.counts) - 1], prepend=0)
+
+
+def written_strings(automaton: Automaton, steps: Steps) -> list[bytes]:
+    """What each run writes before the end of its string, for the prover."""
+    fields = np.array([(each.copies, each.offset) for each in automaton.transitions])[steps.transitions]
+    symbols = fields[:, 0] * steps.symbols + fields[:, 1]
+    data = (symbols[symbols > 0] - 1).astype(np.uint8).tobytes()
+    ends = np.cumsum(symbols > 0)[np.cumsum(steps.counts) - 1].tolist()
+    return [data[start:end] for start, end in zip([0, *ends], ends, strict=False)]
+
+
+class _Request(NamedTuple):
+    automaton: int
+    rows: Rows
+    key: list[Term]
+    work: Callable[[], Work]
+    places: Callable[[], Places]
+
+
+class Runs:
+    """Collects the runs on one memory, and proves them and the memory at the end of the circuit."""
+
+    def __init__(self, memory: Memory) -> None:
+        self._memory, self._circuit = memory, memory.circuit
+        self._automata = {_IDLE: 0}
+        self._requests: list[_Request] = []
+        self._is_closed = False
+        self._circuit.defer(self._close)
+
+    @classmethod
+    def of(cls, memory: Memory) -> Runs:
+        """The one of a memory."""
+        return memory.circuit.once((cls.__name__, memory), partial(cls, memory))
+
+    def require_walks(self, queries: Sequence[Query]) -> None:
+        """Requires these `Memory.walks`."""
+        self._circuit.check_open(is_closed=self._is_closed)
+        self._memory.walks += queries
+
+    def require(
+        self, rows: Rows, automaton: Automaton, ends: tuple[Term, Term], bounds: Sequence[tuple[int, int]],
+        work: Callable[[], Work], places: Callable[[], Places],
+    ) -> list[Term]:  # fmt: skip
+        """Requires an accepting run for each live row, and returns its registers. They mean nothing on other rows.
+
+        Args:
+            ends: the addresses from which it reads and writes.
+            bounds: of each register after any accepting run.
+            places: the run of each live row, for the prover.
+        """
+        self._circuit.check_open(is_closed=self._is_closed)
+        number = self._automata.setdefault(automaton, len(self._automata))
+        if sum(len(each.transitions) for each in self._automata) > MAX_LISTED:
+            raise too_complex()
+
+        def cells(register: int) -> Integers:
+            return on_live_rows(rows, places, lambda: register_totals(automaton, work().steps, register))
+
+        found = [column(rows.space, partial(cells, at)).within(*each) for at, each in enumerate(bounds)]
+        self._requests.append(_Request(number, rows, [lift(number), *ends, *found], work, places))
+        return found
+
+    def _close(self) -> None:
+        self._is_closed = True
+        if not self._requests:
+            self._memory.close([])
+            return
+
+        def needed() -> int:
+            return sum(len(each.work().steps.symbols) for each in self._requests)
+
+        space = self._circuit.space(
+            rounded_size(self._circuit, 256, MAX_STEPS, needed, "bytes that string functions process")
+        )
+        table = _Table(space, [*self._automata], self._requests)
+        self._memory.close(table.reads)
+
+
+class _Table:
+    """The runs, one after another.
+
+    Attributes:
+        reads: the lookups of the symbols that they read and write.
+    """
+
+    def __init__(self, space: Space, automata: Sequence[Automaton], requests: Sequence[_Request]) -> None:
+        self._space, self._requests = space, requests
+        self._counts = cache(lambda: self._of_runs(lambda work: work.steps.counts))
+        rows, registers = Rows(space), max(len(each.key) for each in requests) - 3
+        row, amounts = self._transitions(automata, registers)
+        symbol = column(space, lambda: self._of_steps(lambda each: each.work().steps.symbols))
+        self._classify(automata, [row["automaton"], symbol, row["group"]])
+        written = column(space, lambda: space.values(row["copies"] * symbol + row["offset"]))
+        require_zero(space, row["copies"] * symbol + row["offset"] - written)
+
+        origin = column(space, lambda: self._spread(lambda work: work.origins))
+        target = column(space, lambda: self._spread(lambda work: work.targets))
+        counted = [row["reads"], row["writes"], *amounts]
+        before = [column(space, partial(self._before, each)) for each in counted]
+        after = [own + step for own, step in zip(before, counted, strict=True)]
+        first = space.bit(lambda: padded(ramps(self._counts()) == 0, space.rows, 1))
+        require_zero(space, *(first * each for each in (row["state"], *before)))
+        run = [row["automaton"], origin, target]
+        space.circuit.balance(
+            [rows.where(1 - row["last"]).side([space.index + 1, *run, row["following"], *after])],
+            [rows.where(1 - first).side([space.index, *run, row["state"], *before])],
+        )
+        results = [self._result(at, registers) for at in range(len(requests))]
+        look_up_all(results, rows.where(row["last"]), [*run, *after[2:]], 4)
+        self.reads = [_access(rows.where(row["reads"]), origin + before[0], symbol)]
+        if any(each.writes for automaton in automata for each in automaton.transitions):
+            self.reads.append(_access(rows.where(row["writes"]), target + before[1], written))
+
+    def _transitions(
+        self, automata: Sequence[Automaton], registers: int
+    ) -> tuple[dict[str, Term], list[Term]]:
+        listed = [
+            (number, *each[:-1], *each.amounts, *[0] * (registers - len(each.amounts)))
+            for number, automaton in enumerate(automata)
+            for each in automaton.transitions
+        ]
+        starts = [0, *accumulate(len(each.transitions) for each in automata)]
+        places = cache(lambda: self._of_steps(lambda it: starts[it.automaton] + it.work().steps.transitions))
+
+        def cells(field: Sequence[int]) -> Integers:
+            return np.array(field, np.int64)[places()]
+
+        table, key = constants(self._space.circuit, listed)
+        found = [
+            column(self._space, partial(cells, it)).within(min(it), max(it))
+            for it in zip(*listed, strict=True)
+        ]
+        look_up_all([Query(Rows(self._space).side(found), places)], table, key, 1)
+        return dict(zip(_FIELDS, found, strict=False)), found[len(_FIELDS) :]
+
+    def _classify(self, automata: Sequence[Automaton], key: list[Term]) -> None:
+        listed = [(number, *each) for number, it in enumerate(automata) for each in enumerate(it.groups)]
+        starts = [0, *accumulate(len(each.groups) for each in automata)]
+        places = partial(self._of_steps, lambda each: starts[each.automaton] + each.work().steps.symbols)
+        look_up_all([Query(Rows(self._space).side(key), places)], *constants(self._space.circuit, listed), 1)
+
+    def _result(self, at: int, registers: int) -> Query:
+        request = self._requests[at]
+
+        def places() -> Places:
+            earlier = sum(len(each.work().steps.symbols) for each in self._requests[:at])
+            return (earlier + np.cumsum(request.work().steps.counts) - 1)[request.places()]
+
+        return Query(request.rows.side([*request.key, *[ZERO] * (3 + registers - len(request.key))]), places)
+
+    def _of_steps(self, cells: Callable[[_Request], Places]) -> Places:
+        return padded(np.concatenate([*map(cells, self._requests)]), self._space.rows)
+
+    def _of_runs(self, cells: Callable[[Work], Places]) -> Places:
+        return np.concatenate([cells(each.work()) for each in self._requests])
+
+    def _spread(self, cells: Callable[[Work], Places]) -> Places:
+        return padded(np.repeat(self._of_runs(cells), self._counts()), self._space.rows)
+
+    def _before(self, term: Term) -> Integers:
+        """The sum of a term over the earlier rows of each row's run."""
+        counts = self._counts()
+        own = self._space.values(term)[: counts.sum()]
+        sums = np.cumsum(own) - own
+        return padded(sums - np.repeat(sums[np.cumsum(counts) - counts], counts), self._space.rows)
+
+
+def _access(rows: Rows, address: Term, symbol: Term) -> Query:
+    return Query(rows.side([address, symbol]), lambda: rows.space.values(address)[rows.mask] % GAP)

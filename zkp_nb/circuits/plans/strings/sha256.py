@@ -1,0 +1,212 @@
+"""Opens the hashes of strings: proves SHA-256 of each, and lays their bytes out at consecutive addresses."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from functools import cache, partial
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans.circuit import Circuit, Space
+from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.keys import constants
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.bitwise import Bitwise, Spread, Word
+from zkp_nb.circuits.plans.strings.lookups import Query, column, look_up_all, padded, require_zero
+from zkp_nb.circuits.plans.strings.sha256_trace import FINAL, ROWS, TAG, Control, Trace, Words, controls
+from zkp_nb.circuits.plans.terms import ZERO, Term, lift
+
+GAP: Final = 2**32
+"""Addresses that are skipped after each string. An address is `GAP * strings + symbols` of all that comes before."""
+
+
+class _Links:
+    """Columns that are sums of terms of earlier rows. One balance on the row number proves all of them."""
+
+    def __init__(self, space: Space) -> None:
+        self._rows = Rows(space)
+        self._received: list[Term] = []
+        self._sent: dict[Term, dict[int, Term]] = defaultdict(dict)
+
+    def earlier(self, terms: Mapping[int, Term]) -> Term:
+        """The sum of each term on the row that many before; 0 for rows before the first."""
+        space = self._rows.space
+
+        def cells() -> Integers:
+            return np.asarray(sum(_delayed(space.values(term), by) for by, term in terms.items()))
+
+        found = column(space, cells)
+        self.define(found, {lift(by): term for by, term in terms.items()})
+        return found
+
+    def define(self, total: Term, terms: Mapping[Term, Term]) -> None:
+        """Requires a column to be the sum of the terms that rows send to it over these distances."""
+        for distance, term in terms.items():
+            self._sent[distance][len(self._received)] = term
+        self._received.append(total)
+
+    def close(self) -> None:
+        rows, index, senders = self._rows, self._rows.space.index, []
+        for distance, terms in self._sent.items():
+            within = rows.where(rows.space.first(rows.count - (distance.constant or 0)))
+            amounts = [terms.get(at, ZERO) for at in range(len(self._received))]
+            senders.append(within.side([index + distance], amounts))
+        rows.circuit.balance(senders, [rows.side([index], self._received)])
+
+
+def _delayed(cells: Integers, by: int) -> Integers:
+    return np.concatenate([np.zeros(by, cells.dtype), cells[:-by]])
+
+
+class Hashes:
+    """A witness table of so many blocks.
+
+    Args:
+        texts: the strings in the order of their addresses, for the prover. Empty strings fill the other blocks.
+    """
+
+    def __init__(self, circuit: Circuit, blocks: int, texts: Callable[[], Sequence[bytes]]) -> None:
+        self._blocks, self._space = blocks, circuit.space(ROWS * blocks)
+        self._trace = trace = cache(lambda: Trace(texts()))
+        links, bits = _Links(self._space), Bitwise(self._space)
+        self._control = control = self._controlled()
+        links.define(control["state"], {lift(1): control["following"]})
+
+        self._byte = bits.number(lambda: trace().byte.astype(np.int64), 8)
+        require_zero(self._space, (1 - control["free"]) * self._byte - control["fixed"])
+        self._w = self._message_words(links, bits)
+        self._a, self._e = self._rounds(links, bits)
+
+        advance = control["data"] + control["mark"] * (GAP + 1)
+        self._address = column(self._space, lambda: _delayed(np.cumsum(self._space.values(advance)), 1))
+        links.define(self._address, {lift(1): self._address + advance})
+        self._symbols = Rows(self._space, control["data"] + control["mark"])
+        self._symbol = self._byte + 1 - control["mark"] * 0x81
+        links.close()
+        bits.close()
+
+    def _controlled(self) -> dict[str, Term]:
+        """A `Control` for each row."""
+        table, key = constants(self._space.circuit, controls())
+
+        def cells(field: int) -> Integers:
+            return np.array(controls(), np.int64)[:, field][self._trace().control]
+
+        found = [
+            column(self._space, partial(cells, at), max(it))
+            for at, it in enumerate(zip(*controls(), strict=True))
+        ]
+        look_up_all([Query(Rows(self._space).side(found), lambda: self._trace().control)], table, key, 1)
+        return dict(zip(Control._fields, found, strict=True))
+
+    def _message_words(self, links: _Links, bits: Bitwise) -> Term:
+        space, control = self._space, self._control
+        placed = column(space, lambda: space.values(control["place"] * self._byte))
+        require_zero(space, control["place"] * self._byte - placed)
+        given = column(space, lambda: self._trace().w * (1 - space.values(control["scheduled"])))
+        links.define(given, {-control["back"]: placed})
+        w = bits.word(lambda: self._trace().w, (3, 7, 10, 17, 18, 19, 30))
+        small_0 = bits.xor(w.rotated(7), w.rotated(18), w.shifted(3))
+        small_1 = bits.xor(w.rotated(17), w.rotated(19), w.shifted(10))
+        scheduled = links.earlier({2: small_1, 7: w.value, 15: small_0, 16: w.value})
+        self._reduced(bits, w, given + control["scheduled"] * scheduled)
+        return w.value
+
+    def _rounds(self, links: _Links, bits: Bitwise) -> tuple[Term, Term]:
+        """Each row holds the `a` and `e` that it computes. The other six words are those of the rows before."""
+        control = self._control
+        a = bits.word(lambda: self._trace().a, (2, 13, 22))
+        e = bits.word(lambda: self._trace().e, (6, 11, 18, 25))
+
+        def before(word: Word, by: int) -> Spread:
+            def words() -> Words:
+                return _delayed(word.words(), by)
+
+            return Spread(links.earlier({by: word.rotated(0).term}), words)
+
+        own = e.rotated(0)
+        first = bits.xor(e.rotated(6), e.rotated(11), e.rotated(25))
+        first += bits.majority(own, before(e, 1)) + bits.majority(own.inverted(), before(e, 2))
+        second = bits.xor(a.rotated(2), a.rotated(13), a.rotated(22))
+        second += bits.majority(a.rotated(0), before(a, 1), before(a, 2))
+        for word, constant, computed in (
+            (a, control["for_a"], {1: first + second, 4: e.value}),
+            (e, control["for_e"], {1: first, 4: e.value + a.value}),
+        ):
+            total = constant + control["is_round"] * (links.earlier(computed) + self._w)
+            kept, chained = links.earlier({4: word.value}), links.earlier({68: word.value})
+            self._reduced(bits, word, total, control["keeps"] * kept + control["adds"] * chained)
+        return a.value, e.value
+
+    def _reduced(self, bits: Bitwise, word: Word, *summands: Term) -> None:
+        """Requires a word to be a sum modulo 2^32."""
+        space = self._space
+        carry = bits.number(lambda: np.asarray(sum(map(space.values, summands))) >> 32, 3)
+        linear = sum((Term(each.linear, 0, 0, space) for each in summands), -word.value - carry * 2**32)
+        # Put together by hand: adding the products would store them in columns of their own.
+        products = tuple(product for each in summands for product in each.products)
+        require_zero(space, Term(linear.linear, 0, 0, space, products))
+
+    def read(self, queries: Sequence[Query]) -> None:
+        """Proves keys (address, symbol). A symbol is a byte plus 1, or 0 at the end of a string.
+
+        Their places count the symbols before them.
+        """
+        look_up_all(self._on_rows(queries), self._symbols, [self._address, self._symbol], 2)
+
+    def walk(self, queries: Sequence[Query]) -> None:
+        """Like `read`, for keys (address, symbol, next address). A byte 0xFF has no packed form, so it is left out."""
+        if queries:
+            table = self._symbols.subset(
+                lambda: self._symbols.mask & (self._symbols.values(self._symbol) < 256)
+            )
+            table.nonnegative(255 - self._symbol)
+            key = [self._address, self._symbol, self._address + self._control["data"]]
+            look_up_all(self._on_rows(queries), table, key, 7)
+
+    def _on_rows(self, queries: Sequence[Query]) -> list[Query]:
+        rows = cache(lambda: np.flatnonzero(self._symbols.mask))
+
+        def places(query: Query) -> Places:
+            return rows()[query.places()]
+
+        return [Query(each.side, partial(places, each)) for each in queries]
+
+    def locate(self, queries: Sequence[Query]) -> None:
+        """Proves keys (head, tail, address of the string). Their places count the strings before them."""
+        table, trace = Rows(self._space), self._trace
+        space, state = self._space.circuit.space(self._blocks), self._control["state"]
+        listed = Rows(space)
+        starts = cache(lambda: padded(trace().starts, space.rows, trace().starts[0]))
+        ends = cache(lambda: padded(trace().ends, space.rows, trace().ends[0]))
+
+        def at_row(term: Term, places: Callable[[], Places]) -> Term:
+            return column(space, lambda: self._space.values(term)[places()], 2**32)
+
+        def step(number: int) -> Callable[[], Places]:
+            return lambda: ends() + number
+
+        base, start = column(space, ends), at_row(self._address, starts)
+        length = column(space, lambda: padded(trace().lengths, space.rows, trace().lengths[0]))
+        look_up_all([Query(listed.side([ZERO, start]), starts)], table, [state, self._address], 1)
+        last_word = listed.side([base + 19, (length + len(TAG)) * 8])
+        look_up_all([Query(last_word, step(19))], table, [self._space.index, self._w], 1)
+
+        steps = (71, 70, 69, 68)
+        digest = [at_row(term, step(each)) for term in (self._a, self._e) for each in steps]
+        end = start + length + GAP + 1
+        words = [
+            Query(listed.side([base + each, lift(ROWS * FINAL + each), end, a, e]), step(each))
+            for each, a, e in zip(steps, digest[:4], digest[4:], strict=True)
+        ]
+        look_up_all(words, table, [self._space.index, state, self._address, self._a, self._e], 4)
+
+        # A tail leaves out the last byte of the digest.
+        top = column(space, lambda: space.values(digest[7]) >> 8, 2**24 - 1)
+        low = (digest[7] - top * 256).within(0, 255)
+        for term in (top, low, 255 - low):
+            listed.nonnegative(term)
+        tail = sum((word * 2 ** (24 + 32 * at) for at, word in enumerate(reversed(digest[2:7]))), top)
+        look_up_all(queries, listed, [digest[0] * 2**32 + digest[1], tail, start], 4)

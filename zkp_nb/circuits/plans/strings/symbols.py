@@ -1,0 +1,156 @@
+"""Reads packed strings: a witness table with a row for each distinct string and a column for each symbol.
+
+The head and the words of a string are linear in its symbols. A *walk* looks up `(state, symbol, next state)` for each
+column, in a table that has only symbols below 256, and after a 0 only 0. So it also proves that the row is the one
+packed form of some string.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import cache, partial
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.leaks import rounded_up
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.strings.lookups import Query, Texts, column, look_up_all, too_many_strings
+from zkp_nb.circuits.plans.strings.memory import key_of_strings, on_live_rows
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
+from zkp_nb.circuits.plans.values import NOMINAL, Value
+from zkp_nb.formats.cells import packed
+from zkp_nb.formats.plan.expressions import Unsupported
+
+MAX_SYMBOLS: Final = 2**26
+"""Cells of one table of symbols. The prover needs about 60 bytes of memory for each."""
+
+_WIDTHS: Final = range(8, packed.MAX_LENGTH + 1, 8)
+_SIZES: Final = [quarters << shift for shift in range(1, 23) for quarters in (4, 5, 6, 7)]
+
+
+def texts_of(rows: Rows, value: Value) -> tuple[list[bytes], Places]:
+    """The distinct strings of the live rows, and the place of each row's among them; for the prover."""
+    numbers: dict[tuple[int, ...], int] = {}
+    cells = zip(*(rows.space.values(each)[rows.mask].tolist() for each in value.words), strict=True)
+    places = np.array([numbers.setdefault(each, len(numbers)) for each in cells], np.int64)
+    return [*map(packed.unpack_scalar, numbers)], places
+
+
+def chosen_width(circuit: Circuit, texts: Texts, term: Term | None = None, *, compared: bool = False) -> int:
+    """A public number of bytes that no string exceeds.
+
+    Args:
+        term: the head of the value that has the strings, for the report of what the number discloses.
+        compared: the strings also include those that the value is compared with.
+    """
+
+    def pick() -> int:
+        longest = max(map(len, texts()), default=0)
+        if longest > packed.MAX_LENGTH:
+            raise Unsupported(
+                f"A function of packed strings reads or makes one of more than {packed.MAX_LENGTH} bytes.",
+                todo="Commit the column with the width 0.",
+            )
+        return next(at for at, width in enumerate(_WIDTHS) if width >= longest)
+
+    measure = "the greatest length in a comparison with" if compared else "the greatest length of"
+    reveals = rounded_up(measure + " {subject} is {range} bytes", _WIDTHS, term)
+    return _WIDTHS[circuit.choose(len(_WIDTHS), pick, reveals)]
+
+
+def packed_cells(columns: Sequence[Term], count: int) -> list[Term]:
+    """The head and that many words of the strings that have these symbols."""
+    weights = map(packed.weight, range(len(columns)))
+    head = sum((symbol * weight for symbol, weight in zip(columns, weights, strict=True)), ONE)
+    pieces = (columns[at * packed.WORD : (at + 1) * packed.WORD] for at in range(count))
+    return [head, *(sum((symbol * 256**at for at, symbol in enumerate(piece)), ZERO) for piece in pieces)]
+
+
+class Symbols:
+    """The table for a value on some rows. Empty strings fill it. Nothing is proven of it before a walk.
+
+    Attributes:
+        table: all of its rows.
+        columns: one for each position.
+        texts: the string of each of its rows, for the prover.
+        cells: their symbols, and one more column of zeros, for the prover.
+    """
+
+    def __init__(
+        self, rows: Rows, value: Value, width: int, texts: Texts, places: Callable[[], Places]
+    ) -> None:
+        self._rows, self._value, self.places = rows, value, places
+        sizes = [*(each for each in _SIZES if each < rows.count), rows.count]
+        sizes = [each for each in sizes if each * width <= MAX_SYMBOLS]
+
+        def pick() -> int:
+            if len(texts()) > sizes[-1]:
+                raise too_many_strings()
+            return next(at for at, size in enumerate(sizes) if size >= len(texts()))
+
+        reveals = rounded_up("the number of distinct strings of {subject} is {range}", sizes, value.number)
+        count = sizes[rows.circuit.choose(len(sizes), pick, reveals)]
+        self.table, self.distinct = Rows(rows.circuit.space(count)), texts
+        self.texts = cache(lambda: [*texts(), *[b""] * (count - len(texts()))])
+        self.cells = cache(lambda: np.asfortranarray(packed.symbols_of(self.texts(), width + 1)))
+        self.columns = [column(self.table.space, partial(self._column, at), 255) for at in range(width)]
+
+    @classmethod
+    def of(
+        cls, rows: Rows, value: Value, made: tuple[int, Texts, Callable[[], Places]] | None = None
+    ) -> Symbols:
+        """The table of a value that is not null on these rows, shared by all functions that read it.
+
+        Args:
+            made: the width, the strings and their places, if the prover supplies the value.
+        """
+
+        def make() -> Symbols:
+            if made:
+                return cls(rows, value, *made)
+            found = cache(lambda: texts_of(rows, value))
+            width = chosen_width(rows.circuit, lambda: found()[0], value.number)
+            return cls(rows, value, width, lambda: found()[0], lambda: found()[1])
+
+        return rows.circuit.once(key_of_strings(cls, rows, value), make)
+
+    def _column(self, at: int) -> Integers:
+        return self.cells()[:, at].astype(np.int64)
+
+    def walk(self, states: Sequence[Term], places: Callable[[int], Places]) -> list[Query]:
+        """The lookups of a walk through all symbols and a last 0.
+
+        Args:
+            states: the one before each symbol, and the one after the last.
+            places: for a position, the row that each string looks up.
+        """
+        steps = zip(states[:-1], [*self.columns, ZERO], states[1:], strict=True)
+        return [Query(self.table.side(step), partial(places, at)) for at, step in enumerate(steps)]
+
+    def spread(self, term: Term) -> Term:
+        """A column of the table, on each row of the value: each looks up its head and all of its words."""
+        found = column(self._rows.space, partial(self._on_rows, term)).within(term.low, term.high)
+        self._look_up([found], [term])
+        return found
+
+    def spread_strings(self, columns: Sequence[Term]) -> Value:
+        """The same for the strings that have these symbols."""
+        terms = packed_cells(columns, packed.words_for(len(columns)))
+        head, *words = found = [
+            self._rows.space.wire(0, NOMINAL if at else 2**64 - 1, partial(self._on_rows, term))
+            for at, term in enumerate(terms)
+        ]
+        self._look_up(found, terms)
+        return Value("text", head, words=tuple(words))
+
+    def _on_rows(self, term: Term) -> Integers:
+        return on_live_rows(self._rows, self.places, lambda: self.table.space.values(term))
+
+    def _look_up(self, found: Sequence[Term], terms: Sequence[Term]) -> None:
+        count = max(len(self._value.words), packed.words_for(len(self.columns)))
+        own = [*self._value.words, *[ZERO] * (count - len(self._value.words))]
+        query = Query(self._rows.side([self._value.number, *own, *found]), self.places)
+        look_up_all([query], self.table, [*packed_cells(self.columns, count), *terms], 1)

@@ -1,0 +1,218 @@
+"""Polynomials in the columns of one table, with an interval that holds their value on every live row."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from typing import Final, NamedTuple, Protocol, TypeAlias
+
+from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.integers import Integers, Product
+from zkp_nb.formats.plan.expressions import Unsupported
+
+LIMIT: Final = 2**250
+"""An integer below this in magnitude is told apart from all others in the field, even after adding a range."""
+
+MAX_FACTORS: Final = 5
+"""Linear forms in one term. With a weight and a result, a constraint on it still fits one proof."""
+
+
+class Wire(NamedTuple):
+    """One vector of cells.
+
+    Attributes:
+        dataset: its table; "" for the witness table with that many rows, and for public columns.
+        column: its number; for the part `first`, the number of leading rows that are 1.
+        part: as in the record, or `index` or `first` for a public column.
+        step: its cells are divided by this in the field. A window proves that they are multiples of it.
+    """
+
+    dataset: str
+    rows: int
+    column: int
+    part: str = "value"
+    step: int = 1
+
+
+Form: TypeAlias = tuple[tuple[tuple[Wire, int], ...], int]
+"""A linear form: the coefficient of each wire, and a constant."""
+
+
+class Home(Protocol):
+    """The table that a term is about."""
+
+    def stored(self, term: Term) -> Term:
+        """A linear term with the same value."""
+
+
+@dataclass(frozen=True)
+class Term:
+    """A linear form plus products of linear forms, each with a coefficient."""
+
+    linear: Form
+    low: int = field(compare=False)
+    high: int = field(compare=False)
+    home: Home | None = field(default=None, compare=False)
+    products: tuple[tuple[int, tuple[Form, ...]], ...] = ()
+
+    @property
+    def constant(self) -> int | None:
+        """Its value, if it reads no column."""
+        return None if self.products or self.linear[0] else self.linear[1]
+
+    @property
+    def wire(self) -> Wire | None:
+        """The column that it is, if it is just one."""
+        wires, constant = self.linear
+        return (
+            wires[0][0] if len(wires) == 1 and wires[0][1] == 1 and not (constant or self.products) else None
+        )
+
+    @property
+    def size(self) -> int:
+        """The greatest magnitude in its interval."""
+        return max(-self.low, self.high)
+
+    @property
+    def forms(self) -> int:
+        """How many linear forms it takes."""
+        return bool(self.linear[0]) + sum(len(factors) for _, factors in self.products)
+
+    def within(self, low: int, high: int) -> Term:
+        """The same term, with an interval that the caller's constraints imply."""
+        return self if self.constant is not None else replace(self, low=low, high=high)
+
+    def flat(self) -> Term:
+        """A linear term with the same value."""
+        return self.home.stored(self) if self.products and self.home else self
+
+    def __add__(self, other: Term | int) -> Term:
+        a, b = self, lift(other)
+        while a.forms + b.forms - bool(a.linear[0] and b.linear[0]) > MAX_FACTORS:
+            a, b = (a.flat(), b) if a.forms >= b.forms else (a, b.flat())
+        wires = dict(a.linear[0])
+        for wire, factor in b.linear[0]:
+            wires[wire] = wires.get(wire, 0) + factor
+        linear = tuple(sorted(each for each in wires.items() if each[1])), a.linear[1] + b.linear[1]
+        return _tight(Term(linear, a.low + b.low, a.high + b.high, a.home or b.home, a.products + b.products))
+
+    def __mul__(self, other: Term | int) -> Term:
+        a, b = self, lift(other)
+        if a.constant is not None or b.constant is not None:
+            return b._scaled(a.linear[1]) if a.constant is not None else a._scaled(b.linear[1])
+        a, b = (each if each._is_product else each.flat() for each in (a, b))
+        while a.forms + b.forms > MAX_FACTORS:
+            a, b = (a.flat(), b) if a.forms >= b.forms else (a, b.flat())
+        (x, left), (y, right) = (
+            each.products[0] if each.products else (1, (each.linear,)) for each in (a, b)
+        )
+        ends = [one * another for one in (a.low, a.high) for another in (b.low, b.high)]
+        return Term(((), 0), min(ends), max(ends), a.home, ((x * y, left + right),))
+
+    def __neg__(self) -> Term:
+        return self._scaled(-1)
+
+    def __sub__(self, other: Term | int) -> Term:
+        return ZERO if self == other else self + -lift(other)
+
+    def __rsub__(self, other: int) -> Term:
+        return -self + other
+
+    __radd__, __rmul__ = __add__, __mul__
+
+    @property
+    def _is_product(self) -> bool:
+        return len(self.products) == 1 and self.linear == ((), 0)
+
+    def _scaled(self, factor: int) -> Term:
+        if factor == 0:
+            return ZERO
+        linear = tuple((wire, factor * own) for wire, own in self.linear[0]), factor * self.linear[1]
+        low, high = sorted((self.low * factor, self.high * factor))
+        products = tuple((factor * own, factors) for own, factors in self.products)
+        return _tight(Term(linear, low, high, self.home, products))
+
+    def wires(self) -> Iterator[Wire]:
+        """The columns that it reads."""
+        for form in (self.linear, *(form for _, factors in self.products for form in factors)):
+            yield from (wire for wire, _ in form[0])
+
+
+def _tight(term: Term) -> Term:
+    return term if term.constant is None else lift(term.constant)
+
+
+def lift(value: Term | int) -> Term:
+    """A term, or an integer as one."""
+    if isinstance(value, Term):
+        return value
+    if abs(value) >= LIMIT:
+        raise too_large()
+    return Term(((), value), value, value)
+
+
+ZERO: Final = lift(0)
+ONE: Final = lift(1)
+
+
+def select(bit: Term, then: Term, otherwise: Term) -> Term:
+    """`then` where the bit is 1, and `otherwise` where it is 0."""
+    if bit.constant is not None:
+        return then if bit.constant else otherwise
+    chosen = otherwise + bit * (then - otherwise)
+    return chosen.within(min(then.low, otherwise.low), max(then.high, otherwise.high))
+
+
+def all_bits(bits: Iterable[Term]) -> Term:
+    """The conjunction of bits."""
+    found = ONE
+    for bit in dict.fromkeys(bits):
+        found *= bit
+    return found.within(0, 1)
+
+
+def any_bit(bits: Iterable[Term]) -> Term:
+    """The disjunction of bits."""
+    return 1 - all_bits(1 - bit for bit in bits)
+
+
+def evaluate(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Integers:
+    """The value on every row."""
+    return _evaluated(term, rows, cells, integers.sum_of_products)
+
+
+def evaluate_words(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Integers:
+    """The value on every row modulo 2^64, as uint64."""
+    return _evaluated(term, rows, cells, integers.wrapped).view("uint64")
+
+
+def _evaluated(
+    term: Term, rows: int, cells: Callable[[Wire], Integers], total: Callable[[list[Product], int], Integers]
+) -> Integers:
+    def parts(form: Form) -> list[Product]:
+        constant: list[Product] = [(form[1], [])] if form[1] else []
+        return [*((factor, [cells(wire)]) for wire, factor in form[0]), *constant]
+
+    def summed(products: list[Product]) -> Integers:
+        match products:
+            case [(1, [column])] if column.dtype == "int64" or (
+                column.dtype == object and total is not integers.wrapped
+            ):
+                return column
+        return total(products, rows)
+
+    products = [(factor, [summed(parts(each)) for each in forms]) for factor, forms in term.products]
+    return summed([*parts(term.linear), *products])
+
+
+class TooLarge(Unsupported):
+    """Numbers could wrap around the field. It follows from intervals, so prover and verifier meet it alike."""
+
+
+def too_large() -> TooLarge:
+    """The error for numbers that could wrap around the field."""
+    return TooLarge(
+        "The numbers of a calculation can be too large for a proof.",
+        why="Proofs compute modulo a 254-bit prime.",
+        todo="Commit the columns with a smaller width or scale, or split the calculation into steps.",
+    )

@@ -1,0 +1,79 @@
+"""Proves that the order of tied rows does not matter, from version 2 of `plan` on."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from enum import IntEnum
+
+import numpy as np
+
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.circuits.plans.leaks import Leak
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.terms import Term
+from zkp_nb.circuits.plans.values import Value
+
+
+class Ties(IntEnum):
+    """What is proven of the rows that tie where it would matter. The prover picks one."""
+
+    OPEN = 0
+    NONE = 1
+    EQUAL = 2
+    """They agree in all that is read of them."""
+
+
+_LEAKS = {
+    Ties.OPEN: "the sort keys of {} have ties",
+    Ties.NONE: "the sort keys of {} have no ties that matter",
+    Ties.EQUAL: "the sort keys of {} have ties, but only between equal rows",
+}
+
+
+@dataclass
+class Site:
+    """An operator whose result may depend on the order of tied rows.
+
+    Attributes:
+        values: the columns that are read of its rows.
+        is_open: some of its ties are left to the prover.
+    """
+
+    circuit: Circuit
+    words: str
+    values: Sequence[Value] = ()
+    is_open: bool = field(default=False, init=False)
+
+    def choose(self, found: Callable[[], Ties], *, allows_equal: bool) -> Ties:
+        """The prover's choice. The caller adds the constraints."""
+        options = len(Ties) if allows_equal else Ties.EQUAL
+        chosen = self.circuit.choose(
+            options,
+            lambda: ties if (ties := found()) < options else Ties.OPEN,
+            lambda chosen: Leak(_LEAKS[Ties(chosen)].format(self.words)),
+        )
+        self.is_open |= chosen == Ties.OPEN
+        return Ties(chosen)
+
+
+def varying(values: Iterable[Value]) -> list[Term]:
+    """Linear terms that are equal on two rows only if the values are."""
+    terms = (term for value in values for term in value.cleaned().terms if term.constant is None)
+    return [*dict.fromkeys(term.flat() for term in terms)]
+
+
+def ties_between(rows: Rows, ours: Places, theirs: Places, values: Iterable[Value]) -> Ties:
+    """What can be proven, given the pairs of different rows that tie; for the prover."""
+    if not len(ours):
+        return Ties.NONE
+    for value in values:
+        null = rows.space.values(value.null) != 0
+        for term in value.terms:
+            cells = rows.space.values(term)
+            if term is not value.divisor and term is not value.null:
+                cells = np.where(null, 0, cells)
+            if (cells[ours] != cells[theirs]).any():
+                return Ties.OPEN
+    return Ties.EQUAL

@@ -1,0 +1,226 @@
+"""The rows of one table that are not rows of another, comparing whole rows.
+
+If the second table holds only rows of the first, and those are all distinct, it and the output are a split of
+the first. Otherwise a witness table holds each distinct row of the second table and of the output once. Rows
+are proven distinct by one or two columns in which they all differ.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from itertools import combinations
+from typing import Annotated, ClassVar, Final
+
+import numpy as np
+from pydantic import Field
+
+from zkp_nb.circuits.expressions.columns import Name, distinct
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, distance
+from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.gadgets.distinct import compile_distinct
+from zkp_nb.circuits.gadgets.matching import Places, occurrences, stacked
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.program import ProgramTooLarge
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.rows.subsets import compile_same
+from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+from zkp_nb.proving.statements.witness_tables import WitnessTables
+from zkp_nb.table import Table
+
+_SOON: Final = 1 << 12
+
+
+@register
+class RowsWithout(Statement):
+    """The output is the rows of the first input that are not rows of the second, each as often as in the first.
+
+    A null equals a null. The three tables have the same columns.
+
+    Attributes:
+        key: columns in which all rows of the witness differ, or of the first input where there is none.
+        witnesses: none where the second input and the output together are the first; else the table of rows, with the
+            columns of the first input.
+    """
+
+    kind: ClassVar[str] = "rows-without"
+    strength: ClassVar[int] = 28
+    shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
+
+    key: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        first, second = (name_of(names, each) for each in self.inputs)
+        text = (
+            f"{name_of(names, self.outputs[0])} is exactly the rows of {first} that are not rows of {second}, each as "
+            f"often as in {first}, in any order"
+        )
+        if self.witnesses:
+            return f"{text}."
+        return (
+            f"{text}; all rows of {second} are rows of {first}, of which no two have the same "
+            f"{listed(map(quoted, self.key))}."
+        )
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        first, second = (tables[each] for each in self.inputs)
+        return {None: distance(first, first.source.names, second, first.source.names)}
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        return [self._distinct, self._chosen if self.witnesses else self._parted]
+
+    def _columns(self, builder: Builder, dataset: str) -> list[SourceColumn]:
+        """The columns of one of the tables, in the order of the first input.
+
+        Raises:
+            StatementError: it has others.
+        """
+        names = builder.table(self.inputs[0]).names
+        table = builder.table(dataset)
+        if sorted(table.names) != sorted(names):
+            raise StatementError("Tables that are compared by whole rows must have the same columns.")
+        return [table.column(name) for name in names]
+
+    def _rows(self, builder: Builder) -> list[SourceColumn]:
+        """The table of rows."""
+        if len(self.witnesses) > 1:
+            raise StatementError("The statement about absent rows has more than one witness table.")
+        rows = list(builder.table(self.witnesses[0]).columns)
+        if [each.name for each in rows] != list(builder.table(self.inputs[0]).names):
+            raise StatementError("The table of rows does not have the columns that its statement needs.")
+        return rows
+
+    def _distinct(self, builder: Builder) -> None:
+        """No row stands twice in the table of rows, or in the first input, as no key does, and none is null."""
+        rows = self._rows(builder) if self.witnesses else self._columns(builder, self.inputs[0])
+        source = rows[0].source
+        columns = distinct(source, self.key)
+        compile_distinct(builder, source, columns)
+        for column in columns:
+            builder.require(source, builder.null(column))
+
+    def _parted(self, builder: Builder) -> None:
+        """The first input is the second and the output together."""
+        whole, *parts = (self._columns(builder, each) for each in (*self.inputs, *self.outputs))
+        compile_same(builder, whole, parts)
+
+    def _chosen(self, builder: Builder) -> None:
+        """No row of the output is one of the second input; of the first, each is in the output or the second has it.
+
+        Equations between the same rows, added up by powers of one challenge: those of the output and of the second
+        input are in the table of rows, where no row is of both; and the first input is the output, and rows of
+        the second.
+        """
+        first, second, output = (self._columns(builder, each) for each in (*self.inputs, *self.outputs))
+        rows = self._rows(builder)
+        family = builder.family()
+        ours, theirs, made, listed_ = builder.fingerprints([first, second, output, rows], family.alpha)
+        delta = builder.challenge("rows/delta")
+        matches = builder.aux(second[0].source, "matches", lambda: _counts(second, first))
+        whole, apart = delta, builder.constant(1)
+        number = builder.constant(1)
+        if rows[0].source.extent.rows != second[0].source.extent.rows + output[0].source.extent.rows:
+            # Rows come several times, or are of both.
+            kept, taken = (
+                builder.aux(rows[0].source, label, partial(_counts, rows, of))
+                for label, of in (("times/output", output), ("times/second", second))
+            )
+            builder.require(rows[0].source, kept * taken)
+            whole, apart, number = delta * delta, delta, kept + delta * taken
+        family.tally(output[0].source, made, 1 - whole, left=True)
+        family.tally(second[0].source, theirs, apart - whole * matches, left=True)
+        family.tally(first[0].source, ours, whole, left=True)
+        family.tally(rows[0].source, listed_, number, left=False)
+
+
+def _counts(columns: Sequence[SourceColumn], *others: Sequence[SourceColumn]) -> Cells:
+    """How often each row occurs in the others; of equal rows the first."""
+    known, *hashes = hash_rows([columns, *others])
+    return occurrences(known, np.concatenate(hashes))
+
+
+def state_without(left: BoundTable, right: BoundTable, child: BoundTable) -> RowsWithout:
+    """States that the child is the rows of the left table that the right one lacks.
+
+    Raises:
+        StatementFalse: it is not.
+        StatementError: the tables cannot be compared, no two columns tell their rows apart, or nothing can
+            commit the table of rows.
+    """
+    names = left.table.names
+    for other in (right, child):
+        if sorted(other.table.names) != sorted(names):
+            raise StatementError(
+                f"`{other.name}` does not have the columns of `{left.name}`.",
+                why="Rows are compared whole.",
+                todo="Drop columns in a step of their own, or claim an anti join on some of them.",
+            )
+    first, second, output = (
+        [source_of(each).column(name) for name in names] for each in (left, right, child)
+    )
+    ours, theirs, made = hash_rows([first, second, output])
+    statement = RowsWithout(
+        inputs=(left.dataset_id, right.dataset_id), outputs=(child.dataset_id,), key=(names[0],)
+    )
+    if surplus(ours, np.concatenate([theirs, made])) == (0, 0):
+        whole = _key([first], [np.arange(len(ours))])
+        if whole:
+            statement = statement.model_copy(update={"key": whole})
+            with suppress(ProgramTooLarge):
+                statement.programs(records_of(left, right, child))
+                return statement
+    lacked = ~vectors.known(theirs, ours)
+    missing, more = surplus(ours[lacked], made)
+    if missing or more:
+        raise StatementFalse(
+            f"`{child.name}` is not the rows of `{left.name}` that `{right.name}` lacks.",
+            why=f"It lacks {count_of(missing, 'row')} of them and has {count_of(more, 'row')} too many.",
+        )
+    # Each different row once: those of the right table, and those that it lacks.
+    rows = [_firsts(ours, lacked), _firsts(theirs, np.ones(len(theirs), np.bool_))]
+    key = _key([first, second], rows)
+    if key is None:
+        raise StatementError(
+            f"No column and no two columns tell the rows of `{left.name}` and `{right.name}` apart.",
+            why="That a row is absent is proven by a table in which no row stands twice.",
+            todo=f"Compare them by a key: anti_join, on columns such as {listed(names[:2])}.",
+        )
+    columns = [
+        stacked(name, pair, rows) for name, pair in zip(names, zip(first, second, strict=True), strict=True)
+    ]
+    hidden = WitnessTables(child)
+    hidden.add(Table(sum(map(len, rows)), tuple(columns)), f"{child.name}: rows")
+    statement = statement.model_copy(update={"key": key, "witnesses": hidden.ids})
+    return hidden.committed(statement, left, right)
+
+
+def _firsts(hashes: np.ndarray[tuple[int], np.dtype[np.uint64]], where: Mask) -> Places:
+    """The first of equal rows, among some."""
+    places = np.flatnonzero(where)
+    return places[vectors.groups(hashes[places]).first].astype(np.int64)
+
+
+def _key(tables: Sequence[Sequence[SourceColumn]], rows: Sequence[Places]) -> tuple[str, ...] | None:
+    """A column, or two, in which these rows of some tables differ and none is null; None where there is none."""
+    groups = [
+        group
+        for group in zip(*tables, strict=True)
+        if not any(data_of(column).type.wide for column in group)
+        and all(present_of(column)[taken].all() for column, taken in zip(group, rows, strict=True))
+    ]
+    for size in (1, 2):
+        for chosen in combinations(groups, size):
+            sides = hash_rows([list(side) for side in zip(*chosen, strict=True)])
+            hashes = np.concatenate([side[taken] for side, taken in zip(sides, rows, strict=True)])
+            # Most columns that are no key repeat themselves soon.
+            if not vectors.repeated(hashes[:_SOON]) and not vectors.repeated(hashes):
+                return tuple(group[0].name for group in chosen)
+    return None

@@ -1,0 +1,226 @@
+"""Concatenated tables, and tables with appended rows.
+
+If order is claimed, the row number, counted across the tables, is part of a row's fingerprint. So tables of
+different depth can be compared, although their cells are at different positions.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import product
+from typing import Annotated, ClassVar, Self
+
+import numpy as np
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows, surplus
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+MAX_TABLES = 8
+"""Tables that one proof puts together."""
+
+
+class Together(Statement):
+    """A statement about an output made of whole rows of its inputs.
+
+    Attributes:
+        columns: the output's, in its order, where an input has more; else None.
+    """
+
+    columns: Annotated[tuple[str, ...], Field(min_length=1)] | None = None
+
+    def tables(self, builder: Builder) -> tuple[list[list[SourceColumn]], list[SourceColumn]]:
+        """The compared columns of each input, and of the output.
+
+        Raises:
+            StatementError: the tables have other columns than the statement says.
+        """
+        sources, output = [builder.table(each) for each in self.inputs], builder.table(self.outputs[0])
+        if self.columns != reduced(sources, output.names):
+            raise StatementError("The statement names other columns than its tables have.")
+        return [columns_as(source, output) for source in sources], list(output.columns)
+
+    def of_columns(self) -> str:
+        """For sentences: nothing, or which columns make up a row."""
+        return "" if self.columns is None else f", reduced to {listed(map(quoted, self.columns))}"
+
+
+def columns_as(source: Source, output: Source) -> list[SourceColumn]:
+    """The columns of a table by the names of the output's, in their order."""
+    return [source.column(name) for name in output.names]
+
+
+def reduced(sources: Sequence[Source], names: Sequence[str]) -> tuple[str, ...] | None:
+    """The parameter `columns`, where the output has columns of these names from its inputs.
+
+    Raises:
+        StatementError: an input lacks one of them.
+    """
+    for source, name in product(sources, names):
+        source.column(name)
+    return None if all(len(source.names) == len(names) for source in sources) else tuple(names)
+
+
+class FromSeveral(Statement):
+    """A statement about one output that was made of 2 to 8 inputs."""
+
+    shape: ClassVar[tuple[int, int, int] | None] = None
+
+    @model_validator(mode="after")
+    def _several(self) -> Self:
+        if not 2 <= len(self.inputs) <= MAX_TABLES or len(self.outputs) != 1 or self.witnesses:
+            raise StatementError(f"A statement of kind {self.kind!r} names the wrong number of datasets.")
+        return self
+
+
+class Several(FromSeveral, Together):
+    """A statement about an output that has the rows of its inputs."""
+
+    strength: ClassVar[int] = 15
+
+
+def check_rows(sources: Sequence[Source], output: Source) -> None:
+    """Refuses an output that cannot have the rows of all inputs."""
+    if sum(source.extent.rows for source in sources) != output.extent.rows:
+        raise StatementError("The output does not have as many rows as the inputs together.")
+
+
+@register
+class Concat(Several):
+    """The output has the rows of all inputs, with the same multiplicities.
+
+    Attributes:
+        ordered: the rows of the first input come first, in their order, then those of the second, and so on.
+    """
+
+    kind: ClassVar[str] = "concat"
+
+    ordered: bool
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, sources = name_of(names, self.outputs[0]), [name_of(names, each) for each in self.inputs]
+        if self.ordered:
+            parts = ", then those of ".join(sources)
+            return f"{output} has the rows of {parts}{self.of_columns()}, in the same order."
+        return (
+            f"{output} has exactly the rows of {listed(sources)} together{self.of_columns()}, in any order."
+        )
+
+    def compile(self, builder: Builder) -> None:
+        inputs, output = self.tables(builder)
+        check_rows([columns[0].source for columns in inputs], output[0].source)
+        family = builder.family()
+        *lefts, right = builder.copies([*inputs, output], family.alpha)
+        before = 0
+        for columns, value in zip(inputs, lefts, strict=True):
+            source = columns[0].source
+            family.left(source, self._at(builder, source, value, before))
+            before += source.extent.rows
+        family.right(output[0].source, self._at(builder, output[0].source, right, 0))
+
+    def _at(self, builder: Builder, source: Source, value: Expr, before: int) -> Expr:
+        return value + row_tag(builder, source, before) if self.ordered else value
+
+
+@register
+class Append(Together):
+    """The output begins with the rows of the input in their order; what follows is new."""
+
+    kind: ClassVar[str] = "append"
+    strength: ClassVar[int] = 35
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        return (
+            f"{output} begins with the rows of {source}{self.of_columns()}, in the same order; "
+            "rows were only appended, and nothing is proven about them."
+        )
+
+    @property
+    def grows(self) -> bool:
+        return True
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        yield Freedom(Cause.ROWS, f"{output} may have rows that did not come from {source}.")
+
+    def compile(self, builder: Builder) -> None:
+        (old,), new = self.tables(builder)
+        before, after = old[0].source, new[0].source
+        if before.extent.rows > after.extent.rows:
+            raise StatementError("The output has fewer rows than the input.")
+        family = builder.family()
+        left, right = builder.copies([old, new], family.alpha)
+        family.left(before, left + row_tag(builder, before, 0))
+        family.right(after, right + row_tag(builder, after, 0), builder.first(after, before.extent.rows))
+
+
+def row_tag(builder: Builder, source: Source, before: int) -> Expr:
+    """What makes a row's number part of its value: delta times it, counted from `before`."""
+    return builder.challenge("order/delta") * (builder.index(source) + before)
+
+
+def check_number(parents: Sequence[BoundTable]) -> None:
+    """Refuses more tables, or fewer, than one proof puts together."""
+    if not 2 <= len(parents) <= MAX_TABLES:
+        raise StatementError(
+            f"One statement can concatenate only 2 to {MAX_TABLES} tables.", todo="Do it in several steps."
+        )
+
+
+def state_concat(parents: Sequence[BoundTable], child: BoundTable) -> Concat:
+    """States that the child has the rows of all parents, in their order where it has.
+
+    Raises:
+        StatementFalse: it has not.
+        StatementError: the tables cannot be compared, or there are not 2 to 8 parents.
+    """
+    check_number(parents)
+    sources, output = [source_of(parent) for parent in parents], source_of(child)
+    columns = reduced(sources, output.names)
+    *hashes, whole = hash_rows([*(columns_as(source, output) for source in sources), list(output.columns)])
+    together = np.concatenate(hashes)
+    missing, other = surplus(together, whole)
+    if missing or other:
+        raise StatementFalse(
+            f"`{child.name}` does not have the rows of {listed(f'`{each.name}`' for each in parents)} together.",
+            why=f"It lacks {count_of(missing, 'row')} and has {count_of(other, 'row')} that are not there.",
+        )
+    return Concat(
+        inputs=tuple(parent.dataset_id for parent in parents),
+        outputs=(child.dataset_id,),
+        columns=columns,
+        ordered=bool(np.array_equal(together, whole)),
+    )
+
+
+def state_append(parent: BoundTable, child: BoundTable) -> Append:
+    """States that the child begins with the rows of the parent.
+
+    Raises:
+        StatementFalse: it does not.
+        StatementError: the tables cannot be compared.
+    """
+    source, output = source_of(parent), source_of(child)
+    columns = reduced([source], output.names)
+    before, after = hash_rows([columns_as(source, output), list(output.columns)])
+    if len(before) > len(after):
+        raise StatementFalse(
+            f"`{child.name}` has fewer rows than `{parent.name}`.", why="Appending takes no rows away."
+        )
+    changed = int(np.count_nonzero(before != after[: len(before)]))
+    if changed:
+        raise StatementFalse(
+            f"{count_of(changed, 'row')} of `{parent.name}` {'is' if changed == 1 else 'are'} not in the same "
+            f"place of `{child.name}`.",
+            why="A table that only grows keeps its rows where they are.",
+        )
+    return Append(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=columns)

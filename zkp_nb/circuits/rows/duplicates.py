@@ -1,0 +1,236 @@
+"""Duplicates dropped.
+
+The output rows, each with a multiplicity of at least 1 that the prover supplies, are the input rows, so both
+tables have the same distinct rows. That no duplicate remains is proven by a key: columns in which no two
+output rows agree.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cache
+from itertools import combinations
+from typing import Annotated, ClassVar, Self
+
+import numpy as np
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.expressions.columns import Name, Names, distinct
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.gadgets.distinct import compile_distinct
+from zkp_nb.circuits.gadgets.matching import occurrences
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.program import ProgramTooLarge
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.programs.witness import inverses, words
+from zkp_nb.circuits.rows.subsets import compared
+from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+
+
+@register
+class DropDuplicates(Statement):
+    """The output holds the distinct rows of the input.
+
+    With a subset, rows are the same where they agree in these columns, one of each is kept, and the subset is the key.
+
+    Attributes:
+        subset: columns that make rows the same; None for all.
+        key: columns in which all rows of the output differ, none of them null; None where that is not proven.
+    """
+
+    kind: ClassVar[str] = "drop-duplicates"
+    strength: ClassVar[int] = 26
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+
+    subset: Names | None
+    key: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)] | None
+
+    @model_validator(mode="after")
+    def _keyed(self) -> Self:
+        if self.subset is not None and self.key != self.subset:
+            raise StatementError(
+                "The subset of columns that identifies duplicates is not the key of the output."
+            )
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        if self.subset is not None:
+            return (
+                f"{output} has one row of {source} for each different {listed(map(quoted, self.subset))}, "
+                "none of them null, and no other rows; any row of each can be the one kept."
+            )
+        end = (
+            "it may still hold some of them several times"
+            if self.key is None
+            else (f"each once, as no two have the same {listed(map(quoted, self.key))}")
+        )
+        return f"{output} has exactly the different rows of {source}, in any order; {end}."
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        kept = records[self.outputs[0]]
+        dropped = records[self.inputs[0]].n_rows - kept.n_rows
+        if self.key is None:
+            yield Freedom(Cause.ROWS, f"That {output} has no duplicates is not proven.")
+        elif dropped and self.subset is not None and len(self.subset) < len(kept.columns):
+            why = f"Which row of {source} was kept for each key is not proven: the prover could pick it."
+            yield Freedom(Cause.TIES, why)
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        first: list[Task] = [] if self.key is None else [self._distinct]
+        return [*first, self._support if self.subset is None else self._one_of_each]
+
+    def _distinct(self, builder: Builder) -> None:
+        """All rows of the output take part: none has a null in its key."""
+        assert self.key is not None
+        output = builder.table(self.outputs[0])
+        columns = distinct(output, self.key)
+        compile_distinct(builder, output, columns)
+        for column in columns:
+            builder.require(output, builder.null(column))
+
+    def _tables(self, builder: Builder) -> tuple[Source, Source]:
+        source, output = builder.table(self.inputs[0]), builder.table(self.outputs[0])
+        if compared(source, [output]) is not None:
+            raise StatementError("The output has other columns than the input.")
+        return source, output
+
+    def _one_of_each(self, builder: Builder) -> None:
+        """Of the rows with a key that the input has, one is in the output, and nothing else is.
+
+        Both tables add up by key: as keys of the output differ, a row of it has all that its key comes to.
+        """
+        assert self.subset is not None
+        source, output = self._tables(builder)
+        others = [name for name in output.names if name not in self.subset]
+        keys, rest = (
+            [[each.column(name) for name in names] for each in (source, output)]
+            for names in (self.subset, others)
+        )
+        family = builder.family()
+        theirs, ours = builder.fingerprints(keys, family.alpha)
+        # A row that is kept counts once, and as often as each of its other cells says.
+        one = builder.challenge("kept/delta")
+        cells = [one, one]
+        if others:
+            cells = [one + one * one * each for each in builder.copies(rest, one)]
+        rows = [[each.column(name) for name in output.names] for each in (source, output)]
+        kept = builder.bit(source, "kept", lambda: _occurrences(rows[::-1]).astype(np.bool_))
+        number = builder.aux(output, "occurrences", lambda: _occurrences(keys))
+        family.tally(source, theirs, 1 + kept * cells[0], left=True)
+        family.tally(output, ours, number + cells[1], left=False)
+
+    def _support(self, builder: Builder) -> None:
+        """Every row of the input is one of the output, and the other way round."""
+        source, output = self._tables(builder)
+        rows = [[each.column(name) for name in output.names] for each in (source, output)]
+        family = builder.family()
+        theirs, ours = builder.fingerprints(rows, family.alpha)
+        family.left(source, theirs)
+        counts = cache(lambda: _counts(rows))
+        number = builder.aux(output, "occurrences", counts)
+        self._positive(builder, output, number, counts)
+        family.tally(output, ours, number, left=False)
+
+    def _positive(self, builder: Builder, output: Source, number: Expr, counts: Callable[[], Cells]) -> None:
+        """Distinct rows need a number that is not 0; rows that may be repeated, one that cannot cancel out."""
+        if self.key is None:
+            builder.range(output, number - 1, 32)
+            return
+        inverse = builder.aux(output, "inverse/occurrences", lambda: inverses(words(counts()), True, [0]))
+        builder.require(output, number * inverse - 1)
+
+
+def _occurrences(rows: Sequence[Sequence[SourceColumn]]) -> Cells:
+    """How often each row of the second table occurs in the first; of equal ones the first has them all."""
+    first, second = hash_rows(rows)
+    return occurrences(second, first)
+
+
+def _counts(rows: Sequence[Sequence[SourceColumn]]) -> Cells:
+    """How often each row of the output occurs in the input; equal rows share the number, each at least 1."""
+    theirs, ours = hash_rows(rows)
+    first, _, many = vectors.groups(ours)
+    counts = occurrences(ours, theirs)
+    # The first of equal rows has them all: it leaves 1 for each of the others.
+    found: Cells = np.ones_like(counts)
+    found[first] = counts[first] - (many - 1)
+    return found
+
+
+def state_drop_duplicates(parent: BoundTable, child: BoundTable, subset: Sequence[str]) -> DropDuplicates:
+    """States that the child is the parent without duplicates.
+
+    Raises:
+        StatementFalse: it is not.
+        StatementError: the tables cannot be compared, or the subset is no key that one proof can show distinct.
+    """
+    source, output = source_of(parent), source_of(child)
+    if compared(source, [output]) is not None:
+        raise StatementError(
+            f"`{child.name}` does not have all columns of `{parent.name}`.",
+            todo="Drop columns in a step of their own.",
+        )
+    whole, rows = hash_rows([[each.column(name) for name in output.names] for each in (source, output)])
+    theirs, ours = whole, rows
+    if subset:
+        theirs, ours = hash_rows([[each.column(name) for name in subset] for each in (source, output)])
+    # One row of each kind is kept, however many there were.
+    lost = len(np.unique(theirs[~vectors.known(ours, theirs)]))
+    new = int(np.count_nonzero(~vectors.known(whole, rows)))
+    repeated = vectors.repeated(ours)
+    if lost or new or repeated:
+        raise StatementFalse(
+            f"`{child.name}` is not `{parent.name}` without duplicates.",
+            why=f"It lacks {count_of(lost, 'row')}, has {count_of(new, 'row')} that are not there, and repeats "
+            f"{count_of(repeated, 'row')}.",
+        )
+    statement = DropDuplicates(
+        inputs=(parent.dataset_id,),
+        outputs=(child.dataset_id,),
+        subset=tuple(subset) or None,
+        key=tuple(subset) or None,
+    )
+    records = records_of(parent, child)
+    if subset:
+        if any(_has_nulls(column) for column in distinct(output, subset)):
+            raise StatementError(
+                "A column of the subset that identifies duplicates holds nulls.",
+                todo="Drop or fill them in a step before.",
+            )
+        statement.programs(records)
+        return statement
+    for key in _keys(output):
+        keyed = statement.model_copy(update={"key": key})
+        try:
+            keyed.programs(records)
+        except (StatementError, ProgramTooLarge):
+            continue
+        return keyed
+    statement.programs(records)
+    return statement
+
+
+def _has_nulls(column: SourceColumn) -> bool:
+    assert column.source.table is not None
+    null = column.source.table.columns[column.number].null
+    return null is not None and bool(null.any())
+
+
+def _keys(output: Source) -> Iterable[tuple[str, ...]]:
+    """Columns, or pairs of them, in which all rows differ and none is null."""
+    columns = [column for column in output.columns if not column.type.wide and not _has_nulls(column)]
+    for size in (1, 2):
+        for chosen in combinations(columns, size):
+            (hashes,) = hash_rows([chosen])
+            if not vectors.repeated(hashes):
+                yield tuple(column.name for column in chosen)

@@ -1,0 +1,138 @@
+"""Filters: the output is exactly the rows of the input that satisfy a predicate."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, ClassVar, Literal
+
+from pydantic import Field
+
+from zkp_nb.circuits.expressions.columns import Name
+from zkp_nb.circuits.expressions.formula import Predicate, predicate_text
+from zkp_nb.circuits.expressions.polynomials import apart
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
+from zkp_nb.circuits.expressions.resolved import (
+    MAX_TERMS,
+    AtLeast,
+    Tree,
+    Within,
+    atoms,
+    holds,
+    interval,
+    literals,
+    resolve,
+)
+from zkp_nb.circuits.gadgets.bits import Bits
+from zkp_nb.circuits.gadgets.near import near_columns
+from zkp_nb.circuits.gadgets.predicate_witness import answered, with_bits
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows, surplus
+from zkp_nb.circuits.programs.expr import Expr
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.rows.subsets import RowsStatement, compared
+from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+@register
+class Filter(RowsStatement):
+    """The output is the rows of the input that satisfy the predicate, with the same multiplicities, in any order.
+
+    Attributes:
+        predicate: its constants in the form of their columns' types.
+        witnesses: none, or one table of bits: a column for each question of the predicate that needs one.
+        near: the columns whose comparisons also prove their types; see `gadgets.near`.
+    """
+
+    kind: ClassVar[str] = "filter"
+    strength: ClassVar[int] = 30
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    circuit_fields: ClassVar[frozenset[str]] = frozenset({"near"})
+
+    predicate: Predicate
+    near: tuple[Name, ...] = Field(default=(), max_length=MAX_TERMS, exclude_if=lambda names: not names)
+
+    @property
+    def format_version(self) -> Literal[1, 4]:
+        return 4 if self.near else 1
+
+    def in_common_with(self, others: Sequence[Statement]) -> Filter:
+        near = tuple(name for name in self.near if all(name in getattr(each, "near", ()) for each in others))
+        fields: dict[str, Any] = {name: getattr(self, name) for name in Filter.model_fields}
+        fields["near"] = near
+        return Filter(**fields)
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        reduced = "" if self.columns is None else f", reduced to {listed(map(quoted, self.columns))}"
+        condition = predicate_text(self.predicate)
+        return f"{output} is exactly the rows of {source} with {condition}{reduced}, in any order."
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        source = tables[self.inputs[0]]
+        found: dict[str | None, ValueBound] = {None: apart([self.predicate], source)}
+        for atom in atoms(resolve(self.predicate, source.source)):
+            # Every row is proven to be within a range of a threshold, on either side.
+            if isinstance(atom, (AtLeast, Within)) and not atom.column.nullable:
+                name = atom.column.name
+                cuts = (atom.threshold,) if isinstance(atom, AtLeast) else (atom.first, atom.last)
+                ends = *interval(atom.column), *cuts
+                largest = in_range(min(ends), max(ends))
+                found[name] = source[name].nearer(ranged(atom.column, source[name], largest))
+        return found
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        return answered(builder, self, [self.predicate], self._select, self.near)
+
+    def _select(self, builder: Builder, bits: Bits, tree: Tree) -> None:
+        result = builder.table(self.outputs[0], may_be_empty=True)
+        if not result.extent.rows:
+            self._select_none(builder, bits.of(tree), result)
+            return
+        columns, (output,) = self.rows(builder)
+        family = builder.family()
+        left, right = builder.copies([columns, output], family.alpha)
+        family.left(columns[0].source, left, bits.of(tree))
+        family.right(output[0].source, right)
+
+    def _select_none(self, builder: Builder, bit: Expr, output: Source) -> None:
+        """No row satisfies the predicate. That the output has none is public in its record."""
+        source = builder.table(self.inputs[0])
+        if self.columns != compared(source, [output]):
+            raise StatementError("The statement names other columns than its tables have.")
+        if bit.scalar:
+            builder.mention(source.columns[0])
+        builder.count(source, bit, 0)
+
+
+def state_filter(parent: BoundTable, child: BoundTable, predicate: Predicate) -> Filter:
+    """States that the child is the rows of the parent that satisfy the predicate.
+
+    Raises:
+        StatementFalse: it is not.
+        StatementError: the tables cannot be compared, or the predicate cannot be asked of the parent.
+    """
+    source, output = source_of(parent), source_of(child)
+    columns = compared(source, [output])
+    predicate = literals(predicate, source)
+    tree = resolve(predicate, source)
+    keep = holds(tree, source.extent.rows)
+    whole, hashes = hash_rows([[each.column(name) for name in output.names] for each in (source, output)])
+    missing, other = surplus(whole[keep], hashes)
+    if missing or other:
+        raise StatementFalse(
+            f"`{child.name}` is not the rows of `{parent.name}` with {predicate_text(predicate)}.",
+            why=f"It lacks {count_of(missing, 'row')} of them and has {count_of(other, 'row')} that "
+            f"{'is' if other == 1 else 'are'} not among them.",
+        )
+    statement = Filter(
+        inputs=(parent.dataset_id,),
+        outputs=(child.dataset_id,),
+        columns=columns,
+        predicate=predicate,
+        near=near_columns(tree),
+    )
+    return with_bits(statement, [statement.predicate], parent, child)

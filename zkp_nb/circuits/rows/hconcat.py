@@ -1,0 +1,118 @@
+"""Horizontal concatenation of tables of equal length: `pd.concat([a, b], axis=1)`, `a.join(b)` with
+default indexes, `a["x"] = b["x"]`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Container, Mapping, Sequence
+from itertools import groupby
+from typing import Annotated, ClassVar, Self
+
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.columns.derive import differing
+from zkp_nb.circuits.expressions.columns import Name
+from zkp_nb.circuits.expressions.formula import Reference
+from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.rows.concat import FromSeveral, check_number
+from zkp_nb.circuits.statement import DocumentModel, register
+from zkp_nb.circuits.wording import listed, name_of, taken_text
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+class Taken(DocumentModel):
+    """An output column, and the input column that it copies; inputs are numbered from 0."""
+
+    input: Annotated[int, Field(ge=0)]
+    column: Name
+    into: Name
+
+    def __str__(self) -> str:
+        return taken_text(self.into, self.column)
+
+
+@register
+class SideBySide(FromSeveral):
+    """Row m of the output has columns of row m of each input.
+
+    Attributes:
+        columns: every column of the output, in its order.
+    """
+
+    kind: ClassVar[str] = "side-by-side"
+    strength: ClassVar[int] = 14
+
+    columns: tuple[Taken, ...]
+
+    @model_validator(mode="after")
+    def _of_each(self) -> Self:
+        if {each.input for each in self.columns} != {*range(len(self.inputs))}:
+            raise StatementError(
+                "An input contributes no column to the output, or a column comes from a table that is not an input."
+            )
+        return self
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, sources = name_of(names, self.outputs[0]), [name_of(names, each) for each in self.inputs]
+        columns = (
+            f"{listed(map(str, some))} of {sources[at]}"
+            for at, some in groupby(self.columns, lambda each: each.input)
+        )
+        return (
+            f"{output} has the rows of {listed(sources)} side by side, in the same order, with the columns "
+            f"{'; '.join(columns)}."
+        )
+
+    def compares(self, exact: Container[str]) -> Collection[str]:
+        return {each.column for each in self.columns if each.into in exact}
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        return {each.into: tables[self.inputs[each.input]][each.column] for each in self.columns}
+
+    def compile(self, builder: Builder) -> None:
+        output = builder.table(self.outputs[0])
+        if output.names != tuple(each.into for each in self.columns):
+            raise StatementError("The statement names other columns than its output has.")
+        sides = [Equations(builder, builder.table(each), output) for each in self.inputs]
+        for ours, each in zip(output.columns, self.columns, strict=True):
+            sides[0].equal(ours, sides[each.input].source.column(each.column))
+        sides[0].close()
+
+
+def state_side_by_side(parents: Sequence[BoundTable], child: BoundTable) -> SideBySide:
+    """States that each column of the child is one of a parent, row by row.
+
+    Raises:
+        StatementFalse: one is not.
+        StatementError: the tables cannot be compared, a parent gives no column, or there are not 2 to 8 parents.
+    """
+    check_number(parents)
+    sources = [source_of(parent) for parent in parents]
+    columns = []
+    for column, digest in zip(source_of(child).columns, child.table.column_digests, strict=True):
+        same = (
+            Taken(input=at, column=name, into=column.name)
+            for at, parent in enumerate(parents)
+            for name, theirs in zip(parent.table.names, parent.table.column_digests, strict=True)
+            if theirs == digest
+        )
+        found = min(same, key=lambda each: each.column != each.into, default=None)
+        # Numbers may have been rounded otherwise before they were committed.
+        if (
+            found is None
+            or differing(sources[found.input], column, Reference(op="column", name=found.column)).any()
+        ):
+            raise StatementFalse(
+                f"Column {column.name!r} of `{child.name}` is no column of "
+                f"{listed((f'`{each.name}`' for each in parents), 'or')}, row by row.",
+                why="Tables are put side by side in the order that their rows have.",
+            )
+        columns.append(found)
+    return SideBySide(
+        inputs=tuple(parent.dataset_id for parent in parents),
+        outputs=(child.dataset_id,),
+        columns=tuple(columns),
+    )

@@ -1,0 +1,79 @@
+"""Partitions into any number of disjoint and complete parts, shared by folds and stratified splits.
+
+One proof covers eight parts. With more, the remaining rows form a witness table: the table is split into
+seven parts and this remainder, the remainder into seven more parts and a new remainder, and so on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import chosen, hash_rows
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.rows.subsets import compared, compile_same
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.statements.witness_tables import WitnessTables
+
+MAX_PARTS: Final = 20
+
+_LAST: Final = 8
+_STEP: Final = 7
+
+
+def rests(parts: int) -> int:
+    """How many tables of rows that are left a partition into so many parts needs."""
+    return max(0, -(-(parts - _LAST) // _STEP))
+
+
+def column_names(
+    builder: Builder, parent: str, parts: Sequence[str], columns: Sequence[str] | None
+) -> tuple[str, ...]:
+    """The columns of which rows are made.
+
+    Raises:
+        StatementError: the tables have other columns than `columns` says.
+    """
+    source, outputs = builder.table(parent), [builder.table(each) for each in parts]
+    if compared(source, outputs) != columns:
+        raise StatementError("The statement names other columns than its tables have.")
+    return outputs[0].names
+
+
+def partition(parent: str, parts: Sequence[str], left: Sequence[str], names: Sequence[str]) -> list[Task]:
+    """Each row of the parent is in exactly one of the parts.
+
+    Args:
+        left: the tables of rows that are left, see `rests`.
+        names: the columns of which rows are made.
+    """
+    assert len(left) == rests(len(parts))
+    tasks: list[Task] = []
+    for at, source in enumerate((parent, *left)):
+        first = at * _STEP
+        outputs = [*parts[first : first + _STEP], left[at]] if at < len(left) else parts[first:]
+        tasks.append(partial(_whole, source, outputs, names))
+    return tasks
+
+
+def _whole(source: str, outputs: Sequence[str], names: Sequence[str], builder: Builder) -> None:
+    rows = [[builder.table(each).column(name) for name in names] for each in (source, *outputs)]
+    compile_same(builder, rows[0], rows[1:])
+
+
+def hide_rests(parent: BoundTable, parts: Sequence[BoundTable], hidden: WitnessTables) -> None:
+    """Adds the tables of rows that are left."""
+    names = parts[0].table.names
+    source = source_of(parent)
+    columns = [source.column(name) for name in names]
+    for at in range(rests(len(parts))):
+        later = [[source_of(part).column(name) for name in names] for part in parts[(at + 1) * _STEP :]]
+        whole, *hashes = hash_rows([columns, *later])
+        keep = chosen(whole, np.concatenate(hashes))
+        assert keep is not None
+        hidden.add(parent.table.select(names).take(keep), f"{parent.name}: rest {at + 1}")

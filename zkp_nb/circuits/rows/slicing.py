@@ -1,0 +1,95 @@
+"""A contiguous slice of a table's rows, in order, as in `df.head(10)`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Annotated, ClassVar
+
+import numpy as np
+from pydantic import Field
+
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.rows.concat import Together, columns_as, reduced, row_tag
+from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.wording import count_of, name_of
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+@register
+class Slice(Together):
+    """The output is exactly a contiguous range of the input's rows, in order.
+
+    Attributes:
+        start: the number of the first of these rows, from 0.
+        end: the number of the first row behind them.
+    """
+
+    kind: ClassVar[str] = "slice"
+    strength: ClassVar[int] = 25
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+
+    start: Annotated[int, Field(ge=0)]
+    end: Annotated[int, Field(ge=1)]
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
+        if self.end - self.start == 1:
+            which = f"row {self.end:,}"
+        else:
+            which = (
+                f"the first {self.end:,} rows"
+                if not self.start
+                else f"rows {self.start + 1:,} to {self.end:,}"
+            )
+        return (
+            f"{output} is {which} of {source}{self.of_columns()}, in the same order (any "
+            f"{count_of(self.end - self.start, 'row')}, unless the order of {source} is proven or was fixed first)."
+        )
+
+    def compile(self, builder: Builder) -> None:
+        (whole,), piece = self.tables(builder)
+        source, output = whole[0].source, piece[0].source
+        if self.end > source.extent.rows or self.end - self.start != output.extent.rows:
+            raise StatementError("The output does not have as many rows as the piece of the input.")
+        family = builder.family()
+        left, right = builder.copies([whole, piece], family.alpha)
+        there = builder.both(
+            builder.first(source, self.end), builder.negated(builder.first(source, self.start))
+        )
+        family.left(source, left + row_tag(builder, source, 0), there)
+        family.right(output, right + row_tag(builder, output, self.start))
+
+
+def state_slice(parent: BoundTable, child: BoundTable, start: int | None, end: int | None) -> Slice:
+    """States that the child is a piece of the parent.
+
+    Args:
+        start, end: as of a slice in Python.
+
+    Raises:
+        StatementFalse: it is not.
+        StatementError: the tables cannot be compared.
+    """
+    source, output = source_of(parent), source_of(child)
+    columns = reduced([source], output.names)
+    whole, piece = hash_rows([columns_as(source, output), list(output.columns)])
+    rows = range(len(whole))[start:end]
+    if len(rows) != len(piece):
+        raise StatementFalse(
+            f"`{child.name}` has {count_of(len(piece), 'row')}, and that piece of `{parent.name}` has {len(rows):,}."
+        )
+    changed = int(np.count_nonzero(whole[rows.start : rows.stop] != piece))
+    if changed:
+        raise StatementFalse(
+            f"{count_of(changed, 'row')} of `{child.name}` {'is' if changed == 1 else 'are'} not in the same place "
+            f"of that piece of `{parent.name}`."
+        )
+    return Slice(
+        inputs=(parent.dataset_id,),
+        outputs=(child.dataset_id,),
+        columns=columns,
+        start=rows.start,
+        end=rows.stop,
+    )

@@ -1,0 +1,198 @@
+"""The sentence of a statement, with the notes that only the records of its tables can add: which columns were rounded
+before they were committed, and how nulls are treated in columns that can have them.
+
+The minimum of a rounded column need not be that of the frame, and `not (age < 18)` holds for a null age.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Container, Iterator, Mapping, Sequence, Set
+from itertools import groupby
+from typing import TYPE_CHECKING, Any, Final
+
+from zkp_nb.circuits.expressions.number_format import unit_text
+from zkp_nb.circuits.programs.sources import FloatColumn
+from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.circuits.wording import listed, name_of, names_of, quoted
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.records import DatasetRecord
+
+if TYPE_CHECKING:
+    from zkp_nb.proving.bound_table import BoundTable
+    from zkp_nb.proving.claim import Claim
+
+_OF_NULLS: Final = ("null-count", "not-null", "drop-nulls")
+"""Statements that no value has a part in."""
+
+_OF_CELLS: Final = (
+    *("same-rows", "rows-of", "rows-without", "split", "sample", "concat", "append", "labelled-concat"),
+    *("fill-nulls", "fill-along", "clip", "cast"),
+)
+"""Changes that only put cells elsewhere: whether rounded before or after, they are the same."""
+
+_COMPLETE_ROWS: Final = (
+    *(
+        "covariance",
+        "correlation",
+        "regression",
+        "prediction-errors",
+        "t-test",
+        "chi-squared",
+        "weighted-mean",
+    ),
+)
+"""Statistics of several columns that skip a row with a null in one of them."""
+
+_MATCHING: Final = (
+    *("left-join", "inner-join", "right-join", "outer-join", "many-to-many-join", "asof-join", "semi-join"),
+)
+"""Joins. In pandas a null key matches another one; here, as in SQL, it does not."""
+
+
+def sentence_with_notes(
+    statement: Statement, records: Records, names: Mapping[str, str] | None = None
+) -> str:
+    """The statement in plain English.
+
+    Args:
+        records: of every dataset that it names, by id.
+        names: of these, where others are mentioned beside it.
+    """
+    names = names or names_of(records)
+    claims = statement.parts
+    notes = []
+    for dataset in statement.inputs:
+        about = [each for each in claims if dataset in each.inputs]
+        columns = {name: digits for each in about for name, digits in _rounded(each, dataset, records)}
+        if columns:
+            notes.append(f"{name_of(names, dataset)} was committed with {_listed(columns)}.")
+        if nullable := {column.name for column in records[dataset].columns if column.nullable}:
+            notes += _null_notes(about, dataset, nullable)
+    return " ".join([*(claim.sentence_for(records, names) for claim in claims), *dict.fromkeys(notes)])
+
+
+def _null_notes(claims: Sequence[Statement], dataset: str, nullable: Set[str]) -> Iterator[str]:
+    """How claims treat the nulls of an input, where their sentences could be read otherwise."""
+    compared, skipped, keys = set[str](), set[str](), set[str]()
+    for claim in claims:
+        # Whoever leaves labels out can make a score look better.
+        compared |= claim.outcomes
+        if claim.kind in _COMPLETE_ROWS:
+            skipped |= _named(claim, ())
+        elif claim.kind in _MATCHING and dataset == claim.inputs[0]:
+            keys.update(claim.document()["parameters"]["on"])
+        elif claim.kind in ("filter", "share", "flagged", "choice"):
+            compared |= _negated(claim.document()["parameters"])
+    if columns := sorted(nullable & compared):
+        yield f"Comparisons of nulls, of which {listed(map(quoted, columns))} may have some, count as no."
+    if columns := sorted(nullable & skipped):
+        yield f"Rows with a null in {listed(map(quoted, columns), 'or')} are left out."
+    if columns := sorted(nullable & keys):
+        yield f"A null in {listed(map(quoted, columns), 'or')} matches nothing."
+
+
+def _negated(parameters: Mapping[str, Any]) -> set[str]:
+    """Columns under `not` or `!=`, on which pandas and SQL disagree, unless the statement itself says what nulls do."""
+    if parameters.get("unknown"):
+        return set()
+    terms = [*_terms(parameters)]
+    negated = (each for each in terms if each["op"] in ("not", "!=") or each.get("sign") == "!=")
+    return {name for each in negated for name in _texts(each)} - {
+        each["column"] for each in terms if each["op"] == "null"
+    }
+
+
+def _terms(document: object) -> Iterator[Mapping[str, Any]]:
+    """Every node of the predicates and formulas in a document."""
+    if isinstance(document, Mapping):
+        if "op" in document:
+            yield document
+        document = [*document.values()]
+    if isinstance(document, (list, tuple)):
+        for each in document:
+            yield from _terms(each)
+
+
+def stated(claim: Claim, subject: BoundTable) -> Statement:
+    """The statement of a claim. If the claim is false only for the numbers as committed, the error says so."""
+    # Imported on first use: verifiers do not need it.
+    from zkp_nb.circuits.plans.fixed_point import with_floats
+
+    try:
+        return with_floats(subject, claim.state)
+    except StatementFalse as error:
+        for each in (subject, *subject.parents):
+            columns = {
+                name: digits
+                for name, digits in _digits(each.record).items()
+                if digits is not None and re.search(rf"(?<!\w){re.escape(name)}(?!\w)", claim.text)
+            }
+            if columns:
+                note = f"`{each.name}` was committed with {_listed(columns)}, and claims are about those numbers."
+                error.why = f"{error.why} {note}".strip()
+                break
+        raise
+    except StatementError as error:
+        changed = (each for each in subject.table.columns if each.name in claim.changes)
+        has_floats = isinstance(error, FloatColumn) or any(each.type.kind == "float64" for each in changed)
+        if claim.of_floats and has_floats:
+            return claim.of_floats(subject)
+        raise
+
+
+def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple[str, int]]:
+    """Columns of an input of which a claim says more than their cells tell, and the digits that these have.
+
+    These are the columns that the claim compares or calculates with. If cells are only carried over, the frames may
+    still differ when an output holds exact numbers under the same name.
+    """
+    rounded = {name: digits for name, digits in _digits(records[dataset]).items() if digits is not None}
+    if not rounded or claim.kind in _OF_NULLS:
+        return
+    exact = {
+        name for each in claim.outputs for name, digits in _digits(records[each]).items() if digits is None
+    }
+    named = exact | _named(claim, exact)
+    yield from ((name, digits) for name, digits in rounded.items() if name in named)
+
+
+def _named(claim: Statement, exact: Container[str]) -> set[str]:
+    """Columns that are compared or calculated with; strings that are not column names are harmless."""
+    if claim.kind in _OF_CELLS:
+        return set()
+    if (compared := claim.compares(exact)) is not None:
+        return {*compared}
+    document = claim.document()
+    parameters = dict(document["parameters"])
+    if claim.outputs and all(isinstance(each, str) for each in parameters.get("columns") or ()):
+        parameters.pop("columns", None)  # those that the output has
+    return {*_texts(parameters), *_texts(document["results"])}
+
+
+def _digits(record: DatasetRecord) -> Mapping[str, int | None]:
+    """The decimal places to which columns were rounded; None for those that were not."""
+    types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
+    return {name: type_.scale if type_.rounded else None for name, type_ in types.items()}
+
+
+def _texts(document: object) -> Iterator[str]:
+    """Every string in a document, including column names, except columns that are only tested for nulls."""
+    if isinstance(document, str):
+        yield document
+    elif isinstance(document, Mapping) and document.get("op") != "null":
+        for value in document.values():
+            yield from _texts(value)
+    elif isinstance(document, (list, tuple)):
+        for value in document:
+            yield from _texts(value)
+
+
+def _listed(columns: Mapping[str, int]) -> str:
+    """`a and b rounded to the nearest multiple of 0.01`."""
+    by_digits = groupby(sorted(columns, key=columns.__getitem__), key=columns.__getitem__)
+    return listed(
+        f"{listed(map(quoted, names))} rounded to the nearest multiple of {unit_text(digits)}"
+        for digits, names in by_digits
+    )

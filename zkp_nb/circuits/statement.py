@@ -1,0 +1,438 @@
+"""The base class of statements: their document, sentence, programs and witness.
+
+A statement is a small public document. With it and the records of the datasets that it names, anybody can
+derive its programs and verify its proofs. Making the proofs also needs the data.
+
+The names of `decimals` and `wording` are re-exported because released programs import them from here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
+from decimal import Decimal
+from functools import cached_property
+from importlib import import_module
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self, TypeVar
+
+from pydantic import BeforeValidator, Field, PlainSerializer, ValidationError, model_validator
+from pydantic_core import to_json
+
+from zkp_nb.circuits.compilation import Compiled, LayoutCacheKey, Source, compiled, fastest
+from zkp_nb.circuits.decimals import RESULT_LIMIT as RESULT_LIMIT
+from zkp_nb.circuits.decimals import Digits as Digits
+from zkp_nb.circuits.decimals import decimal_number as decimal_number
+from zkp_nb.circuits.decimals import decimal_text as decimal_text
+from zkp_nb.circuits.freedom import Bound, Freedom
+from zkp_nb.circuits.kinds import MODULE_OF
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.packing import Task
+from zkp_nb.circuits.programs.program import MAX_PROOF, Program, elements_of
+from zkp_nb.circuits.programs.usage import TypeUsage
+from zkp_nb.circuits.wording import count_of as count_of
+from zkp_nb.circuits.wording import listed as listed
+from zkp_nb.circuits.wording import name_of as name_of
+from zkp_nb.circuits.wording import names_of as names_of
+from zkp_nb.circuits.wording import quoted as quoted
+from zkp_nb.circuits.wording import taken_text as taken_text
+from zkp_nb.circuits.wording import value_text as value_text
+from zkp_nb.errors import LedgerError, StatementError
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.records import (
+    SAFE_INTEGER,
+    DatasetRecord,
+    Frozen,
+    Layout,
+    canonical_json,
+    first_complaint,
+    is_canonical_json_of,
+)
+from zkp_nb.table import Table
+
+if TYPE_CHECKING:
+    from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
+
+VERSION: Final = 1
+
+ROLES: Final = ("inputs", "outputs", "witnesses")
+
+FormatVersion = Literal[1, 4, 5]
+Records = Mapping[str, DatasetRecord]
+Tables = Mapping[str, Table]
+
+
+def _read_integer(value: object) -> object:
+    if isinstance(value, str):
+        try:
+            number = int(value)
+        except ValueError:
+            return value
+        return number if str(number) == value and abs(number) > SAFE_INTEGER else value
+    return value
+
+
+def _write_integer(value: int) -> int | str:
+    return value if abs(value) <= SAFE_INTEGER else str(value)
+
+
+BigInt = Annotated[int, BeforeValidator(_read_integer), PlainSerializer(_write_integer)]
+"""An integer of any size in a document."""
+
+DatasetId = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
+
+
+class UnknownStatement(StatementError):
+    """A statement of a kind or version that this release cannot check, which says nothing about its truth."""
+
+
+class DocumentModel(Frozen):
+    """The base class of statements and their parts.
+
+    Raises:
+        StatementError: a field is beyond its limits.
+    """
+
+    def __init__(self, /, **fields: Any) -> None:
+        try:
+            super().__init__(**fields)
+        except ValidationError as error:
+            raise _beyond_limits(getattr(self, "kind", None), error) from None
+
+    # Pydantic's internal marker: without it, documents would be read by this function instead of as JSON.
+    __init__.__pydantic_base_init__ = True  # type: ignore[attr-defined]
+
+
+def _beyond_limits(kind: str | None, error: ValidationError) -> StatementError:
+    """Which limit of a field is exceeded, in words, without the field's values."""
+    whose = f"A statement of kind {kind!r}" if kind else "A part of a statement"
+    first = error.errors(include_input=False, include_url=False)[0]
+    field, limit = first["loc"][0] if first["loc"] else "", first.get("ctx", {})
+    match first["type"]:
+        case "too_long":
+            most, given = limit["max_length"], limit["actual_length"]
+            return StatementError(
+                f"{whose} takes at most {most} entries as `{field}`, and not {given}.",
+                todo="Name fewer, or claim it in several steps.",
+            )
+        case "too_short":
+            least = limit["min_length"]
+            return StatementError(f"{whose} takes at least {least} as `{field}`.", todo="Name more.")
+        case "string_too_short":
+            return StatementError(f"{whose} takes no empty text as `{field}`.", todo="Name one.")
+    return StatementError(f"{whose} cannot be made like this.", why=first_complaint(error))
+
+
+class ColumnSum(NamedTuple):
+    """A result that is the sum of a product of columns of the first input.
+
+    Attributes:
+        factors: the columns, repeated for powers; none for a number of rows.
+        text: the sum, with all digits of its scale.
+        rows: over how many rows; None where the statement does not say.
+    """
+
+    factors: tuple[str, ...]
+    text: str
+    rows: int | None = None
+
+
+class Statement(DocumentModel):
+    """A claim about committed datasets.
+
+    Attributes:
+        inputs: ids of the datasets that the claim starts from.
+        outputs: ids of the datasets derived from them; empty for a fact about the inputs.
+        witnesses: ids of the witness tables, which were committed only for the proof.
+    """
+
+    kind: ClassVar[str]
+    result_fields: ClassVar[frozenset[str]] = frozenset()
+    """Fields that are results; the others are parameters."""
+    circuit_fields: ClassVar[frozenset[str]] = frozenset()
+    """Optional parameters that choose how it is proven, and change nothing about what it says."""
+    strength: ClassVar[int] = 100
+    """The lower, the more a statement says about how a table came to be."""
+    shape: ClassVar[tuple[int, int, int] | None] = (1, 0, 0)
+    """How many inputs, and the least and greatest number of outputs; None where that is not fixed."""
+
+    inputs: tuple[DatasetId, ...]
+    outputs: tuple[DatasetId, ...] = ()
+    witnesses: tuple[DatasetId, ...] = ()
+
+    @model_validator(mode="after")
+    def _shaped(self) -> Self:
+        if self.shape is None:
+            return self
+        inputs, least, most = self.shape
+        if len(self.inputs) != inputs or not least <= len(self.outputs) <= most:
+            raise StatementError(f"A statement of kind {self.kind!r} names the wrong number of datasets.")
+        if len(set(self.outputs)) != len(self.outputs):
+            # `a` and `a` are not two parts of a split.
+            raise StatementError("A statement names an output twice.")
+        return self
+
+    @property
+    def parts(self) -> tuple[Statement, ...]:
+        """The individual statements: just this one, unless it is a conjunction of several claims."""
+        return (self,)
+
+    @property
+    def format_version(self) -> FormatVersion:
+        """The first format version whose verifiers can read it and its parts; 1 stands for 1 to 3."""
+        return max((part.format_version for part in self.parts if part is not self), default=1)
+
+    @property
+    def has_size_classes(self) -> bool:
+        """Whether it has one proof for each size class of tables, rather than proofs of at most 1,024 bytes."""
+        return any(part is not self and part.has_size_classes for part in self.parts)
+
+    @property
+    def proof_limit(self) -> int:
+        """The most bytes of each of its proofs."""
+        parts = (part for part in self.parts if part is not self and part.has_size_classes)
+        return min((part.proof_limit for part in parts), default=MAX_PROOF)
+
+    @property
+    def unproven(self) -> tuple[str, ...]:
+        """The output columns about which it says nothing."""
+        return ()
+
+    @property
+    def made(self) -> tuple[str, ...]:
+        """The tables whose derivation it states, including those that one part produces and another consumes."""
+        return tuple(
+            dict.fromkeys(each for part in self.parts for each in part.outputs if each not in part.inputs)
+        )
+
+    def in_common_with(self, others: Sequence[Statement]) -> Statement:
+        """The same claim, without those choices in its `circuit_fields` that the others' rows do not allow."""
+        return self
+
+    def document(self) -> dict[str, Any]:
+        """The statement as JSON values: version, kind, inputs, outputs, witnesses, parameters, results."""
+        fields = self.model_dump(mode="json", by_alias=True)
+        roles = {role: fields.pop(role) for role in ROLES}
+        return {
+            "version": VERSION,
+            "kind": self.kind,
+            **roles,
+            "parameters": {name: value for name, value in fields.items() if name not in self.result_fields},
+            "results": {name: value for name, value in fields.items() if name in self.result_fields},
+        }
+
+    def says_the_same(self, document: Mapping[str, Any]) -> bool:
+        """Whether a document is its own, apart from the `circuit_fields`."""
+
+        def claim(of: Mapping[str, Any]) -> dict[str, Any]:
+            parameters = of.get("parameters")
+            if not isinstance(parameters, Mapping):
+                return dict(of)
+            return {**of, "parameters": {k: v for k, v in parameters.items() if k not in self.circuit_fields}}
+
+        return claim(document) == claim(self.document())
+
+    def canonical(self) -> bytes:
+        """RFC 8785 bytes of the document: what a proof's transcript absorbs."""
+        return self._canonical
+
+    @cached_property
+    def _canonical(self) -> bytes:
+        try:
+            return canonical_json(self.document())
+        except LedgerError as error:
+            raise StatementError(error.what, why=error.why, todo=error.todo) from None
+
+    def sentence(self, names: Mapping[str, str]) -> str:
+        """The claim in plain English, its results included; `names` gives the datasets' names by id."""
+        raise NotImplementedError
+
+    def sentence_for(self, records: Records, names: Mapping[str, str]) -> str:
+        """`sentence`, for a reader who has the records of its datasets, which may qualify it."""
+        return self.sentence(names)
+
+    @property
+    def grows(self) -> bool:
+        """Whether its output may have rows whose origin it does not state."""
+        return False
+
+    @property
+    def rounds(self) -> frozenset[str]:
+        """The output columns that it states to be rounded."""
+        return frozenset()
+
+    @property
+    def rounding(self) -> Decimal | None:
+        """The largest unit to which the prover has rounded one of its results; None if they are exact."""
+        return None
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterable[Freedom]:
+        """The choices of rows or values that it leaves to the prover, given its inputs and their row order.
+
+        `zkp_nb.circuits.exactness` adds those that follow from `bounds`, `unproven` and earlier steps.
+        """
+        return ()
+
+    def bounds(self, records: Records) -> Mapping[str, Bound]:
+        """The output columns that it proves only approximately, and how closely."""
+        return {}
+
+    @property
+    def outcomes(self) -> frozenset[str]:
+        """The columns that it uses as boolean outcomes, with null counting as false."""
+        return frozenset()
+
+    def compares(self, exact: Container[str]) -> Collection[str] | None:
+        """The columns that it compares or calculates with; None means all columns that its document names.
+
+        Args:
+            exact: columns of its output whose numbers were not rounded.
+        """
+        return None
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        """Bounds on the values that it calculates, by output column; for a fact, on the values that it sums.
+
+        An output column that is not listed has the bounds of the input columns of its name, or of its type; a
+        new column has nothing larger than the inputs have. See
+        `zkp_nb.circuits.expressions.range_analysis`.
+
+        Args:
+            tables: the bounds of every input, and those that the output's types imply, by dataset id.
+        """
+        return {}
+
+    def column_sums(self) -> Iterable[ColumnSum]:
+        """Its results that are sums over rows, for checking them against the column types."""
+        return ()
+
+    def narrows(self, table: TableBounds) -> Mapping[str, ValueBound]:
+        """The bounds that it proves for columns of its input."""
+        return {}
+
+    def layouts(self, records: Records) -> tuple[Layout, ...]:
+        """The layouts of its programs that make proving fastest.
+
+        Raises:
+            StatementError: the statement does not fit the records, or not into proofs of `proof_limit` bytes.
+        """
+        return fastest(LayoutCacheKey(self._source(records)))
+
+    def absorbed(self, layouts: Sequence[Layout]) -> bytes:
+        """What the transcripts of its proofs absorb: its canonical JSON, followed by that of the layouts."""
+        return self.canonical() + canonical_json([layout.model_dump(mode="json") for layout in layouts])
+
+    def programs(self, records: Records, layouts: Sequence[Layout] = ()) -> tuple[Program, ...]:
+        """The programs of its proofs, in order.
+
+        Args:
+            layouts: how they are put together; by default as in `layouts`.
+
+        Raises:
+            StatementError: as for `layouts`, or the layouts do not belong to this statement.
+        """
+        return tuple(program for program, _ in self._compiled(records, layouts).programs)
+
+    def type_usage(self, records: Records, layouts: Sequence[Layout] = ()) -> TypeUsage:
+        """The column types that its programs rely on, and those that they prove; raises as `programs`."""
+        return self._compiled(records, layouts).usage
+
+    def witness(
+        self, records: Records, tables: Tables, layouts: Sequence[Layout] = ()
+    ) -> Iterator[list[Cells]]:
+        """The cells of each program's aux columns, in order, computed lazily.
+
+        Needs the data of every dataset that the statement names.
+
+        Args:
+            layouts: as for `programs`.
+        """
+        empty = Builder(records, tables, elements_of(self.proof_limit))
+        for _, told in self._compiled(records, layouts).programs:
+            builder = empty.other(told.limb_bits)
+            for task in told.tasks:
+                task(builder)
+            yield builder.witness()
+
+    def tasks(self, builder: Builder) -> Sequence[Task]:
+        """The statement's tasks, each of which is compiled by a builder; by default one task for the whole
+        statement.
+
+        Args:
+            builder: only for inspecting the tables; nothing is added to it.
+        """
+        return (self.compile,)
+
+    def compile(self, builder: Builder) -> None:
+        """Adds the statement's constraints to the builder. Statements with several tasks override `tasks` instead."""
+        raise NotImplementedError
+
+    def _source(self, records: Records) -> Source:
+        named = (*self.inputs, *self.outputs, *self.witnesses)
+        return Source(self, {each: records[each] for each in named if each in records})
+
+    def _compiled(self, records: Records, layouts: Sequence[Layout] = ()) -> Compiled:
+        return compiled(self._source(records), tuple(layouts) or self.layouts(records))
+
+
+S = TypeVar("S", bound=type[Statement])
+_READ: dict[str, type[Statement]] = {}
+"""Kinds of statements whose modules were read."""
+
+
+def register(cls: S) -> S:
+    """Class decorator: makes documents of this kind readable."""
+    assert cls.kind not in _READ
+    assert MODULE_OF.get(cls.kind) == cls.__module__, f"kinds.py does not say where {cls.kind!r} is defined"
+    _READ[cls.kind] = cls
+    return cls
+
+
+def kinds() -> dict[str, type[Statement]]:
+    """Every kind of statement, by name."""
+    return {kind: _class_of(kind) for kind in MODULE_OF}
+
+
+def _class_of(kind: str) -> type[Statement]:
+    if kind not in _READ:
+        import_module(MODULE_OF[kind])
+    return _READ[kind]
+
+
+def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
+    """The statement of a document.
+
+    Args:
+        canonical: the document's canonical JSON, where it is known.
+
+    Raises:
+        StatementError: the kind is unknown, or the document is not one that this version writes.
+    """
+    if not isinstance(document, Mapping):
+        raise StatementError("The statement is not a JSON object.")
+    kind = document.get("kind")
+    if document.get("version") != VERSION or not isinstance(kind, str) or kind not in MODULE_OF:
+        raise UnknownStatement(
+            "This version of zkp-nb does not know the kind or version of the statement.",
+            why="It may have been written by a newer version.",
+            todo="Upgrade zkp-nb, then try again.",
+        )
+    sections = [document.get("parameters"), document.get("results")]
+    if not all(isinstance(section, Mapping) for section in sections):
+        raise StatementError("The statement lacks its parameters or results.")
+    fields = {role: document[role] for role in ROLES if role in document}
+    for section in sections:
+        fields |= section  # type: ignore[arg-type]
+    try:
+        canonical = canonical or canonical_json(dict(document))
+        statement = _class_of(kind).model_validate_json(to_json(fields))
+        # Bytes are compared, because Python treats 1, 1.0 and True as equal.
+        same = is_canonical_json_of(canonical, statement.document())
+    except ValidationError as error:
+        raise StatementError("The statement cannot be read.", why=first_complaint(error)) from None
+    except LedgerError as error:
+        raise StatementError("The statement cannot be read.", why=error.what) from None
+    except ValueError:
+        raise StatementError("The statement cannot be read.", why="It is nested too deeply.") from None
+    if not same:
+        raise StatementError("The statement is not in the form in which this version writes it.")
+    vars(statement)["_canonical"] = canonical  # programs are found by it
+    return statement

@@ -1,0 +1,126 @@
+"""The type invariant: every column that a statement computes with or compares is proven to be of its type.
+
+An entry meets it with the statement's own constraints and with the type proofs that it carries. What is left over is
+assumed, which only entries of format version 1 may do. See docs/specification/type-safety.md.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import groupby, product
+from math import prod
+from typing import NamedTuple
+
+from zkp_nb.circuits.facts.types import MAX_COLUMNS, ColumnTypes
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.programs.usage import ColumnUse, Properties, Property, required
+from zkp_nb.circuits.statement import ColumnSum, Records, Statement, parse
+from zkp_nb.circuits.wording import name_of, quoted
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.records import Layout, PartProof, ProofEntry, TypeProof
+
+
+class Coverage(NamedTuple):
+    """The column types of one entry: those that it assumes, and those that it proves."""
+
+    assumed: Properties
+    proven: Properties
+
+
+def relied_on(statement: Statement, records: Records, layouts: Sequence[Layout] = ()) -> Properties:
+    """What the statement needs of its inputs and outputs and does not prove itself.
+
+    Witness tables are left out: like aux columns, their cells are any field elements that satisfy the constraints.
+    """
+    usage, named = statement.type_usage(records, layouts), {*statement.inputs, *statement.outputs}
+    return Properties(use for use in usage.relied - usage.proven if use.dataset in named)
+
+
+def type_statements(needed: Properties) -> list[ColumnTypes]:
+    """Statements that together prove these properties."""
+    statements = []
+    for dataset, found in groupby(sorted(needed, key=lambda use: use.dataset), lambda use: use.dataset):
+        uses = list(found)
+        for at in range(0, len(uses), MAX_COLUMNS):
+            some = uses[at : at + MAX_COLUMNS]
+            flags = tuple(use.column for use in some if use.properties == Property.BOOLEAN_NULLS)
+            columns = tuple(use.column for use in some if use.column not in flags)
+            statements.append(ColumnTypes(inputs=(dataset,), columns=columns, null_flags=flags))
+    return statements
+
+
+def type_statement(proof: TypeProof, about: Statement | None = None) -> ColumnTypes:
+    """The statement of a type proof.
+
+    Args:
+        about: the statement whose entry carries it.
+
+    Raises:
+        StatementError: it is of another kind, or about another table.
+    """
+    statement = parse(proof.statement)
+    if not isinstance(statement, ColumnTypes):
+        raise StatementError("A type proof of the entry holds another kind of statement.")
+    if about is not None and statement.inputs[0] not in (*about.inputs, *about.outputs):
+        raise StatementError("A type proof of the entry is about a table that its statement does not name.")
+    return statement
+
+
+def coverage(entry: ProofEntry | PartProof, statement: Statement, records: Records) -> Coverage:
+    """What an entry assumes and proves of column types, provided that its proofs verify."""
+    proven = statement.type_usage(records, entry.layouts).proven
+    for proof in entry.type_proofs:
+        proven |= type_statement(proof, statement).covered(records)
+    return Coverage(relied_on(statement, records, entry.layouts) - proven, proven)
+
+
+def well_typed(proven: Properties, source: Source) -> list[SourceColumn]:
+    """The columns of a table that have all properties of their types."""
+    return [
+        column
+        for column in source.columns
+        if required(column.type, column.nullable) in proven.of(source.dataset, column.name)
+    ]
+
+
+def assumption_text(use: ColumnUse, records: Records, names: Mapping[str, str]) -> str:
+    """One assumption as a sentence."""
+    record = next(each for each in records[use.dataset].columns if each.name == use.column)
+    column = f"{quoted(use.column)} in {name_of(names, use.dataset)}"
+    if use.properties == Property.BOOLEAN_NULLS:
+        return f"The null flags of {column} are 0 or 1."
+    nulls = ", and its nulls hide no value" if record.nullable else ""
+    return f"Column {column} holds {ColumnType.from_json(record.type).describe()} values{nulls}."
+
+
+def check_results(statement: Statement, records: Records) -> None:
+    """Rejects sums that cells of the declared types cannot add up to.
+
+    Raises:
+        StatementError: there is such a sum, so a column is not of its type.
+    """
+    for part in statement.parts:
+        source = Source(part.inputs[0], records[part.inputs[0]])
+        for each in part.column_sums():
+            if not _is_possible(each, source):
+                raise StatementError(
+                    "The statement reports a sum or a count that no values of the declared types can have.",
+                    why="The table was committed with cells outside of its types.",
+                )
+
+
+def _is_possible(total: ColumnSum, source: Source) -> bool:
+    rows = source.extent.rows
+    count = rows if total.rows is None else total.rows
+    ends = [0, *_products(total.factors, source)]
+    cells = int(re.sub(r"[^-0-9]", "", total.text))
+    return 0 <= count <= rows and count * min(ends) <= cells <= count * max(ends)
+
+
+def _products(factors: Sequence[str], source: Source) -> Iterator[int]:
+    """The products of the columns at the ends of their types' intervals, among which are the extremes."""
+    names = sorted(set(factors))
+    for ends in product(*(source.column(name).type.interval() or (0,) for name in names)):
+        yield prod(end ** factors.count(name) for name, end in zip(names, ends, strict=True))

@@ -1,0 +1,175 @@
+"""Computes from the data the ranking order, and the witness of a rank proof for each row."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cached_property
+from typing import Literal, TypeVar
+
+import numpy as np
+import numpy.typing as npt
+
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import cells_of
+from zkp_nb.circuits.gadgets.matching import active
+from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.witness import words
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.vectors import Places, Words
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+Element = TypeVar("Element", bound="np.generic")
+
+Method = Literal["first", "min", "max", "average", "dense"]
+"""Which rank equal values have: by their rows, the least or the greatest of theirs, the mean of them, or all the one
+after that of the value before.
+"""
+
+
+class Order:
+    """The ranked rows in order: grouped by key, then by value, with ties in row order.
+
+    Vectors are in this order; those about the whole table say so.
+
+    Args:
+        keys: columns among whose rows values are ranked; none for all rows.
+        column: what is ranked.
+        descending: the greatest value comes first.
+
+    Raises:
+        StatementError: the column has no order.
+    """
+
+    def __init__(self, keys: Sequence[SourceColumn], column: SourceColumn, *, descending: bool) -> None:
+        self._keys = keys
+        self._column = column
+        self._descending = descending
+        self._low, self._high = interval(column)
+
+    @cached_property
+    def _first(self) -> np.uint64:
+        """The first possible value; a verifier sorts nothing, and does not need it."""
+        return np.uint64((self._high if self._descending else self._low) % 2**64)
+
+    @cached_property
+    def _sorted(self) -> tuple[Places, Words, Words]:
+        """Rows, how far their values are from the first one that there can be, and numbers of their keys."""
+        rows = np.flatnonzero(active([*self._keys, self._column]))
+        cells = words(cells_of(self._column))[rows]
+        values = self._first - cells if self._descending else cells - self._first
+        order = vectors.argsort(values)
+        keys = np.zeros(len(rows), np.uint64)
+        if self._keys:
+            (hashes,) = hash_rows([self._keys])
+            keys = vectors.groups(hashes[rows]).of.astype(np.uint64)
+            order = order[vectors.argsort(keys[order])]
+        return rows[order], values[order], keys[order]
+
+    @property
+    def rows(self) -> Places:
+        """The numbers of the rows."""
+        return self._sorted[0]
+
+    @cached_property
+    def begins(self) -> Mask:
+        """Where a key begins."""
+        return _changes(self._sorted[2])
+
+    @cached_property
+    def leads(self) -> Mask:
+        """Where a value begins."""
+        return self.begins | _changes(self._sorted[1])
+
+    @cached_property
+    def alike(self) -> Places:
+        """How many rows have the same value and key."""
+        sizes = np.diff(np.flatnonzero(self.leads), append=len(self.rows))
+        return np.repeat(sizes, sizes)
+
+    def goes(self, *, by_row: bool) -> Mask:
+        """Which rows another one of the key comes behind: of those that lead, or of all."""
+        nodes = np.flatnonzero(np.ones(len(self.rows), np.bool_) if by_row else self.leads)
+        found = np.zeros(len(self.rows), np.bool_)
+        found[nodes] = ~np.append(self.begins[nodes][1:], True)
+        return found
+
+    def doubled(self, method: Method) -> Places:
+        """Twice the ranks, which are whole numbers."""
+        places = np.arange(len(self.rows))
+        own = _since(places, self.begins) + 1
+        least = own - _since(places, self.leads)
+        greatest = least + self.alike - 1
+        ranks: dict[Method, Places] = {
+            "first": 2 * own,
+            "min": 2 * least,
+            "max": 2 * greatest,
+            "average": least + greatest,
+            "dense": 2 * (_since(np.cumsum(self.leads), self.begins) + 1),
+        }
+        return ranks[method]
+
+    def placed(self, vector: npt.NDArray[Element]) -> npt.NDArray[Element]:
+        """The same about the table, 0 where rows have no rank."""
+        found = np.zeros(self._column.source.extent.rows, vector.dtype)
+        found[self.rows] = vector
+        return found
+
+    @property
+    def first(self) -> int:
+        """The distance of the first value from the first possible value."""
+        return int(self._sorted[1][0])
+
+    @property
+    def gaps(self) -> Words:
+        """For a leader, the number of possible values between its value and the next one of its key; otherwise 0."""
+        nodes = np.flatnonzero(self.leads & self.goes(by_row=False))
+        values = self._sorted[1][self.leads]
+        places = np.flatnonzero(~np.append(self.begins[self.leads][1:], True))
+        found = np.zeros(len(self.rows), np.uint64)
+        found[nodes] = values[places + 1] - values[places] - np.uint64(1)
+        return found
+
+    @property
+    def following(self) -> Cells:
+        """The value of the key's next row; after the last row, the last possible value."""
+        values = np.append(self._sorted[1][1:], np.uint64(0))
+        values[np.append(self.begins[1:], True)] = self._high - self._low
+        cells: Words = self._first - values if self._descending else self._first + values
+        found: Cells = cells.astype(cells_of(self._column).dtype)
+        return found
+
+    @property
+    def after(self) -> Places:
+        """The number of the next row of the key, behind the last one that of no row."""
+        following = np.append(self.rows[1:], 0)
+        following[np.append(self.begins[1:], True)] = self._column.source.extent.rows
+        return following
+
+
+def _changes(vector: Words) -> Mask:
+    """Where another value begins than the one before."""
+    return np.append(True, vector[1:] != vector[:-1])[: len(vector)]
+
+
+def _since(numbers: Places, marks: Mask) -> Places:
+    """How far each is above that of the last mark."""
+    at = np.flatnonzero(marks)
+    found: Places = numbers - np.repeat(numbers[at], np.diff(at, append=len(marks)))
+    return found
+
+
+def ranked(
+    table: BoundTable, by: Sequence[str], name: str, into: str, method: Method, *, descending: bool
+) -> Column:
+    """The ranks of a column's values, among all or those of rows with the same key; means of them have one digit."""
+    source = source_of(table)
+    order = Order([source.column(each) for each in by], source.column(name), descending=descending)
+    twice, null = order.placed(order.doubled(method)), np.ones(table.table.n_rows, np.bool_)
+    null[order.rows] = False
+    digits = int(method == "average")
+    type_ = ColumnType.decimal(1) if digits else ColumnType.integer()
+    return Column.of(into, type_, (twice * 10**digits // 2,), null if null.any() else None)

@@ -1,0 +1,63 @@
+"""Names, literals, lists and counts as they are written in the sentence of a statement."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from zkp_nb.circuits.naming import fenced, is_plain, poses, spelled
+from zkp_nb.formats.records import DatasetRecord
+
+_PLAIN_VALUE: Final = re.compile(r"[\w.:+-]+( s)?")
+
+
+def name_of(names: Mapping[str, str], dataset: str) -> str:
+    """The name of a dataset in a sentence."""
+    return fenced(names.get(dataset, dataset[:12]))
+
+
+def names_of(records: Mapping[str, DatasetRecord]) -> dict[str, str]:
+    """Names for sentences; datasets with the same name are distinguished by the first digits of their ids."""
+    often = Counter(record.name for record in records.values())
+    names = {
+        dataset: record.name
+        if often[record.name] == 1 and not poses(record.name, dataset)
+        else f"{record.name} {dataset[:8]}"
+        for dataset, record in records.items()
+    }
+    digits = 8
+    while len(set(names.values())) < len(names):
+        # A name imitates a disambiguated one, or ids were brute-forced to share a prefix.
+        digits += 1
+        names = {dataset: f"{record.name} {dataset[:digits]}" for dataset, record in records.items()}
+    return names
+
+
+def quoted(column: str) -> str:
+    """A column's name in a sentence, in backticks if it could be mistaken for words of the sentence."""
+    return column if column.isidentifier() and is_plain(column) else fenced(column)
+
+
+def taken_text(name: str, column: str) -> str:
+    """The wording for an output column that is copied from an input, possibly under another name."""
+    return quoted(name) if name == column else f"{quoted(name)} = {quoted(column)}"
+
+
+def value_text(value: object) -> str:
+    """A literal in a sentence; a string is quoted if it could be mistaken for words of the sentence."""
+    if not isinstance(value, str) or (_PLAIN_VALUE.fullmatch(value) and is_plain(value)):
+        return str(value)
+    return spelled(value)
+
+
+def listed(words: Iterable[str], last: str = "and") -> str:
+    """`a`, `a and b`, `a, b and c`."""
+    *head, tail = list(words)
+    return f"{', '.join(head)} {last} {tail}" if head else tail
+
+
+def count_of(number: int, noun: str) -> str:
+    """`1 row`, `1,200 rows`."""
+    return f"{number:,} {noun}{'' if number == 1 else 's'}"

@@ -1,0 +1,134 @@
+"""Columns of cells: the vectors that become commitments, and their public type."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, cast
+
+import numpy as np
+import numpy.typing as npt
+
+from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.encoding import Cells, hash_scalar
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.types import Label as Label
+
+
+@dataclass(frozen=True, eq=False)
+class Part:
+    """One vector of cells of a column: what becomes one commitment.
+
+    Attributes:
+        label: one of `ColumnType.parts`, or `null`, the companion of a nullable column.
+        cells: C-contiguous and read-only. int64, uint64 or bool of shape (n,), or uint8 of shape (n, 32):
+            little-endian field elements, canonical (below r). A null row holds 0 in every part but `null`.
+    """
+
+    label: Label
+    cells: Cells = field(repr=False)
+
+    def __post_init__(self) -> None:
+        assert self.cells.flags.c_contiguous
+        self.cells.flags.writeable = False
+
+    @property
+    def nbytes(self) -> int:
+        """The memory that its cells take in this process."""
+        return self.cells.nbytes
+
+
+@dataclass(frozen=True, eq=False)
+class Column:
+    """A named column: its public type and its cells.
+
+    Attributes:
+        parts: those of its type; then `null` if and only if `nullable`.
+        texts: some of those that were seen, all where they are few, as hashes do not tell them. As `Texts` they lead
+            to all others. They stay in this process.
+        floats: of a rounded column the codes of what was rounded, 0 where null. They stay in this process, too.
+    """
+
+    name: str
+    type: ColumnType
+    nullable: bool
+    parts: tuple[Part, ...]
+    texts: tuple[str, ...] = field(default=(), repr=False)
+    floats: Cells | None = field(default=None, repr=False)
+
+    @classmethod
+    def of(
+        cls,
+        name: str,
+        type_: ColumnType,
+        cells: Sequence[Cells],
+        null: Cells | None,
+        texts: tuple[str, ...] = (),
+    ) -> Column:
+        """A column from its vectors, one for each part of the type; `null` is None where there are none."""
+        parts = [Part(label, vector) for label, vector in zip(type_.parts, cells, strict=True)]
+        every = (*parts, *([] if null is None else [Part("null", null)]))
+        return cls(name, type_, null is not None, every, texts)
+
+    def take(self, rows: npt.NDArray[np.integer[Any]]) -> Column:
+        """The values in these rows."""
+        parts = (Part(each.label, np.take(each.cells, rows, axis=0)) for each in self.parts)
+        return Column(self.name, self.type, self.nullable, tuple(parts), self.texts)
+
+    def never_null(self) -> Column:
+        """The same values in a column that can have no null; this one has none."""
+        return Column.of(self.name, self.type, self.data, None, self.texts)
+
+    def as_nullable(self) -> Column:
+        """The same values in a column that can have nulls."""
+        if self.nullable:
+            return self
+        null = Part("null", np.zeros(len(self.data[0]), np.bool_))
+        return replace(self, nullable=True, parts=(*self.parts, null))
+
+    def fitting_texts(self) -> list[str]:
+        """Those of `texts` that its type can hold. A category that no row has may be longer."""
+        return [text for text in self.texts if not self.type.length or len(text.encode()) <= self.type.length]
+
+    def known_texts(self) -> list[str | None] | None:
+        """The text in each row, None where null; None where a row has one that is not kept."""
+        heads, null = self.data[0], self.null
+        found = np.full(len(heads), None, np.object_)
+        left = np.ones(len(heads), np.bool_) if null is None else ~null
+        for text in self.fitting_texts():
+            head, *_ = cast("tuple[int, ...]", self.type.encode_scalar(text))
+            here = left & (heads == np.uint64(head))
+            found[here] = text
+            left &= ~here
+        return None if left.any() else found.tolist()
+
+    def strings(self, heads: Cells) -> dict[int, bytes]:
+        """The UTF-8 of the strings with these heads, as far as the column knows them, and maybe of a few others."""
+        few = {hash_scalar("text", each.encode())[0]: each.encode() for each in self.texts}
+        find = getattr(self.texts, "find", None)
+        return few | find(heads) if find and not {*heads.tolist()} <= {*few} else few
+
+    def part(self, label: Label) -> Part:
+        """The part of that label.
+
+        Raises:
+            TableError: the column has no such part.
+        """
+        for part in self.parts:
+            if part.label == label:
+                return part
+        raise TableError(f"Column {self.name!r} of type {self.type.describe()} has no part {label!r}.")
+
+    @property
+    def data(self) -> tuple[Cells, ...]:
+        """The vectors of the parts without the null companion."""
+        return tuple(part.cells for part in self.parts if part.label != "null")
+
+    @property
+    def null(self) -> Cells | None:
+        """The null companion's cells (bool), or None where the column is not nullable."""
+        return self.part("null").cells if self.nullable else None
+
+    def schema_json(self) -> dict[str, Any]:
+        """Name, type and nullability, as they stand in a dataset's record."""
+        return {"name": self.name, "type": self.type.to_json(), "nullable": self.nullable}

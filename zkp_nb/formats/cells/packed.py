@@ -1,0 +1,77 @@
+"""Packed strings: cells that hold the bytes themselves, so that a proof can read them (docs/tables.md).
+
+A byte `b` is the symbol `b + 1`, which fits a byte because UTF-8 has no 0xFF. Zeros follow the last symbol.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from hashlib import sha256
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells, blocks
+from zkp_nb.formats.cells.vectors import hash_values
+
+WORD: Final = 31
+"""Symbols in one cell."""
+
+MAX_LENGTH: Final = 8 * WORD
+"""Bytes of the longest packed string. With weights of 48 bits, its head stays below 2^64."""
+
+_TO_SYMBOLS: Final = bytes([*range(1, 256), 0])
+_TO_BYTES: Final = bytes([255, *range(255)])
+
+
+@cache
+def weight(position: int) -> int:
+    """What a symbol at this position is multiplied by in the head."""
+    return int.from_bytes(sha256(b"zkp_nb/packed\0" + position.to_bytes(4, "big")).digest()[:6], "big")
+
+
+def words_for(length: int) -> int:
+    """How many words hold that many bytes; at least one."""
+    return max(1, -(-length // WORD))
+
+
+def pack_scalar(text: bytes, words: int) -> tuple[int, ...]:
+    """The head and the words of one string that fits them."""
+    symbols = text.translate(_TO_SYMBOLS)
+    head = 1 + sum(weight(at) * symbol for at, symbol in enumerate(symbols))
+    return head, *(int.from_bytes(symbols[at * WORD : (at + 1) * WORD], "little") for at in range(words))
+
+
+def unpack_scalar(words: Sequence[int]) -> bytes:
+    """The string that these words hold."""
+    return b"".join(each.to_bytes(WORD, "little") for each in words).rstrip(b"\0").translate(_TO_BYTES)
+
+
+def symbols_of(texts: Sequence[bytes], width: int) -> Bytes:
+    """A row of that many symbols for each string."""
+    joined = b"".join([each.translate(_TO_SYMBOLS).ljust(width, b"\0") for each in texts])
+    return np.frombuffer(joined, np.uint8).reshape(len(texts), width)
+
+
+def pack(data: Bytes, lengths: Cells, words: int) -> list[Cells]:
+    """The heads and the words of strings that fit them, and whose bytes lie one after another."""
+    longest = int(lengths.max(initial=0))
+    symbols, heads = np.zeros((len(lengths), longest), np.uint8), np.empty(len(lengths), np.uint64)
+    symbols[np.arange(longest) < lengths[:, None]] = data + np.uint8(1)
+    weights = np.array([*map(weight, range(longest))], np.uint64)
+    for block in blocks(len(lengths)):
+        heads[block] = 1 + np.einsum("ij,j->i", symbols[block], weights)
+    cells = [np.zeros((len(lengths), WORD + 1), np.uint8) for _ in range(words)]
+    for at, word in enumerate(cells):
+        piece = symbols[:, at * WORD : (at + 1) * WORD]
+        word[:, : piece.shape[1]] = piece
+    return [heads, *cells]
+
+
+def hashed(words: Sequence[Cells], null: Cells | None) -> tuple[Cells, Bytes]:
+    """The heads and tails of the hashes of packed strings."""
+    symbols = np.hstack([each[:, :WORD] for each in words])
+    used = symbols != 0
+    ends = np.append(0, np.cumsum(used.sum(axis=1), dtype=np.int64))
+    return hash_values(HASH_TAGS["text"], symbols[used] - np.uint8(1), ends, null)

@@ -1,0 +1,77 @@
+"""Which columns of its tables a plan computes with, and which it only moves to the output."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TypeAlias
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Call, Column, Expr
+from zkp_nb.formats.plan.operators import Plan, Schemas
+
+Origin: TypeAlias = tuple[str, str]
+"""A table and its column."""
+
+
+@dataclass
+class Uses:
+    """How a plan uses the columns of its tables.
+
+    Attributes:
+        operands: those whose values a function, a key or a measure reads.
+        null_tested: those of which something reads only whether they are null.
+        copies: for each output column, the column whose cells it has; None if it is computed.
+    """
+
+    operands: set[Origin] = field(default_factory=set)
+    null_tested: set[Origin] = field(default_factory=set)
+    copies: list[Origin | None] = field(default_factory=list)
+    has_outer_join: bool = False
+
+
+def uses_of(plan: Plan, schemas: Schemas) -> Uses:
+    """The uses in a plan whose names are valid."""
+    uses = Uses()
+    uses.copies = [*_origins(plan, schemas, uses).values()]
+    return uses
+
+
+def _origins(plan: Plan, schemas: Schemas, uses: Uses) -> dict[str, Origin | None]:
+    inputs = [_origins(source, schemas, uses) for source in op.inputs_of(plan)]
+    known = {name: origin for source in inputs for name, origin in source.items()}
+
+    def read(expr: Expr | None, into: set[Origin] = uses.operands) -> None:
+        if isinstance(expr, Column) and (origin := known[expr.name]):
+            into.add(origin)
+        for arg in expr.args if isinstance(expr, Call) else ():
+            read(
+                arg,
+                uses.null_tested if isinstance(expr, Call) and expr.function == "is_null" else uses.operands,
+            )
+
+    match plan:
+        case op.Scan():
+            position = {} if plan.position is None else {plan.position: None}
+            return {**{name: (plan.table, name) for name in schemas[plan.table]}, **position}
+        case op.Project():
+            for column in plan.columns:
+                read(None if isinstance(column.expr, Column) else column.expr)
+            return {
+                it.name: known[it.expr.name] if isinstance(it.expr, Column) else None for it in plan.columns
+            }
+        case op.Union():  # It may convert units.
+            uses.operands.update(origin for source in inputs for origin in source.values() if origin)
+            return dict.fromkeys(inputs[0])
+        case op.Aggregate() | op.Window():
+            keys = [key.expr for key in plan.keys] if isinstance(plan, op.Aggregate) else plan.partition
+            for expr in (*keys, *(key.expr for measure in plan.measures for key in measure.order)):
+                read(expr)
+            for measure in plan.measures:
+                is_count = measure.function == "count" and not measure.distinct
+                read(measure.arg, uses.null_tested if is_count else uses.operands)
+            kept = dict.fromkeys(key.name for key in plan.keys) if isinstance(plan, op.Aggregate) else known
+            return {**kept, **dict.fromkeys(measure.name for measure in plan.measures)}
+    for expr in op.expressions_of(plan):
+        read(expr)
+    uses.has_outer_join |= isinstance(plan, op.Join) and plan.how in ("left", "right", "full")
+    return inputs[0] if isinstance(plan, op.Join) and plan.how in ("semi", "anti") else known

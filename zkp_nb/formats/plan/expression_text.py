@@ -1,0 +1,204 @@
+"""Scalar expressions as SQL. A plan may come from a stranger, so none of its text is printed unquoted."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import IntEnum
+from itertools import groupby
+from typing import Final
+
+from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Opaque
+
+_KEYWORDS: Final = re.compile(
+    """
+    all|analyse|analyze|and|anti|any|array|as|asc|asof|asymmetric|at|authorization|between|binary|both|by|case|cast
+    |check|collate|collation|column|columns|concurrently|constraint|create|cross|current_[a-z]+|default|deferrable
+    |desc|describe|distinct|do|else|end|except|exists|false|fetch|for|foreign|freeze|from|full|generated|glob|grant
+    |group|having|ilike|in|initially|inner|intersect|interval|into|is|isnull|join|lambda|lateral|leading|left|like
+    |limit|localtime|localtimestamp|map|natural|not|notnull|null|offset|on|only|or|order|outer|overlaps|pivot
+    |pivot_longer|pivot_wider|placing|positional|primary|qualify|references|returning|right|select|semi|show|similar
+    |some|struct|summarize|symmetric|table|tablesample|then|to|trailing|true|try_cast|tuple|union|unique|unpack|unpivot
+    |using|variadic|verbose|when|where|window|with
+    """,
+    re.VERBOSE | re.IGNORECASE,
+)
+
+
+class Level(IntEnum):
+    """How tightly an expression binds."""
+
+    OR = 0
+    AND = 1
+    NOT = 2
+    COMPARISON = 3
+    SUM = 4
+    PRODUCT = 5
+    SIGN = 6
+    ATOM = 7
+
+
+_BINARY: Final = {
+    **dict.fromkeys(("=", "!=", "<", "<=", ">", ">="), Level.COMPARISON),
+    **dict.fromkeys("+-", Level.SUM),
+    **dict.fromkeys("*/%", Level.PRODUCT),
+}
+
+SQL_FUNCTIONS: Final[Mapping[str, tuple[str, int]]] = {
+    **{
+        name: (name, 1)
+        for name in (
+            "abs", "floor", "ceil", "sign", "trunc", "sqrt", "ln", "log2", "log10", "exp", "length", "lower", "upper",
+            "year", "quarter", "month", "day", "hour", "minute", "second", "epoch",
+        )
+    },
+    **{
+        name: (name, 2)
+        for name in ("pow", "starts_with", "ends_with", "contains", "regexp_matches", "regexp_full_match")
+    },
+    "replace": ("replace", 3),
+    "make_date": ("make_date", 3),
+    "day_of_year": ("dayofyear", 1),
+    "is_finite": ("isfinite", 1),
+    "floor_div": ("fdiv", 2),
+    "floor_mod": ("fmod", 2),
+    "strptime": ("strptime", 2),
+}  # fmt: skip
+"""The functions that DuckDB has too, each with its name there and its number of arguments. Queries may call them."""
+
+_SAME_NAME: Final = (
+    "timezone", "to_seconds",
+    "coalesce", "least", "greatest", "round", "round_even", "date_trunc", "substring", "trim", "ltrim", "rtrim",
+)  # fmt: skip
+
+_TEMPLATES: Final[Mapping[tuple[str, int], tuple[str, Level]]] = {
+    ("not", 1): ("NOT {:ATOM}", Level.NOT),
+    ("neg", 1): ("-{:ATOM}", Level.SIGN),
+    ("is_null", 1): ("{:SUM} IS NULL", Level.COMPARISON),
+    ("not_distinct", 2): ("{:SUM} IS NOT DISTINCT FROM {:SUM}", Level.COMPARISON),
+    ("like", 2): ("{:SUM} LIKE {:SUM}", Level.COMPARISON),
+    ("ilike", 2): ("{:SUM} ILIKE {:SUM}", Level.COMPARISON),
+    ("log1p", 1): ("ln(1 + {:PRODUCT})", Level.ATOM),
+    ("expm1", 1): ("exp({}) - 1", Level.SUM),
+    ("sigmoid", 1): ("1 / (1 + exp(-{:ATOM}))", Level.PRODUCT),
+    ("to_float32", 1): ("CAST({} AS FLOAT)", Level.ATOM),
+    ("to_number", 1): ("TRY_CAST({} AS DOUBLE)", Level.ATOM),
+    ("to_string", 1): ("CAST({} AS VARCHAR)", Level.ATOM),
+    ("strptime", 2): ("try_strptime({}, {})", Level.ATOM),
+    ("weekday", 1): ("isodow({}) - 1", Level.SUM),
+    ("seconds", 1): ("epoch({})", Level.ATOM),
+    ("add_seconds", 2): ("{:SUM} + to_seconds({})", Level.SUM),
+    ("add_days", 2): ("{:SUM} + INTERVAL ({}) DAY", Level.SUM),
+    ("add_months", 2): ("{:SUM} + INTERVAL ({}) MONTH", Level.SUM),
+    ("add_years", 2): ("{:SUM} + INTERVAL ({}) YEAR", Level.SUM),
+    ("split_part", 3): ("string_split({}, {})[{}]", Level.ATOM),
+    ("regexp_extract", 3): ("regexp_extract_all({}, {}, {})[1]", Level.ATOM),
+    ("regexp_replace", 3): ("regexp_replace({}, {}, {}, 'g')", Level.ATOM),
+}
+"""By function and number of arguments. Each argument occurs once, or the text could grow exponentially."""
+
+
+@dataclass(frozen=True)
+class Sql:
+    """A printed expression.
+
+    Attributes:
+        constant: it reads no column.
+        aggregated: it contains an aggregate of a group.
+    """
+
+    text: str
+    level: Level = Level.ATOM
+    constant: bool = False
+    aggregated: bool = False
+
+    def at(self, level: int) -> str:
+        """The text, in parentheses if it binds less tightly than this."""
+        return self.text if self.level >= level else f"({self.text})"
+
+    def __format__(self, level: str) -> str:
+        return self.at(Level[level or "OR"])
+
+
+def identifier(name: str) -> str:
+    """A name, quoted unless it is a plain word."""
+    plain = re.fullmatch("[A-Za-z_][A-Za-z0-9_]*", name) and not _KEYWORDS.fullmatch(name)
+    return name if plain else _quoted(name)
+
+
+def _quoted(name: str) -> str:
+    name = name.replace('"', '""')
+    if name.isprintable():
+        return f'"{name}"'
+    return 'U&"' + "".join(c if c.isprintable() and c != "\\" else f"\\+{ord(c):06X}" for c in name) + '"'
+
+
+def _string(text: str) -> str:
+    parts = []
+    for printable, run in groupby(text, str.isprintable):
+        escaped = "".join(run).replace("'", "''")
+        parts += [f"'{escaped}'"] if printable else [f"chr({ord(c)})" for c in escaped]
+    return f"({' || '.join(parts)})" if len(parts) > 1 else parts[0] if parts else "''"
+
+
+def _literal(literal: Literal) -> Sql:
+    value = literal.value
+    if literal.type == "string":
+        return Sql(_string(value))
+    if literal.type == "number" and re.fullmatch(r"-?[0-9]+(\.[0-9]+)?", value):
+        return Sql(value, Level.SIGN if value.startswith("-") else Level.ATOM)
+    if literal.type == "number" and value in ("inf", "-inf"):
+        return Sql(f"CAST('{value}' AS DOUBLE)")
+    if literal.type == "timestamp" and re.search("(Z|[+-][0-9]{2}:[0-9]{2})$", value):
+        return Sql(f"TIMESTAMPTZ {_string(value)}")
+    if literal.type == "bool" and value in ("true", "false"):
+        return Sql(value.upper())
+    return Sql("NULL" if literal == NULL else f"{literal.type.upper()} {_string(value)}")
+
+
+def printed(expr: Expr, columns: Mapping[str, Sql]) -> Sql:
+    """The expression, with `columns` in place of the columns of those names."""
+    if isinstance(expr, Column):
+        return columns.get(expr.name) or Sql(identifier(expr.name))
+    if isinstance(expr, Literal):
+        return replace(_literal(expr), constant=True)
+    if isinstance(expr, Opaque):
+        return Sql("<not proven>")
+    args = [printed(each, columns) for each in expr.args]
+    constant, aggregated = all(each.constant for each in args), any(each.aggregated for each in args)
+    return replace(_call(expr, args), constant=constant, aggregated=aggregated)
+
+
+def _call(expr: Call, args: Sequence[Sql]) -> Sql:
+    name, texts = expr.function, [each.text for each in args]
+    match name, args:
+        case "and" | "or", [_, *_]:
+            return Sql(f" {name.upper()} ".join(each.at(Level.NOT) for each in args), Level[name.upper()])
+        case "concat", [_, *_]:
+            return Sql(f"({' || '.join(each.at(Level.ATOM) for each in args)})")
+        case "in", [value, _, *_]:
+            return Sql(f"{value.at(Level.SUM)} IN ({', '.join(texts[1:])})", Level.COMPARISON)
+        case "case", [_, _, _, *_] if len(args) % 2:
+            return Sql(f"CASE {_branches(texts)} END")
+        case "map", [value, _, _, _, *_] if not len(args) % 2:
+            return Sql(f"CASE {value.text} {_branches(texts[1:])} END")
+        case "add_days" | "add_months" | "add_years", [start, count] if re.fullmatch("-?[0-9]+", count.text):
+            sign = "-" if count.text.startswith("-") else "+"
+            interval = f"INTERVAL '{count.text.lstrip('-')}' {name[4:-1].upper()}"
+            return Sql(f"{start.at(Level.SUM)} {sign} {interval}", Level.SUM)
+        case _, [left, right] if name in _BINARY:
+            level = _BINARY[name]
+            return Sql(f"{left.at(max(level, Level.SUM))} {name} {right.at(level + 1)}", level)
+    if (name, len(args)) in _TEMPLATES:
+        template, level = _TEMPLATES[name, len(args)]
+        return Sql(template.format(*args), level)
+    spelling = (
+        SQL_FUNCTIONS[name][0] if name in SQL_FUNCTIONS else name if name in _SAME_NAME else _quoted(name)
+    )
+    return Sql(f"{spelling}({', '.join(texts)})")
+
+
+def _branches(texts: Sequence[str]) -> str:
+    branches = " ".join(f"WHEN {a} THEN {b}" for a, b in zip(texts[:-1:2], texts[1::2], strict=True))
+    return branches if texts[-1] == "NULL" else f"{branches} ELSE {texts[-1]}"

@@ -1,0 +1,82 @@
+"""Which columns of the scanned tables each output column of a plan depends on."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Final, TypeAlias
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Expr, Opaque, walk
+from zkp_nb.formats.plan.operators import Plan, Schemas, inputs_of
+
+Origins: TypeAlias = frozenset[tuple[str, str] | Opaque]
+"""Pairs of a table and its column, and the opaque expressions."""
+
+ORDER: Final = ""
+"""Stands for a table's row order among its columns; no column has an empty name."""
+
+
+@dataclass(frozen=True)
+class Lineage:
+    """What a plan's result depends on.
+
+    Attributes:
+        columns: for the values of each column, in order.
+        rows: for which rows there are.
+        order: for their order, where the plan sorts them.
+    """
+
+    columns: Mapping[str, Origins]
+    rows: Origins = frozenset()
+    order: Origins = frozenset()
+
+    def of(self, *exprs: Expr) -> Origins:
+        """What expressions over its columns depend on."""
+        parts = [each for expr in exprs for each in walk(expr)]
+        opaque: Origins = frozenset(each for each in parts if isinstance(each, Opaque))
+        return opaque.union(*(self.columns[each.name] for each in parts if isinstance(each, Column)))
+
+
+def lineage_of(plan: Plan, schemas: Schemas) -> Lineage:
+    """The lineage of a plan whose names are valid."""
+    inputs = [lineage_of(each, schemas) for each in inputs_of(plan)]
+    both = Lineage(
+        {name: it for each in inputs for name, it in each.columns.items()},
+        frozenset().union(*(each.rows for each in inputs)),
+    )
+    match plan:
+        case op.Scan():
+            columns: dict[str, Origins] = {
+                name: frozenset({(plan.table, name)}) for name in schemas[plan.table]
+            }
+            return Lineage(
+                columns | ({} if plan.position is None else {plan.position: frozenset({(plan.table, ORDER)})})
+            )
+        case op.Project():
+            return Lineage(
+                {each.name: both.of(each.expr) for each in plan.columns}, both.rows, inputs[0].order
+            )
+        case op.Aggregate():
+            keys = {each.name: both.of(each.expr) for each in plan.keys}
+            measures = {each.name: both.of(*each.exprs) for each in plan.measures}
+            return Lineage(keys | measures, both.rows.union(*keys.values()))
+        case op.Window():
+            measures = {each.name: both.of(*plan.partition, *each.exprs) for each in plan.measures}
+            return Lineage({**both.columns, **measures}, both.rows)
+        case op.Union():
+            stacked = zip(*(each.columns.values() for each in inputs), strict=True)
+            merged = (frozenset().union(*each) for each in stacked)
+            return Lineage(dict(zip(inputs[0].columns, merged, strict=True)), both.rows)
+        case op.Sort():
+            keys_read = both.of(*op.expressions_of(plan))
+            return Lineage(
+                both.columns, both.rows | keys_read if plan.limit or plan.offset else both.rows, keys_read
+            )
+    kept = inputs[0] if isinstance(plan, op.Join) and plan.how in ("semi", "anti") else both
+    return Lineage(kept.columns, both.rows | both.of(*op.expressions_of(plan)))
+
+
+def opaque_among(origins: Origins) -> Opaque | None:
+    """One of the opaque expressions, always the same."""
+    return min((each for each in origins if isinstance(each, Opaque)), key=lambda it: it.reason, default=None)

@@ -1,0 +1,142 @@
+"""Finds the operators whose order of tied rows may reach the result of a plan. It errs on the safe side."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Final, NamedTuple, TypeAlias
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
+from zkp_nb.formats.plan.operators import Measure, Plan, Schemas, inputs_of, operators_of
+from zkp_nb.formats.plan.positions import are_distinct, ties_are_equal, top_sort
+
+Sites: TypeAlias = frozenset[Plan]
+
+_OF_PEERS: Final = {"count": "max", "max": "max", "min": "min"}
+"""For a running measure that is monotonic, the measure that takes its value at the last of the tied rows."""
+
+
+class _Reach(NamedTuple):
+    """The operators whose ties may decide which rows there are, and the values of each column."""
+
+    rows: Sites
+    columns: Mapping[str, Sites]
+
+    def of(self, *exprs: Expr) -> Sites:
+        return frozenset[Plan]().union(*(self.columns[name] for name in columns_of(*exprs)))
+
+
+def numbered(plan: Plan) -> dict[Plan, int]:
+    """A number for each distinct operator that can tell tied rows apart, inputs first."""
+
+    def has_ties(operator: Plan) -> bool:
+        if isinstance(operator, op.Sort):
+            return bool(operator.limit or operator.offset)
+        return isinstance(operator, op.Window | op.Aggregate) and any(map(reads_ties, operator.measures))
+
+    return {operator: at for at, operator in enumerate(dict.fromkeys(filter(has_ties, operators_of(plan))))}
+
+
+def reads_ties(measure: Measure) -> bool:
+    """Whether a measure can tell tied rows apart. Ranks cannot."""
+    return measure.function in ("row_number", "lag", "first", "last") or measure.frame != (None, None)
+
+
+def open_ties(plan: Plan, schemas: Schemas) -> Sites:
+    """The limits, windows and aggregates whose keys may have ties that matter, judging by the plan alone."""
+    reach = _reach(plan, schemas)
+    found = reach.rows.union(*reach.columns.values())
+    if (sort := top_sort(plan)) and sort in found and isinstance(plan, op.Project):
+        keys, shown = [key.expr for key in sort.keys], [column.expr for column in plan.columns]
+        return found - {sort} if ties_are_equal(sort.input, keys, shown, schemas) else found
+    return found
+
+
+def ties_in_order(plan: Plan, schemas: Schemas) -> Sites:
+    """The same for the keys by which the output is sorted."""
+    sort = top_sort(plan)
+    return _reach(sort.input, schemas).of(*(key.expr for key in sort.keys)) if sort else frozenset()
+
+
+def _reach(plan: Plan, schemas: Schemas) -> _Reach:
+    inputs = [_reach(source, schemas) for source in inputs_of(plan)]
+    both = _Reach(
+        frozenset[Plan]().union(*(source.rows for source in inputs)),
+        {name: sites for source in inputs for name, sites in source.columns.items()},
+    )
+    match plan:
+        case op.Scan():
+            return _Reach(both.rows, dict.fromkeys(op.names_of(plan, schemas), frozenset()))
+        case op.Project():
+            return _Reach(both.rows, {column.name: both.of(column.expr) for column in plan.columns})
+        case op.Union():
+            stacked = zip(inputs[0].columns, *(source.columns.values() for source in inputs), strict=True)
+            return _Reach(both.rows, {name: frozenset[Plan]().union(*sites) for name, *sites in stacked})
+        case op.Aggregate():
+            keys = [key.expr for key in plan.keys]
+            columns = {key.name: both.of(key.expr) for key in plan.keys}
+            columns |= {it.name: _of_measure(plan, keys, it, both, schemas) for it in plan.measures}
+            return _Reach(both.rows | both.of(*keys), columns)
+        case op.Window():
+            columns = {it.name: _of_measure(plan, plan.partition, it, both, schemas) for it in plan.measures}
+            return _Reach(both.rows, {**both.columns, **columns})
+        case op.Sort(limit=None, offset=0):
+            return both
+        case op.Sort():
+            keys = [key.expr for key in plan.keys]
+            own = () if ties_are_equal(plan.input, keys, None, schemas) else (plan,)
+            return _Reach(both.rows.union(both.of(*keys), own), both.columns)
+    kept = inputs[0] if isinstance(plan, op.Join) and plan.how in ("semi", "anti") else both
+    return _Reach(both.rows | both.of(*op.expressions_of(plan)), kept.columns)
+
+
+def _of_measure(
+    plan: op.Aggregate | op.Window,
+    partition: Iterable[Expr],
+    measure: Measure,
+    reach: _Reach,
+    schemas: Schemas,
+) -> Sites:
+    if isinstance(plan, op.Window) and (read := _read_with_peers(plan, measure)) is not None:
+        return reach.of(*read)
+    found = reach.of(*partition, *measure.exprs)
+    if not reads_ties(measure):
+        return found
+    keys = [*partition, *(key.expr for key in measure.order)]
+    # One value for a whole group depends only on the argument; any other measure says which row gets which value.
+    is_pick = measure.function in ("first", "last") and measure.frame == (None, None)
+    if is_pick or all(other.order == measure.order for other in plan.measures if reads_ties(other)):
+        is_harmless = ties_are_equal(plan.input, keys, measure.exprs if is_pick else None, schemas)
+    else:  # Two numberings can pair the results of equal rows in several ways.
+        is_harmless = are_distinct(plan.input, keys, schemas)
+    return found if is_harmless else found | {plan}
+
+
+def _read_with_peers(window: op.Window, measure: Measure) -> list[Expr] | None:
+    """What a measure reads if it takes a running aggregate at the last of the tied rows, as SQL's default frame
+    does. That is the same in every order of the ties.
+    """
+    running = _defined(window, measure.arg)
+    if not running or measure.frame != (None, None) or running[1].frame != (None, 0):
+        return None
+    partition, inner = running[0].partition, running[1]
+    order = inner.order
+    if measure.function == "last" and measure.order == order and inner.function not in ("first", "last"):
+        number = _defined(running[0], order[0].expr) if len(order) == 1 and not order[0].descending else None
+        if not number or (number[0].partition, number[1].function) != (partition, "row_number"):
+            return None
+        order = number[1].order
+    elif measure.function != _OF_PEERS.get(inner.function):
+        return None
+    keys = [*partition, *(key.expr for key in order)]
+    return [*keys, *([inner.arg] if inner.arg else [])] if {*keys} == {*window.partition} else None
+
+
+def _defined(window: op.Window, expr: Expr | None) -> tuple[op.Window, Measure] | None:
+    """The measure that a column is, among the windows directly below this one."""
+    plan = window.input
+    while isinstance(plan, op.Window) and isinstance(expr, Column):
+        if found := next((measure for measure in plan.measures if measure.name == expr.name), None):
+            return plan, found
+        plan = plan.input
+    return None

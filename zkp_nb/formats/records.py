@@ -1,0 +1,525 @@
+"""What a log holds: dataset records and entries, as canonical JSON.
+
+Every document has exactly one serialization (RFC 8785), so its hash identifies it: a dataset's id is the
+SHA-256 of its record, and a leaf of the log is the bytes of its entry. The ledger reads only which datasets a
+statement names; what it claims is left to the verifier.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import cached_property, lru_cache
+from typing import Annotated, Any, Final, Literal, Self, TypeAlias
+
+from pydantic import (
+    ConfigDict,
+    Field,
+    JsonValue,
+    TypeAdapter,
+    ValidationError,
+    field_validator,
+    model_validator,
+)
+
+from zkp_nb.errors import LedgerError
+from zkp_nb.formats.canonical import SAFE_INTEGER as SAFE_INTEGER
+from zkp_nb.formats.canonical import canonical_json as canonical_json
+from zkp_nb.formats.canonical import canonical_object as canonical_object
+from zkp_nb.formats.canonical import is_canonical_json_of as is_canonical_json_of
+from zkp_nb.formats.columns import COMMITMENT_PARTS as COMMITMENT_PARTS
+from zkp_nb.formats.columns import ColumnRecord as ColumnRecord
+from zkp_nb.formats.columns import Columns, CompactColumns, compact_text
+from zkp_nb.formats.documents import Document as Document
+from zkp_nb.formats.documents import Frozen as Frozen
+from zkp_nb.formats.documents import check_hex32 as check_hex32
+from zkp_nb.formats.documents import check_time as check_time
+from zkp_nb.formats.documents import first_complaint as first_complaint
+from zkp_nb.formats.documents import is_printable as is_printable
+from zkp_nb.formats.documents import sha256_hex as sha256_hex
+from zkp_nb.formats.documents import utc_now as utc_now
+from zkp_nb.formats.note import NoteError, decode_base64
+
+MAX_LEAF_BYTES: Final = 65_535
+"""Longest leaf: the length prefix of a leaf in c2sp.org/tlog-tiles has 16 bits."""
+
+ROLES: Final = ("inputs", "outputs", "witnesses")
+"""Lists of a statement that name datasets."""
+
+MAX_NAME: Final = 200
+"""Longest name of a dataset, in characters."""
+
+
+class UnreadableEntry(LedgerError):
+    """An entry of a log is not of a form that this version knows."""
+
+    def __init__(self, what: str = "An entry of the log cannot be read.", *, why: str = "") -> None:
+        super().__init__(what, why=why, todo="A newer version may have written it: upgrade zkp-nb.")
+
+
+MADE_FOR_A_PROOF: Final = {"made for": "a proof"}
+"""Labels of a dataset that only a proof has a use for: a table between two steps, or one that a statement hides."""
+
+
+class DatasetRecord(Document):
+    """A committed table, as everybody may see it.
+
+    Attributes:
+        version: 4 if it is partitioned, 5 if its columns are in the compact form of a witness table, otherwise 1.
+        name: what the owner calls it, 1 to 200 characters.
+        n_rows: number of rows.
+        depth: depth A of its grid, a power of two from 4.
+        srs_id: the trusted setup under which it is committed, 32 bytes in hexadecimal.
+        columns: in frame order.
+        created: RFC 3339 time, UTC, whole seconds.
+        labels: free-form labels from the owner.
+        partitions: the tables that hold its rows, in order; empty if it is one table.
+    """
+
+    version: Literal[1, 4, 5] = 1
+    name: str
+    n_rows: Annotated[int, Field(ge=0, le=2**53 - 1)]
+    depth: Annotated[int, Field(ge=4, le=2**32)]
+    srs_id: str
+    columns: Columns
+    created: str
+    labels: dict[str, str] = Field(default_factory=dict)
+    partitions: tuple[DatasetRecord, ...] = Field(default=(), exclude_if=lambda partitions: not partitions)
+
+    @classmethod
+    def of_partitions(cls, name: str, partitions: Sequence[DatasetRecord]) -> DatasetRecord:
+        """The record of the dataset that these partitions make up."""
+        return cls(
+            version=4,
+            name=name,
+            n_rows=sum(each.n_rows for each in partitions),
+            depth=partitions[0].depth,
+            srs_id=partitions[0].srs_id,
+            columns=partitions[0]._schema,
+            created=max(each.created for each in partitions),
+            partitions=tuple(partitions),
+        )
+
+    @property
+    def _schema(self) -> tuple[ColumnRecord, ...]:
+        return tuple(each.model_copy(update={"commitments": {}}) for each in self.columns)
+
+    @model_validator(mode="after")
+    def _committed(self) -> Self:
+        if (self.version == 5) != isinstance(self.columns, CompactColumns):
+            raise LedgerError("A dataset record has version 5 if and only if its columns are one string.")
+        if not self.partitions:
+            if self.version == 4 or not all(each.commitments for each in self.columns):
+                raise LedgerError(
+                    "A dataset without partitions has version 1 or 5, and commitments for each column."
+                )
+        elif (
+            (self.version, self.labels, self.depth) != (4, {}, self.partitions[0].depth)
+            or self.n_rows != sum(each.n_rows for each in self.partitions)
+            or any(
+                each.version != 1
+                or not each.n_rows
+                or (each.srs_id, each._schema) != (self.srs_id, self.columns)
+                for each in self.partitions
+            )
+        ):
+            raise LedgerError("The partitions of a dataset do not have its rows, its columns and its setup.")
+        return self
+
+    @field_validator("name", mode="before")
+    @classmethod
+    def _printable_name(cls, value: object) -> str:
+        if not isinstance(value, str) or not 1 <= len(value) <= MAX_NAME or not is_printable(value):
+            raise LedgerError(
+                f"The name of a dataset must be a string of 1 to {MAX_NAME} characters, all printable.",
+                todo="Choose a shorter, plainer name.",
+            )
+        return value
+
+    @field_validator("depth")
+    @classmethod
+    def _power_of_two(cls, value: int) -> int:
+        if value & (value - 1):
+            raise LedgerError("The depth of a dataset's grid is not a power of two.")
+        return value
+
+    @field_validator("srs_id")
+    @classmethod
+    def _hex_srs(cls, value: str) -> str:
+        return check_hex32(value, "The srs_id of a dataset")
+
+    @field_validator("created")
+    @classmethod
+    def _utc(cls, value: str) -> str:
+        return check_time(value)
+
+    @property
+    def made_for_a_proof(self) -> bool:
+        """Whether it was committed only for a proof, according to its owner."""
+        return self.labels == MADE_FOR_A_PROOF
+
+    @property
+    def is_witness_table(self) -> bool:
+        """Whether it holds the witness columns of a plan, whose number and types follow from the statement."""
+        return self.version == 5 or (self.made_for_a_proof and compact_text(self.columns) is not None)
+
+    def compacted(self) -> DatasetRecord:
+        """The record of version 5, with another id, if its columns have a compact form; otherwise itself."""
+        if compact_text(self.columns) is None:
+            return self
+        return self.model_copy(update={"version": 5, "columns": CompactColumns(self.columns)})
+
+    @property
+    def receipt_version(self) -> Literal[1, 4, 5]:
+        """The lowest version of a receipt that can hold it: 4 also if it has packed strings."""
+        return 4 if any("word0" in each.commitments for each in self.columns) else self.version
+
+    @cached_property
+    def id(self) -> str:
+        """The dataset id: SHA-256 of the canonical record, in hexadecimal."""
+        return sha256_hex(self.canonical())
+
+
+def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
+    """The ids of the datasets that a statement names, by role.
+
+    Raises:
+        LedgerError: the statement is not of the form every statement has.
+    """
+    if not isinstance(statement.get("version"), int) or not isinstance(statement.get("kind"), str):
+        raise LedgerError("The statement lacks a version or a kind.")
+    named = {}
+    for role in ROLES:
+        ids = statement.get(role, [])
+        if not isinstance(ids, (list, tuple)) or not all(isinstance(each, str) for each in ids):
+            raise LedgerError(f"The {role} of a statement must be a list of dataset ids.")
+        named[role] = tuple(check_hex32(each, "A dataset id in a statement") for each in ids)
+    if not any(named.values()):
+        raise LedgerError("A statement must name at least one dataset; this one names none.")
+    return named
+
+
+class _Entry(Document):
+    """Base of entries. Each has the lowest version that can hold it, so old readers take what they can."""
+
+    version: Literal[1, 2, 4, 5] = 1
+
+    def named(self) -> dict[str, tuple[str, ...]]:
+        """The ids of the datasets that this entry names, by role."""
+        raise NotImplementedError
+
+    def leaf(self, canonical: bytes | None = None) -> bytes:
+        """The leaf of the log: canonical JSON, at most 65,535 bytes.
+
+        Args:
+            canonical: `canonical()`, where it is known.
+
+        Raises:
+            LedgerError: the entry is larger than a leaf may be.
+        """
+        leaf = canonical or self.canonical()
+        if len(leaf) > MAX_LEAF_BYTES:
+            raise LedgerError(
+                f"The entry takes {len(leaf):,} bytes; a log holds at most {MAX_LEAF_BYTES:,} in one entry.",
+                todo="Claim less in one statement.",
+            )
+        return leaf
+
+
+class DatasetEntry(_Entry):
+    """A dataset was committed."""
+
+    version: Literal[1] = 1
+    kind: Literal["dataset"] = "dataset"
+    record: DatasetRecord
+
+    def named(self) -> dict[str, tuple[str, ...]]:
+        """The dataset itself, under the role "dataset"."""
+        return {"dataset": (self.record.id,)}
+
+    def leaf(self, canonical: bytes | None = None) -> bytes:
+        """The leaf: the record itself, or its hash where it is too wide for a leaf."""
+        leaf = canonical or self.canonical()
+        return leaf if len(leaf) <= MAX_LEAF_BYTES else _hashed_leaf(self.record.id)
+
+
+class HashedDatasetLeaf(Document):
+    """Leaf of a dataset whose record is kept beside the log."""
+
+    version: Literal[1] = 1
+    kind: Literal["dataset-hash"] = "dataset-hash"
+    record_sha256: str
+
+    @field_validator("record_sha256")
+    @classmethod
+    def _hex_hash(cls, value: str) -> str:
+        return check_hex32(value, "The hash of a record")
+
+
+class HashedProofLeaf(Document):
+    """Leaf of a proof entry that is kept beside the log, as its type proofs make it too large for a leaf."""
+
+    version: Literal[2] = 2
+    kind: Literal["proof-hash"] = "proof-hash"
+    entry_sha256: str
+
+    @field_validator("entry_sha256")
+    @classmethod
+    def _hex_hash(cls, value: str) -> str:
+        return check_hex32(value, "The hash of an entry")
+
+
+def dataset_leaf(record: bytes) -> bytes:
+    """The leaf of a dataset, given the canonical bytes of its record."""
+    leaf = canonical_object({"kind": b'"dataset"', "record": record, "version": b"1"})
+    return leaf if len(leaf) <= MAX_LEAF_BYTES else _hashed_leaf(sha256_hex(record))
+
+
+def _hashed_leaf(dataset: str) -> bytes:
+    return HashedDatasetLeaf(record_sha256=dataset).canonical()
+
+
+class _Claim(_Entry):
+    statement: dict[str, JsonValue]
+
+    @field_validator("statement")
+    @classmethod
+    def _well_formed(cls, value: dict[str, JsonValue]) -> dict[str, JsonValue]:
+        named_datasets(value)
+        return value
+
+    def named(self) -> dict[str, tuple[str, ...]]:
+        """The datasets that the statement names, by role."""
+        return named_datasets(self.statement)
+
+
+class Layout(Frozen):
+    """How the program of one proof is put together (specification, statements: packing).
+
+    Attributes:
+        tasks: the numbers of the statement's tasks that it proves, in order.
+        limb_bits: the limb width of range checks.
+        helpers: how many fractions each helper sums.
+        span: in place of `tasks`, the first of consecutive tasks and the one after the last; from version 5 on.
+    """
+
+    tasks: tuple[int, ...]
+    limb_bits: int
+    helpers: tuple[int, ...]
+    span: tuple[int, int] | None = Field(default=None, exclude_if=lambda span: span is None)
+
+    @classmethod
+    def of(cls, tasks: Sequence[int], limb_bits: int, helpers: Sequence[int]) -> Layout:
+        """The shortest form of a layout."""
+        if [*tasks] == [*range(tasks[0], tasks[-1] + 1)]:
+            return cls(tasks=(), limb_bits=limb_bits, helpers=(*helpers,), span=(tasks[0], tasks[-1] + 1))
+        return cls(tasks=(*tasks,), limb_bits=limb_bits, helpers=(*helpers,))
+
+    @property
+    def numbers(self) -> Sequence[int]:
+        """Its tasks in either form."""
+        return range(*self.span) if self.span else self.tasks
+
+
+class Proven(Frozen):
+    """A statement with its proofs.
+
+    Attributes:
+        statement: the claim, opaque except for the datasets it names.
+        proofs: one or more proofs, base64.
+        layouts: one for each proof; verifiers reject an entry without them.
+    """
+
+    statement: dict[str, JsonValue]
+    proofs: Annotated[tuple[str, ...], Field(min_length=1)]
+    # A log that holds entries without layouts stays readable: their hashes are of documents that name none.
+    layouts: tuple[Layout, ...] = Field(default=(), exclude_if=lambda layouts: not layouts)
+
+    @field_validator("proofs")
+    @classmethod
+    def _base64(cls, value: tuple[str, ...]) -> tuple[str, ...]:
+        for proof in value:
+            _proof_bytes(proof)
+        return value
+
+    def proof_bytes(self) -> tuple[bytes, ...]:
+        """The proofs, decoded."""
+        return self._decoded
+
+    @cached_property
+    def _decoded(self) -> tuple[bytes, ...]:
+        return tuple(map(_proof_bytes, self.proofs))
+
+
+class TypeProof(Proven):
+    """A proof that some columns of one table hold values of their types."""
+
+
+class PartProof(Proven):
+    """One part of a proof about a partitioned dataset.
+
+    Attributes:
+        records: of its own witness tables, which are not in the log.
+    """
+
+    type_proofs: tuple[TypeProof, ...]
+    records: tuple[DatasetRecord, ...]
+
+
+def has_compact_records(parts: Iterable[PartProof]) -> bool:
+    """Whether some parts need format version 5 for their records."""
+    return any(record.version == 5 for part in parts for record in part.records)
+
+
+class ProofEntry(_Claim, Proven):
+    """A statement with its proofs, as the log holds it.
+
+    Attributes:
+        prover: name and version of the software that made them.
+        type_proofs: of the columns whose types the statement relies on; not in version 1.
+        parts: of a statement about partitioned datasets; from version 4 on.
+        unordered: ids of inputs whose row order the statement reads, although the steps that made them leave it open.
+            It is the prover's word, and can only lower the grade; from version 5 on.
+    """
+
+    kind: Literal["proof"] = "proof"
+    prover: str
+    type_proofs: tuple[TypeProof, ...] = Field(default=(), exclude_if=lambda proofs: not proofs)
+    parts: tuple[PartProof, ...] = Field(default=(), exclude_if=lambda parts: not parts)
+    unordered: tuple[str, ...] = Field(default=(), exclude_if=lambda tables: not tables)
+
+    @model_validator(mode="after")
+    def _versioned(self) -> Self:
+        if self.parts and self.version < 4:
+            raise LedgerError("A proof entry with parts has version 4 or later.")
+        if self.version < 5 and has_compact_records(self.parts):
+            raise LedgerError("A proof entry whose parts carry records of version 5 has that version.")
+        if self.unordered and (self.version < 5 or not {*self.unordered} <= {*self.named()["inputs"]}):
+            raise LedgerError("A proof entry calls only its inputs unordered, and only from version 5 on.")
+        # Later versions depend on the statement, so the verifier checks them.
+        if self.version < 4 and (self.version == 2) != bool(self.type_proofs):
+            raise LedgerError(
+                "A proof entry has version 2 if it carries type proofs, and version 1 otherwise."
+            )
+        return self
+
+    @field_validator("statement")
+    @classmethod
+    def _not_asserted(cls, value: dict[str, JsonValue]) -> dict[str, JsonValue]:
+        if value.get("kind") == "asserted":
+            raise LedgerError("An asserted change has no proof; it cannot be logged as one.")
+        return value
+
+    def leaf(self, canonical: bytes | None = None) -> bytes:
+        """The leaf: the entry itself, or its hash where only type proofs, parts or a plan's proofs are too large."""
+        leaf = canonical or self.canonical()
+        is_plan = self.statement.get("kind") == "plan"
+        if len(leaf) <= MAX_LEAF_BYTES or not (self.type_proofs or self.parts or is_plan):
+            return super().leaf(leaf)
+        beside = ["type_proofs", "parts", *(["proofs", "layouts"] if is_plan else [])]
+        _Claim.leaf(self.model_copy(update=dict.fromkeys(beside, ())))  # the limit holds for the rest
+        return HashedProofLeaf(entry_sha256=sha256_hex(leaf)).canonical()
+
+
+class AssertedEntry(_Claim):
+    """A change that somebody claims without proof.
+
+    Attributes:
+        statement: of kind "asserted".
+        reason: why there is no proof, in words.
+        code: the shape of the code that is said to have made the change, with its literals masked; may be empty.
+        code_hash: salted SHA-256 of the full source, which stays in the owner's vault; empty where there is none.
+    """
+
+    kind: Literal["asserted"] = "asserted"
+    reason: str
+    code: str = ""
+    # Absent from entries that have none, so that they hash as they always did.
+    code_hash: Annotated[str, Field(pattern=r"^([0-9a-f]{64})?$")] = Field(
+        default="", exclude_if=lambda digest: not digest
+    )
+
+    @model_validator(mode="after")
+    def _versioned(self) -> Self:
+        if self.version != (2 if self.code_hash else 1):
+            raise LedgerError(
+                "An asserted entry has version 2 if it carries a code hash, and version 1 otherwise."
+            )
+        return self
+
+    @field_validator("statement")
+    @classmethod
+    def _asserted(cls, value: dict[str, JsonValue]) -> dict[str, JsonValue]:
+        if value.get("kind") != "asserted":
+            raise LedgerError('A claim without proof must be a statement of kind "asserted".')
+        return value
+
+
+Entry = Annotated[DatasetEntry | ProofEntry | AssertedEntry, Field(discriminator="kind")]
+"""Any entry of a log."""
+
+
+def without_witness_tables(
+    entries: Iterable[object], records: Mapping[str, DatasetRecord]
+) -> dict[str, DatasetRecord]:
+    """The records to show to people: all but the witness tables of plans, which follow from the statements."""
+    roles = [entry.named() for entry in entries if isinstance(entry, _Claim)]
+    witnesses = {dataset for named in roles for dataset in named["witnesses"]}
+    witnesses -= {dataset for named in roles for dataset in (*named["inputs"], *named["outputs"])}
+    return {
+        key: record for key, record in records.items() if not (key in witnesses and record.is_witness_table)
+    }
+
+
+_Leaf: TypeAlias = DatasetEntry | ProofEntry | AssertedEntry | HashedDatasetLeaf | HashedProofLeaf
+_LEAVES: TypeAdapter[_Leaf] = TypeAdapter(
+    Annotated[_Leaf, Field(discriminator="kind")],
+    config=ConfigDict(defer_build=True),
+)
+
+
+@lru_cache(maxsize=256)
+def parse_leaf(leaf: bytes, record: bytes | None = None) -> DatasetEntry | ProofEntry | AssertedEntry:
+    """Parses a leaf into its entry. Cached, because a notebook asks for the same datasets repeatedly.
+
+    Args:
+        leaf: the leaf's bytes.
+        record: canonical record or proof entry kept beside the log, where the leaf holds only its hash.
+
+    Raises:
+        UnreadableEntry: the leaf is not one that this version writes.
+        LedgerError: the record is missing or another one.
+    """
+    with parsing_entry():
+        entry = _LEAVES.validate_json(leaf)
+    if isinstance(entry, HashedDatasetLeaf):
+        if record is None or sha256_hex(record) != entry.record_sha256:
+            raise LedgerError("The record kept beside the log is missing, or not the one the log names.")
+        with parsing_entry():
+            entry = DatasetEntry(record=DatasetRecord.model_validate_json(record))
+    elif isinstance(entry, HashedProofLeaf):
+        if record is None or sha256_hex(record) != entry.entry_sha256:
+            raise LedgerError("The entry kept beside the log is missing, or not the one the log names.")
+        with parsing_entry():
+            entry = ProofEntry.model_validate_json(record)
+    if entry.leaf() != leaf:
+        raise UnreadableEntry("An entry of the log is not in canonical form.")
+    return entry
+
+
+@contextmanager
+def parsing_entry() -> Iterator[None]:
+    """Turns the errors of validating a logged entry into `UnreadableEntry`."""
+    try:
+        yield
+    except ValidationError as error:
+        raise UnreadableEntry(why=first_complaint(error)) from None
+    except LedgerError as error:
+        raise UnreadableEntry(why=error.what) from None
+
+
+def _proof_bytes(encoded: str) -> bytes:
+    try:
+        return decode_base64(encoded, "a proof")
+    except NoteError as error:
+        raise LedgerError(error.what) from None

@@ -1,8 +1,0 @@
-"""Where tables came from, by many receipts together."""
-
-from __future__ import annotations
-
-from zkp_nb.provenance.reading import trace
-from zkp_nb.provenance.tables import Answer, Checked, Table, Trace
-
-__all__ = ["Answer", "Checked", "Table", "Trace", "trace"]

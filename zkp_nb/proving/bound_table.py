@@ -1,0 +1,142 @@
+"""What a claim is stated about: a committed table, and the tables it may have come from."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.errors import ParentMissing, StatementError
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.records import ColumnRecord, DatasetRecord, utc_now
+from zkp_nb.srs import table_depth
+from zkp_nb.table import Table
+
+_SAMPLED: Final = 2**16
+"""Rows from which on a part of all values is looked at."""
+
+
+@dataclass(frozen=True, eq=False)
+class BoundTable:
+    """A committed table with its data.
+
+    Attributes:
+        dataset_id: id of its record.
+        record: the record.
+        table: the data, as the committed cells.
+        parents: tables that it may derive from, the most likely first.
+        resolve: returns the bound table of another frame that a claim names, such as the other part of a split.
+        commit: commits a witness table under a name, and returns its bound table; a claim that is too large
+            for one proof needs it.
+        frame: the user's frame, if available: it holds the strings of which the table has only hashes.
+    """
+
+    dataset_id: str
+    record: DatasetRecord
+    table: Table = field(repr=False)
+    parents: tuple[BoundTable, ...] = field(default=(), repr=False)
+    resolve: Callable[[object], BoundTable] | None = field(default=None, repr=False)
+    commit: Callable[[Table, str], BoundTable] | None = field(default=None, repr=False)
+    frame: object = field(default=None, repr=False)
+
+    @property
+    def name(self) -> str:
+        """The name in its record."""
+        return self.record.name
+
+    def parent(self) -> tuple[BoundTable, ...]:
+        """The parents.
+
+        Raises:
+            StatementError: there is none, and the claim needs one.
+        """
+        if not self.parents:
+            raise self.without_parent()
+        return self.parents
+
+    def without_parent(self) -> ParentMissing:
+        """The error for a claim that needs a parent when none is left to compare with."""
+        return ParentMissing(
+            f"`{self.name}` has no parent to compare it with.",
+            todo="Name the frame that it came from: prove(..., parents=loans).",
+        )
+
+    @cached_property
+    def source(self) -> Source:
+        """The table with its data, in the form that programs use."""
+        return Source(self.dataset_id, self.record, self.table)
+
+    @cached_property
+    def likeness(self) -> dict[str, float]:
+        """How much of this table each parent has, by its id: columns, their values, and whole rows.
+
+        Used for error messages: of several possible parents, users mean the most similar one.
+        """
+        return {parent.dataset_id: _likeness(parent, self) for parent in self.parents}
+
+
+def records_of(*subjects: BoundTable) -> dict[str, DatasetRecord]:
+    """Their records by id, from which programs are derived."""
+    return {each.dataset_id: each.record for each in subjects}
+
+
+def uncommitted(table: Table, name: str, like: BoundTable) -> BoundTable:
+    """An uncommitted table for trying out statements; no proof can be made about it.
+
+    Args:
+        like: a committed table, whose trusted setup it takes.
+    """
+    record = DatasetRecord(
+        name=name,
+        n_rows=table.n_rows,
+        depth=table_depth(table.n_rows),
+        srs_id=like.record.srs_id,
+        columns=tuple(
+            ColumnRecord(
+                name=column.name,
+                type=column.type.to_json(),
+                nullable=column.nullable,
+                commitments={part.label: "00" * 32 for part in column.parts},
+            )
+            for column in table.columns
+        ),
+        created=utc_now(),
+    )
+    return BoundTable(record.id, record, table)
+
+
+def _likeness(parent: BoundTable, child: BoundTable) -> float:
+    source, output = parent.source, child.source
+    found, shared = 0.0, []
+    for name in output.names:
+        # Other columns of that name, or of another type, are none that it has.
+        with suppress(StatementError):
+            found += 1 + _known(source, output, [name])
+            shared.append(name)
+    return found + _known(source, output, shared) if shared else found
+
+
+def _known(source: Source, output: Source, names: list[str]) -> float:
+    """The share of the output's rows, in these columns, that the source has."""
+    theirs, ours = hash_rows([[each.column(name) for name in names] for each in (source, output)])
+    if max(len(theirs), len(ours)) > _SAMPLED:
+        # By their hashes, so that both sides look at the same values.
+        theirs, ours = (each[each % 64 == 0] for each in (theirs, ours))
+    return float(np.mean(vectors.known(theirs, ours))) if len(ours) else 0.0
+
+
+def source_of(subject: BoundTable) -> Source:
+    """The table of a subject, with its data."""
+    return subject.source
+
+
+def builder_of(*subjects: BoundTable) -> Builder:
+    """A builder with the data of some tables, for inspecting the tables of a statement."""
+    return Builder(records_of(*subjects), {each.dataset_id: each.table for each in subjects})

@@ -1,0 +1,151 @@
+"""The `Claim` type, and how a claim finds the tables that it is about."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from zkp_nb.circuits.expressions.formula import Formula, Predicate
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.proving.bound_table import BoundTable
+
+Keys = str | Sequence[str]
+"""Columns as a user names them."""
+
+State = Callable[[BoundTable], Statement]
+
+
+@dataclass(frozen=True)
+class Claim:
+    """Something that a user claims about a frame, or about how it came from its parents.
+
+    Attributes:
+        text: the claim as one would write it.
+        predicate: of a filter, for those who look for the origin of a frame.
+        formulas: of calculated columns, by name, for the same.
+        changes: columns that a change sets, which leaves all others as they were; for the same.
+        makes: the column that a change sets, as it makes it of a table; for steps in between.
+        rounds: the same where its values mostly have no last digit: rounded to so many after the point.
+        steps: changes of one column, each of what the one before has made, where it takes several.
+        drops: columns that the frame need not have any more after the change.
+        found: changes that only a parent and the frame tell, such as a column of flags for each value.
+        publishes: a model that it discloses, as text.
+        model: a copy of that model, and its method; its predictions may be proven from then on.
+        others: frames beside the parents whose columns the frame may have: it is committed in their types.
+        of_floats: its statement as a plan, for an explicit claim that calculates with a float64 column.
+        sql: the text of a query, and the names that it gives to `others`.
+    """
+
+    text: str
+    _state: State
+    predicate: Predicate | None = None
+    formulas: Mapping[str, Formula] = field(default_factory=dict)
+    changes: tuple[str, ...] = ()
+    makes: Callable[[BoundTable], Column] | None = None
+    rounds: Callable[[BoundTable, int], Column] | None = None
+    steps: tuple[Claim, ...] = ()
+    drops: tuple[str, ...] = ()
+    found: Callable[[BoundTable, BoundTable], Sequence[Claim]] | None = None
+    publishes: str = ""
+    model: tuple[object, Any] | None = None
+    others: tuple[object, ...] = ()
+    of_floats: State | None = None
+    sql: tuple[str, tuple[str, ...]] | None = None
+
+    def state(self, subject: BoundTable) -> Statement:
+        """The statement, with its results computed from the data.
+
+        Raises:
+            StatementFalse: the claim does not hold.
+            StatementError: it cannot be made about this subject.
+        """
+        return self._state(subject)
+
+    def __repr__(self) -> str:
+        return self.text
+
+
+def one_by_one(column: str, steps: Sequence[Claim]) -> Claim:
+    """Successive changes of one column. Only the first is stated: the others often change nothing, as when a product
+    of whole numbers is rounded.
+    """
+    steps = [step for each in steps for step in (each.steps or (each,))]
+    first = steps[0]
+    text = ", then ".join(map(repr, steps))
+    return Claim(text, first.state, formulas=first.formulas, changes=(column,), steps=tuple(steps))
+
+
+def found_in(text: str, found: Callable[[BoundTable, BoundTable], Sequence[Claim]]) -> Claim:
+    """Row-wise changes that can be found only by comparing a parent with the frame; stated if there is exactly one."""
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        claims = found(parent, child) if parent.table.n_rows == child.table.n_rows else ()
+        if len(claims) != 1:
+            raise StatementError(f"{text} is {count_of(len(claims), 'change')}, and one is stated at a time.")
+        return claims[0].state(replace(child, parents=(parent,)))
+
+    return Claim(text, of_a_parent(state), found=found)
+
+
+def of_a_parent(state: Callable[[BoundTable, BoundTable], Statement]) -> State:
+    """States something about a parent and the subject."""
+    return lambda subject: first_that_holds(subject.parent(), subject, state)
+
+
+def first_that_holds(
+    parents: Sequence[BoundTable], subject: BoundTable, state: Callable[[BoundTable, BoundTable], Statement]
+) -> Statement:
+    """The statement about the first parent for which it holds; otherwise raises the error for the most likely
+    parent.
+    """
+    complaints: list[tuple[BoundTable, StatementError]] = []
+    for parent in parents:
+        try:
+            return state(parent, subject)
+        except StatementError as error:
+            complaints.append((parent, error))
+    if not complaints:
+        raise subject.without_parent()
+    if len(complaints) == 1:
+        ((parent, complaint),) = complaints
+        if isinstance(complaint, ColumnMissing) and complaint.what.startswith(f"`{parent.name}`"):
+            complaint.why = f"It was compared with `{subject.name}`, to see whether that came from it."
+        raise complaint
+    # A frame without the columns of the claim is not meant, however much else it has.
+    parent, complaint = max(
+        complaints,
+        key=lambda each: (
+            not isinstance(each[1], ColumnMissing),
+            isinstance(each[1], StatementFalse),
+            subject.likeness[each[0].dataset_id],
+        ),
+    )
+    if f"`{parent.name}`" not in str(complaint):
+        complaint.why = f"{complaint.why} `{subject.name}` was compared with `{parent.name}`.".strip()
+    raise complaint
+
+
+def column_names(given: Keys) -> tuple[str, ...]:
+    """The columns that a user names: a single name or several."""
+    return (given,) if isinstance(given, str) else tuple(given)
+
+
+def call(name: str, /, *values: object, **words: object) -> str:
+    """The text of a claim, as a user would write it."""
+    given = [repr(value) for value in values] + [f"{word}={value!r}" for word, value in words.items()]
+    return f"{name}({', '.join(given)})"
+
+
+def resolved(subject: BoundTable, frame: object) -> BoundTable:
+    """The bound table of another frame that a claim names, with the frame's strings.
+
+    Raises:
+        StatementError: other frames cannot be resolved here.
+    """
+    if subject.resolve is None:
+        raise StatementError("The other frame of this claim is not known here.", todo="Commit it first.")
+    return replace(subject.resolve(frame), frame=frame)

@@ -1,0 +1,82 @@
+"""Chooses the statement that shows two tables to have no row in common."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import combinations
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.expressions.columns import distinct
+from zkp_nb.circuits.joins.semi import state_disjoint_keys
+from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells import vectors
+from zkp_nb.proving.bound_table import BoundTable
+
+_CANDIDATES: Final = 8
+"""Columns whose combinations are tried: those with the most distinct values."""
+
+
+def state_disjoint(subject: BoundTable, other: BoundTable, on: Sequence[str] | None) -> Statement:
+    """States that no row of one table equals a row of the other in these columns, by default all that they share.
+
+    Raises:
+        StatementFalse: some do.
+        StatementError: the tables cannot be compared.
+    """
+    names = [each for each in subject.source.names if each in other.source.names] if on is None else on
+    if not names:
+        raise StatementError(
+            f"`{subject.name}` and `{other.name}` have no column in common.",
+            todo="Rename the columns, or name both keys in disjoint_keys.",
+        )
+    if shared := _shared(subject, other, names):
+        raise StatementFalse(
+            f"{count_of(shared, 'row')} of `{subject.name}` {'is' if shared == 1 else 'are'} also in `{other.name}`.",
+            todo="Drop duplicates before the split.",
+        )
+    for key in _keys(subject, other, names):
+        if not _shared(subject, other, key):
+            return state_disjoint_keys(subject, other, key, key)
+    return _anti_join(subject, other, names)
+
+
+def _shared(subject: BoundTable, other: BoundTable, names: Sequence[str]) -> int:
+    """How many rows of the first table equal one of the second in these columns."""
+    ours, theirs = hash_rows([distinct(each.source, names) for each in (subject, other)])
+    return int(np.count_nonzero(vectors.known(theirs, ours)))
+
+
+def _keys(subject: BoundTable, other: BoundTable, names: Sequence[str]) -> Iterator[tuple[str, ...]]:
+    """Single columns, then pairs, that fit a proof of disjoint keys.
+
+    That proof skips rows with a null, so only columns whose records allow none can speak for all rows.
+    """
+    columns = {name: [each.source.column(name) for each in (subject, other)] for name in names}
+    usable = [name for name, both in columns.items() if not any(it.nullable or it.type.wide for it in both)]
+    usable.sort(key=lambda name: vectors.repeated(hash_rows([columns[name][:1]])[0]))
+    for size in (1, 2):
+        for chosen in combinations(usable[:_CANDIDATES], size):
+            yield tuple(name for name in names if name in chosen)
+
+
+def _anti_join(subject: BoundTable, other: BoundTable, names: Sequence[str]) -> Statement:
+    """States that the table stays as it is when the rows that the other has are removed."""
+    # Imported on first use: the SQL parser takes a second to load.
+    from zkp_nb.circuits.plans.statement import state_plan
+    from zkp_nb.frontends.sql import plan_of
+
+    def same(name: str) -> str:
+        nullable = all(each.source.column(name).nullable for each in (subject, other))
+        quoted = '"' + name.replace('"', '""') + '"'
+        return f"a.{quoted} {'IS NOT DISTINCT FROM' if nullable else '='} b.{quoted}"
+
+    tables = {"a": subject, "b": other}
+    query = f"SELECT * FROM a WHERE NOT EXISTS (SELECT 1 FROM b WHERE {' AND '.join(map(same, names))})"
+    return state_plan(
+        plan_of(query, {name: each.table.names for name, each in tables.items()}), tables, subject
+    )

@@ -1,0 +1,347 @@
+"""The disclosure check in front of the log: nothing is appended without passing through here."""
+
+from __future__ import annotations
+
+import json
+import re
+import secrets
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import asdict
+from typing import TYPE_CHECKING, Any
+
+from zkp_nb.circuits.exactness import parts_of
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.errors import StatementError, TableError, VaultError, ZkpError
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, ProofEntry, canonical_json, sha256_hex
+from zkp_nb.ledger.log import AnyEntry
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.disclosure import counting
+from zkp_nb.proving.disclosure.names import Naming, may_be_spread_from, naming
+from zkp_nb.proving.disclosure.plans import PlanConstants, private_argument
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.disclosure.screen import Screen, claim_key
+from zkp_nb.proving.disclosure.search import Found, Judged, Search, proven_labels, strings_in
+from zkp_nb.proving.disclosure.source import (
+    SALT_SIZE,
+    RevealedSource,
+    logged_hash,
+    masked_reason,
+    shape,
+    source_hash,
+)
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.vault import Vault
+from zkp_nb.table import Table
+from zkp_nb.verification.disclosure.constants import constants_of
+from zkp_nb.verification.disclosure.report import Basis, Notes, constant_key
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.plan.expressions import Literal
+    from zkp_nb.proving.planner.fitting import Planned
+
+
+class Gate:
+    """Decides what one project publishes, and keeps in the vault what it withholds.
+
+    Args:
+        at_hand: the committed tables of the session.
+
+    Attributes:
+        policy: the user's settings.
+    """
+
+    def __init__(self, vault: Vault, policy: Policy, at_hand: Callable[[], Sequence[BoundTable]]) -> None:
+        self.policy = policy
+        self._vault, self._at_hand = vault, at_hand
+        self._claimed: set[str] = set()
+        self._cleared: dict[str, Notes] = {}
+        self._namings: dict[tuple[str, ...], Naming] = {}
+
+    def copy(self, vault: Vault, at_hand: Callable[[], Sequence[BoundTable]]) -> Gate:
+        """A gate that decides the same, and keeps what it learns in another vault."""
+        other = Gate(vault, self.policy, at_hand)
+        other._claimed = {*self._claimed}
+        return other
+
+    def screen(self, written: Written, parents: Sequence[BoundTable], *others: str) -> Screen:
+        """The rule for one step; `others` are the ids of the tables that it makes."""
+        ids = [*(each.dataset_id for each in parents), *others]
+        hidden = [name for each in ids for name in self.naming_of(each).hidden]
+        at_hand = [each.table for each in self._at_hand() if each.dataset_id not in others]
+        return Screen(self.policy, written, [each.table for each in parents], at_hand, hidden, self._claimed)
+
+    # -- names --------------------------------------------------------------------------------
+
+    def name_columns(
+        self,
+        table: Table,
+        written: Written,
+        parents: Sequence[BoundTable],
+        hints: Sequence[Claim],
+    ) -> Naming:
+        """Which column names of a new table are private.
+
+        Args:
+            parents: the tables that it is known to be made from. If there are none and no code is known, all that fit.
+        """
+        if not parents and not written.known:
+            parents = [each for each in self._at_hand() if may_be_spread_from(table, each.table)]
+        inherited = [self.naming_of(each.dataset_id) for each in parents]
+        screen = self.screen(written, parents)
+        return naming(table, screen, inherited, lambda: proven_labels(table, parents, hints, screen))
+
+    def release_claimed(
+        self, chosen: Naming, table: Table, state: Callable[[Table], Sequence[Statement]]
+    ) -> Naming:
+        """Publishes the hidden names without which explicit claims cannot be stated.
+
+        Args:
+            state: the claims about a table; it commits nothing.
+        """
+        with suppress(StatementError, TableError):
+            state(chosen.apply(table))
+            return chosen
+        with suppress(StatementError, TableError):
+            named = strings_in([each.document() for each in state(table)])
+            hidden = {real: alias for real, alias in chosen.hidden.items() if real not in named}
+            return Naming(hidden, [*chosen.labels, *(each for each in chosen.hidden if each in named)])
+        return chosen
+
+    def clear_columns(self, table: Table, chosen: Naming) -> Table:
+        """The table as it may be committed."""
+        public = chosen.apply(table)
+        self._namings[public.names] = chosen
+        return public
+
+    def naming_of(self, dataset_id: str) -> Naming:
+        """How the columns of a committed table differ from those of its frame."""
+        return Naming(**json.loads(self._vault.note(dataset_id) or "{}"))
+
+    # -- statements ---------------------------------------------------------------------------
+
+    def clear_claims(self, statements: Iterable[Statement]) -> None:
+        """Lets statements through that the user claimed explicitly."""
+        for part in (part for each in statements for part in each.parts):
+            uses = constants_of(part)
+            self._claimed.update(map(claim_key, uses))
+            self._clear(part, [(use, "claim") for use in uses])
+
+    def find_origin(
+        self,
+        subject: BoundTable,
+        written: Written,
+        tables: Callable[[str], BoundTable],
+        hints: Sequence[Claim],
+        chosen: Collection[str] | None,
+        *,
+        made_from: bool,
+    ) -> Found:
+        """Searches for how a table came to be, and lets the statements through that may be public."""
+        screen = self.screen(written, subject.parents, subject.dataset_id)
+        hidden = self.naming_of(subject.dataset_id).hidden.values()
+        found = Search(subject, screen, tables, hidden).run(hints, chosen, made_from=made_from)
+        for statement, judged in found.judged:
+            self._clear(statement, judged, found.withheld)
+        return found
+
+    def names_private_values(self, planned: Planned, written: Written) -> bool:
+        """Whether a name in a plan is a private value."""
+        screen = self.screen(written, [*planned.tables.values()])
+        # Front ends and hidden columns number their names.
+        names = {re.sub(r"#\d+|^hidden \d+$", "", name) for name in planned.names - {*planned.tables}}
+        # A join adds a suffix to a public name.
+        names = {
+            name.removeprefix(max(filter(name.startswith, screen.public), key=len, default=""))
+            for name in names
+        } - {""}
+        return "values" not in self.policy.publish and any(
+            not screen.is_chosen(name) and screen.holds_private(name, names) for name in names
+        )
+
+    def check_arguments(self, planned: Planned, written: Written) -> None:
+        """Refuses a plan with a private constant that is no literal, and so cannot be moved into a table.
+
+        Raises:
+            StatementError: a quantile, shift, window, limit or offset does not follow from the code.
+        """
+        if "values" not in self.policy.publish and (noun := private_argument(planned, written)):
+            raise StatementError(
+                f"The {noun} is not written in the code, and may be a private cell value.",
+                todo="Write it as a literal to publish it.",
+            )
+
+    def private_literals(
+        self, planned: Planned, written: Written, *, computed: bool, codes: Collection[object],
+        places: Collection[object],
+    ) -> list[Literal]:  # fmt: skip
+        """The constants of a plan that may not be public.
+
+        Args:
+            computed: some may come from the data; otherwise all follow from the code's literals.
+            codes: those that are private even if the code has the same number as a literal.
+            places: those that are public where they only meet a rank.
+        """
+        if "values" in self.policy.publish:
+            return []
+        screen = self.screen(written, [*planned.tables.values()])
+        return PlanConstants(planned, screen).private(computed=computed, codes=codes, places=places)
+
+    def state_plan(
+        self, planned: Planned, subject: BoundTable, written: Written, withheld: Sequence[str] = ()
+    ) -> Statement:
+        """The statement of a plan without private constants or names. Raises as `Planned.statement`."""
+        statement = planned.statement(subject)
+        constants = PlanConstants(planned, self.screen(written, [*planned.tables.values()]))
+        uses = constants_of(statement)
+        self._clear(statement, [(use, constants.basis_of(use)) for use in uses], withheld)
+        return statement
+
+    def explain(self, statement: Statement, note: str) -> None:
+        """Adds a note for the owner to a statement that was let through."""
+        key = sha256_hex(statement.parts[0].canonical())
+        known = self._cleared.get(key, Notes())
+        self._cleared[key] = Notes(known.bases, (*known.withheld, note))
+
+    def _clear(self, statement: Statement, judged: Judged, withheld: Sequence[str] = ()) -> None:
+        bases = {constant_key(statement.kind, use.columns, use.value): basis or "" for use, basis in judged}
+        self._cleared[sha256_hex(statement.canonical())] = Notes(bases, tuple(withheld))
+
+    # -- asserted steps -----------------------------------------------------------------------
+
+    def asserted(
+        self,
+        subject: BoundTable,
+        inputs: Sequence[str],
+        code: str,
+        found: Found,
+        written: Written,
+        hints: Sequence[Claim],
+    ) -> AssertedEntry:
+        """The entry of an asserted step. Its source goes to the vault first."""
+        statement: dict[str, Any] = {
+            "version": 1,
+            "kind": "asserted",
+            "inputs": list(inputs),
+            "outputs": [subject.dataset_id],
+            "witnesses": [],
+            "parameters": {},
+            "results": {},
+        }
+        screen = self.screen(written, subject.parents, subject.dataset_id)
+        tables = (subject, *subject.parents)
+        public = {name for each in tables for name in (each.name, *each.table.names)}
+        strict, suggested = screen.without_code(), Written.of_claims(each.text for each in hints)
+        numbers = [column for each in tables for column in each.table.columns if not column.type.is_hashed]
+
+        def is_private(text: str) -> bool:
+            if text in public or "values" in self.policy.publish:
+                return False
+            if text[:1].isdigit() and len(text) < 3:
+                return False  # a limit or a count in the advice
+            rare = any(screen.is_rare(counting.rows_with(each, text)) for each in numbers)
+            return rare or text in suggested or text in written or strict.holds_private(text)
+
+        def is_private_word(word: str) -> bool:
+            return word not in public and (
+                word in screen.hidden or strict.is_rare(strict.rows_of_string(word))
+            )
+
+        entry = AssertedEntry(statement=statement, reason=masked_reason(found.why, is_private), code=code)
+        withheld = [*found.withheld]
+        if code and "code" not in self.policy.publish:
+            # The same step is the same entry, however often it is run.
+            salt = self._vault.salt_of(subject.dataset_id, code) or secrets.token_bytes(SALT_SIZE)
+            digest = source_hash(salt, code)
+            self._vault.put_source(digest, subject.dataset_id, salt, code)
+            masked = shape(code, public.__contains__, is_private_word)
+            entry = AssertedEntry(
+                version=2, statement=statement, reason=entry.reason, code=masked, code_hash=digest
+            )
+            withheld.append("The source code stays in the vault. The log has its shape and a salted hash.")
+        self._cleared[sha256_hex(entry.canonical())] = Notes({}, tuple(withheld))
+        return entry
+
+    def source_of(self, entry: object) -> str | None:
+        """The full source of an asserted step; None if it has none, or this vault does not have it."""
+        if not isinstance(entry, AssertedEntry):
+            return None
+        kept = self._vault.source(entry.code_hash) if entry.code_hash else (b"", entry.code)
+        return None if kept is None else kept[1]
+
+    def reveal(self, entry: object) -> RevealedSource:
+        """The source of an asserted step with its salt.
+
+        Raises:
+            ReceiptError: the entry has no hash of source code.
+            VaultError: this vault does not have the source.
+        """
+        kept = self._vault.source(logged_hash(entry))
+        if kept is None:
+            raise VaultError(
+                "This project does not have the source code of that step.",
+                todo="Reveal it in the project that made the receipt.",
+            )
+        return RevealedSource(salt=kept[0].hex(), code=kept[1])
+
+    # -- the log ------------------------------------------------------------------------------
+
+    def admit(self, entries: Iterable[AnyEntry]) -> None:
+        """The last check before an append. What was decided about the entries goes to the vault.
+
+        Raises:
+            ZkpError: an entry has constants or code on which nothing was decided.
+        """
+        for entry in entries:
+            if isinstance(entry, DatasetEntry):
+                record = entry.record
+                if chosen := self._namings.get(tuple(each.name for each in record.columns)):
+                    self._vault.put_note(record.id, record.id, json.dumps(asdict(chosen)))
+                continue
+            named = entry.named()
+            for key, notes in self._decisions(entry):
+                if notes.bases or notes.withheld:
+                    self._vault.put_note(
+                        key, (named["outputs"] or named["inputs"])[0], json.dumps(asdict(notes))
+                    )
+
+    def _decisions(self, entry: ProofEntry | AssertedEntry) -> Iterator[tuple[str, Notes]]:
+        parts = parts_of(entry.statement)
+        for key, part in zip(_keys(entry), parts, strict=True):
+            if key in self._cleared:
+                yield key, self._cleared[key]
+            elif isinstance(entry, AssertedEntry) or constants_of(parse(part)):
+                raise ZkpError(
+                    "An entry was about to be logged without a check of what it discloses.",
+                    why="This is a bug in zkp-nb; nothing was logged.",
+                    todo="Report it, and state the step as an explicit claim meanwhile.",
+                )
+
+    def notes(self, file: ReceiptFile) -> Notes:
+        """What the vault knows about a receipt."""
+        bases: dict[str, Basis] = {}
+        withheld: list[str] = []
+        for key in (key for entry in file.entries for key in _keys(entry)):
+            kept: Mapping[str, Any] = json.loads(self._vault.note(key) or "{}")
+            bases |= kept.get("bases", {})
+            withheld += kept.get("withheld", ())
+        for dataset_id, record in file.records().items():
+            if not record.made_for_a_proof and (hidden := len(self.naming_of(dataset_id).hidden)):
+                withheld.append(
+                    f"The names of {count_of(hidden, 'column')} of {fenced(record.name)} are private cell values. "
+                    "The record calls them `hidden 1` and so on."
+                )
+        return Notes(bases, tuple(dict.fromkeys(withheld)))
+
+
+def _keys(entry: object) -> list[str]:
+    """What the decisions about an entry are kept under: one key for each part of its statement."""
+    if isinstance(entry, AssertedEntry):
+        return [sha256_hex(entry.canonical())]
+    if not isinstance(entry, ProofEntry):
+        return []
+    return [sha256_hex(canonical_json(each)) for each in parts_of(entry.statement)]

@@ -1,0 +1,156 @@
+"""Which constants of a plan may be public (docs/disclosure.md)."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection, Iterator
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
+
+from zkp_nb.proving.disclosure import arguments
+from zkp_nb.proving.disclosure.screen import Screen
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.verification.disclosure.constants import Use, uses_in
+from zkp_nb.verification.disclosure.fields import Role
+from zkp_nb.verification.disclosure.report import Basis
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.plan.expressions import Expr, Literal
+    from zkp_nb.proving.planner.fitting import Planned
+
+_WITH_SETTINGS: Final = """contains ends_with ilike like ltrim regexp_extract regexp_full_match regexp_matches
+    regexp_replace replace round round_even rtrim split_part starts_with strptime substring trim"""
+
+_SETTINGS: Final = dict.fromkeys(_WITH_SETTINGS.split(), slice(1, None)) | {"date_trunc": slice(1)}
+"""The arguments that choose what a function does."""
+
+_PATTERN_SYNTAX: Final = re.compile(r"\\[A-Za-z]|%[A-Za-z]|\(\?[a-z]+[:)]")
+
+
+def private_argument(planned: Planned, written: Written) -> str:
+    """What the first private constant that is no `Literal` is used as; "" if there is none."""
+    for use in uses_in(planned.plan):
+        if use.role is Role.ARGUMENT:
+            if not _argument_basis(use, planned, written):
+                return arguments.NOUNS[use.key]
+        elif use.key != "Literal.value" and use.value not in written:
+            return f"value of {use.key}"
+    return ""
+
+
+def _argument_basis(use: Use, planned: Planned, written: Written) -> Basis:
+    if arguments.is_written(use, written, [bound.table.n_rows for bound in planned.tables.values()]):
+        return "literal"
+    return "aggregate" if arguments.is_from_row_count(use, written) else ""
+
+
+class PlanConstants:
+    """The constants of one plan, judged by the rule for its step."""
+
+    def __init__(self, planned: Planned, screen: Screen) -> None:
+        self._planned, self._screen = planned, screen
+
+    def private(
+        self, *, computed: bool, codes: Collection[object], places: Collection[object]
+    ) -> list[Literal]:
+        """Those that are neither written, nor labels, nor, unless `computed`, derived from literals alone.
+
+        Args:
+            codes, places: see `Gate.private_literals`.
+        """
+        screen, used = self._screen, Counter[object](self._planned.literals)
+        # The same constant may stand for a private value elsewhere in the plan.
+        settings, ranks = (
+            {each for each, count in Counter(uses).items() if count == used[each]}
+            for uses in (self._settings(), filter(places.__contains__, self._beside_ranks()))
+        )
+
+        def is_public(literal: Literal) -> bool:
+            text = literal.value
+            if literal in ranks or literal in codes:
+                return literal in ranks
+            if literal.type in ("bool", "null") or literal in settings:
+                return True
+            if self._is_written(text) or text in self._labels:
+                return True
+            if literal.type == "string":
+                # A column name, which melting turns into a constant, may be a private value itself.
+                return text in screen.public or not (computed or screen.holds_private(text))
+            return not computed or text in ("0", "1")
+
+        return [each for each in dict.fromkeys(self._planned.literals) if not is_public(each)]
+
+    def basis_of(self, use: Use) -> Basis:
+        """Why a constant that was let through is public."""
+        if use.role is Role.ARGUMENT and (basis := _argument_basis(use, self._planned, self._screen.written)):
+            return basis
+        value = str(use.value)
+        if self._is_written(value):
+            return "literal"
+        if value in self._labels:
+            return "label"
+        return "setting" if "values" in self._screen.policy.publish else "literal"
+
+    def _is_written(self, text: str) -> bool:
+        return text in self._screen.written or text.lstrip("-") in self._screen.written
+
+    @cached_property
+    def _labels(self) -> set[str]:
+        """The constants that many rows hold: strings anywhere, others in a column that is tested for them."""
+        from zkp_nb.formats.plan.expressions import Call, Column, Literal
+
+        screen, least = self._screen, self._screen.policy.label_rows
+        unwritten = {each for each in self._planned.literals if not self._is_written(each.value)}
+        strings = (each.value for each in unwritten if each.type == "string")
+        found = {each for each in strings if screen.rows_of_string(each) >= least}
+        for part in self._planned.expressions:
+            match part:
+                case Call(function="=" | "in" | "not_distinct", args=(Column(name=name), *others)):
+                    columns = [it for table in screen.parents for it in table.columns if it.name == name]
+                    values = (
+                        each.value for each in others if isinstance(each, Literal) and each in unwritten
+                    )
+                    found.update(
+                        it for it in values if any(screen.rows_with(each, it) >= least for each in columns)
+                    )
+                case Call(
+                    function="=",
+                    args=(Call(function="year" | "month" | "quarter" | "weekday"), Literal(value=value)),
+                ):
+                    found.add(value)  # a coarse part of a date
+        return found
+
+    def _settings(self) -> Iterator[Expr]:
+        """Each use of a constant that a translation derives from what the user wrote: small positions and digits,
+        units of time, and patterns whose words are all written or names.
+        """
+        from zkp_nb.formats.plan.expressions import Call, Literal
+
+        for part in self._planned.expressions:
+            if isinstance(part, Call) and part.function in _SETTINGS:
+                given = (each for each in part.args[_SETTINGS[part.function]] if isinstance(each, Literal))
+                yield from (each for each in given if self._is_harmless(part.function, each))
+
+    def _beside_ranks(self) -> Iterator[Expr]:
+        """Each use of a constant as `rank - 1` or as what `column - 1` is compared with."""
+        from zkp_nb.formats.plan.expressions import Call, Column, Literal
+        from zkp_nb.formats.plan.operators import Window, operators_of
+
+        windows = (each for each in operators_of(self._planned.plan) if isinstance(each, Window))
+        ranks = {it.name for each in windows for it in each.measures if it.function == "dense_rank"}
+        for part in self._planned.expressions:
+            match part:
+                case Call(function="-", args=(Column(name=name), Literal(value="1") as one)) if name in ranks:
+                    yield one
+                case Call(
+                    function="=", args=(Call(function="-", args=(Column(), Literal(value="1"))), place)
+                ):
+                    yield place
+
+    def _is_harmless(self, function: str, literal: Literal) -> bool:
+        if literal.type != "string":
+            return bool(re.fullmatch(r"-?\d{1,2}", literal.value))
+        words = re.findall(r"[^\W_]+", _PATTERN_SYNTAX.sub(" ", literal.value))
+        known = all(each in self._screen.written.words or each in self._planned.names for each in words)
+        return function == "date_trunc" or (known and not self._screen.holds_private(literal.value))

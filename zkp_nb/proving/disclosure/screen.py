@@ -1,0 +1,385 @@
+"""The rule that decides whether a constant or a name of one step may be public (docs/disclosure.md).
+
+In this order, a value is: chosen by the user, a label that enough rows share, a private cell value, or an aggregate.
+What the code says can only make the decision stricter, except for its literals.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from decimal import Decimal
+from functools import cached_property
+from itertools import chain
+from string import punctuation
+from typing import Final
+
+from zkp_nb.circuits.columns.clip_replace_cast import Replace
+from zkp_nb.circuits.expressions.literals import literal
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import StatementError, TableError, ZkpError
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.proving.disclosure import arguments, counting
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.disclosure.written import Written, keys_of
+from zkp_nb.table import Table, from_frame
+from zkp_nb.verification.disclosure.constants import Use, constants_of
+from zkp_nb.verification.disclosure.fields import Role
+from zkp_nb.verification.disclosure.report import Basis
+
+LIBRARY_WORDS: Final = frozenset(
+    """all count counts false first index last left len level max mean median min n nan none null nunique
+    proportion right size std sum true value var variable x y""".split()  # noqa: SIM905
+)
+"""What pandas, polars and SQL put into column names by themselves."""
+
+_COMPUTED_BIN: Final = re.compile(r"\((-?\d+\.\d+), (-?\d+\.\d+)\]")
+_FORMATTED: Final = re.compile(r"(?:\d{1,3}(?:[,_]\d{3})+(?!\d)|\d+)(?:\.\d+)?(?:e[-+]\d{1,3}|%)?", re.ASCII)
+"""A number as Python's format specifications write it, without its sign."""
+_COUNTING: Final = ("codes", "rank", "time-part")
+_FORMULAS: Final = ("choice", "derive", "scaled")
+_NULL_MARKERS: Final = ("", "na", "n/a", "nan", "null", "none", "nil", "unknown", "missing")
+
+
+class Screen:
+    """Decides for one step.
+
+    Args:
+        written: the step's code.
+        parents: the committed tables that the step starts from, or may start from.
+        at_hand: all committed tables of the session.
+        hidden: real names of columns that are hidden.
+        claimed: `claim_key` of the constants that the user passed to explicit claims.
+    """
+
+    def __init__(
+        self,
+        policy: Policy,
+        written: Written,
+        parents: Sequence[Table],
+        at_hand: Sequence[Table] = (),
+        hidden: Collection[str] = (),
+        claimed: Collection[str] = (),
+    ) -> None:
+        self.policy, self.written, self.parents = policy, written, parents
+        self.hidden = {*hidden}
+        self.public = {name for table in parents for name in table.names}
+        self._at_hand, self._claimed = at_hand, claimed
+        self._counted = set[str]()  # columns that earlier steps filled with positions or parts of dates
+        self._strings: dict[Column, counting.Strings] = {}
+
+    @cached_property
+    def sources(self) -> list[Table]:
+        """The parents, and the frames that the code reads; a copy of a parent does no harm."""
+        found = [*self.parents]
+        for frame in self.written.frames:
+            with suppress(ZkpError):
+                found.append(from_frame(frame))
+        return found
+
+    def is_rare(self, rows: int) -> bool:
+        """Whether a value that so many rows hold is in the data, and is not a label."""
+        return 0 < rows < self.policy.label_rows
+
+    # -- constants ----------------------------------------------------------------------------
+
+    def judge(
+        self, statement: Statement, inputs: Sequence[Table], outputs: Sequence[Table]
+    ) -> list[tuple[Use, Basis | None]]:
+        """Each constant of a statement that was found, with why it may be public; None if it is private.
+
+        Args:
+            inputs: its first input, and then its others and the intermediate tables that lead to them.
+        """
+        found = [(use, self._basis(use, statement, inputs, outputs)) for use in constants_of(statement)]
+        if statement.kind in _COUNTING or getattr(statement, "function", "") == "running-count":
+            self._counted.add(getattr(statement, "into", ""))
+        if isinstance(statement, Replace) and self._numbers_by_appearance(statement, inputs[0]):
+            found = [(use, None if use.role is Role.OUTPUT else basis) for use, basis in found]
+        if "values" in self.policy.publish:
+            return [(use, basis or "setting") for use, basis in found]
+        return found
+
+    def _basis(
+        self, use: Use, statement: Statement, inputs: Sequence[Table], outputs: Sequence[Table]
+    ) -> Basis | None:
+        value = use.value
+        related = [
+            each for table in (*inputs, *self.parents) for each in table.columns if each.name in use.columns
+        ]
+        if claim_key(use) in self._claimed:
+            return "claim"
+        if use.role is Role.ARGUMENT:
+            return self._argument(use, inputs)
+        if self._is_written(value, related):
+            return "literal"
+        if use.role is Role.PARAMETER:
+            return "aggregate"
+        if isinstance(value, bool):
+            return "label"
+        if type(value) is int and not self.written.picks:
+            # What the reading of code adds by itself: a row's place, a month's number, a term of 0 or 1.
+            counted = (
+                bool(use.columns) and use.role is not Role.OUTPUT and self._counted.issuperset(use.columns)
+            )
+            # A window of "6 PRECEDING" has 7 rows, and a duplicate has a count above 1.
+            is_new = bool(use.columns) and self.public.isdisjoint(use.columns)
+            counted |= is_new and (value == 1 or value - 1 in self.written)
+            if counted or (use.role is Role.NUMBER and abs(value) <= 1 and statement.kind in _FORMULAS):
+                return "literal" if self.written.closed else "aggregate"
+        if use.role is Role.LABEL:
+            marker = (
+                statement.kind == "parsed" and value.strip(" \t" + punctuation).casefold() in _NULL_MARKERS
+            )
+            return "label" if marker or self._is_label(value, related) else None
+        if (isinstance(value, str) and len(keys_of(value)) == 1) or _only_strings(value, outputs):
+            return self._string(value, statement, related, outputs)
+        return self._number(use, statement, related, inputs)
+
+    def _argument(self, use: Use, inputs: Sequence[Table]) -> Basis | None:
+        """A quantile, shift, window, limit or offset that the search found."""
+        written, rows = self.written, [inputs[0].n_rows]
+        if written.closed or arguments.is_written(use, written, rows):
+            return "literal"
+        # Without any code, the tables alone determine it.
+        if not (written.known or written.values) or arguments.is_from_row_count(use, written):
+            return "aggregate"
+        numbers = (abs(number) for number in arguments.passed_as(use, rows))
+        texts = (str(Decimal(number.numerator) / number.denominator) for number in numbers)
+        return (
+            None
+            if written.picks or written.extremes or any(map(self._is_rare_number, texts))
+            else "aggregate"
+        )
+
+    def _is_written(self, value: object, related: Sequence[Column]) -> bool:
+        if value in self.written:
+            return True
+        # A time without a zone is local time, and a statement writes it in UTC.
+        for type_ in {each.type for each in related if each.type.zone}:
+            for each in self.written.values:
+                with suppress(StatementError, TableError):
+                    if literal(each, type_) == value:
+                        return True
+        return False
+
+    def _is_label(self, value: object, related: Sequence[Column]) -> bool:
+        if isinstance(value, str) and self._tells_an_extreme(value):
+            return False
+        return any(self.rows_with(each, value) >= self.policy.label_rows for each in related)
+
+    def rows_with(self, column: Column, value: object) -> int:
+        """The rows that hold a value in a column; if they are few, the most in any column of that name.
+
+        A table of groups has one row for a label that many rows of its source share.
+        """
+        rows = self._count(column, value)
+        tables = chain(self._at_hand, self.sources) if rows < self.policy.label_rows else ()
+        others = (each for table in tables for each in table.columns if each.name == column.name)
+        return max([rows, *(self._count(each, value) for each in others)])
+
+    def _string(
+        self, value: str, statement: Statement, related: Sequence[Column], outputs: Sequence[Table]
+    ) -> Basis | None:
+        """A string that is written into the output. Many rows hold it there, wherever it came from."""
+        if value in self.public or self._is_label(value, related):
+            return "label"
+        if self.holds_private(value):
+            return None
+        if self.written.closed:
+            return "literal"
+        if statement.kind == "cut":
+            return "aggregate"  # it is made of the edges, which are judged themselves
+        columns = (each for table in outputs for each in table.columns if each.type.kind == "text")
+        return "label" if any(not self.is_rare(self._count(each, value) or 1) for each in columns) else None
+
+    def _number(
+        self, use: Use, statement: Statement, related: Sequence[Column], inputs: Sequence[Table]
+    ) -> Basis | None:
+        """A number or a time that the code calculates."""
+        written, value = self.written, use.value
+        if written.closed:
+            return "literal"
+        if self._is_label(value, related):
+            return "label"
+        if use.role is Role.OUTPUT and _is_code(value, statement):
+            return "aggregate"
+        # It may come from any column that the code names; without code, or without a column, from any at all.
+        every = [
+            each for table in (*inputs, *self.sources) for each in table.columns if not each.type.is_hashed
+        ]
+        named = [each for each in every if each.name in written.words or each.name in written.values]
+        columns = [*dict.fromkeys([*related, *named] if related else every)]
+        signed = [value, *_negated(value)] if statement.kind in ("scaled", "derive") else [value]
+        cells = [
+            (column, each)
+            for column in columns
+            for each in signed
+            if self.is_rare(counting.rows_with(column, each))
+        ]
+        if any(counting.is_statistic(each, value, median=not cells) for each in columns):
+            return "aggregate"
+        if written.picks:
+            return None
+        if cells:
+            # A quantile is somebody's value, but it does not say whose while many rows lie on both sides of it.
+            inner = (counting.rows_beside(*each) >= self.policy.label_rows for each in cells)
+            return "aggregate" if written.quantiles and any(inner) else None
+        extremes = [each for each in every if each.name in written.extremes]
+        extremes += related if "" in written.extremes else []
+        return (
+            None
+            if any(self.is_rare(counting.rows_at_extremes(each) or 0) for each in extremes)
+            else "aggregate"
+        )
+
+    def _numbers_by_appearance(self, statement: Replace, table: Table) -> bool:
+        """Whether a computed dictionary numbers labels in the order of the rows, which would tell the first row's."""
+        pairs = [each for each in statement.pairs if type(each.new) is int]
+        if len(pairs) < 2 or self.written.closed or all(each.old in self.written for each in pairs):
+            return False
+        column = table.column(statement.column)
+        numbered = sorted(pairs, key=lambda each: each.new)
+        first_rows = [int(counting.holding(column, each.old).argmax()) for each in numbered]
+        consecutive = [each.new - numbered[0].new for each in numbered] == [*range(len(pairs))]
+        labels = [each.old for each in numbered]
+        return consecutive and first_rows == sorted(first_rows) and labels != sorted(labels, key=sort_key)
+
+    # -- strings and names --------------------------------------------------------------------
+
+    def holds_private(self, text: str, siblings: Collection[str] = ()) -> bool:
+        """Whether a string is, or contains, a value that few rows hold and that the user did not write.
+
+        Args:
+            siblings: for a name, the other names of its table.
+        """
+        if text in self.hidden or self._tells_an_extreme(text) or self._has_private_number(text, siblings):
+            return True
+        rare, allowed = [], []
+        for start, end in counting.pieces(text):
+            piece = text[start:end]
+            if self.is_chosen(piece) or (not self.is_rare(rows := self.rows_of_string(piece)) and rows):
+                allowed.append((start, end))
+            elif rows:
+                rare.append((start, end))
+        return any(not any(low <= start and end <= high for low, high in allowed) for start, end in rare)
+
+    def _has_private_number(self, text: str, siblings: Collection[str]) -> bool:
+        """Whether the code may have formatted a private cell into a string, as in `f"above_{pay:,.0f}"`."""
+        written = self.written
+        if not written.formats or self.is_chosen(text):
+            return False
+        known = [*self.public, *(value for value in written.values if isinstance(value, str))]
+        known_numbers = {number for name in known for number in _FORMATTED.findall(name)}
+        for match in _FORMATTED.finditer(text):
+            number = re.sub("[,_]", "", match[0]).removesuffix("%")
+            if match[0] in known_numbers or Decimal(number) in written or _is_numbering(match, siblings):
+                continue
+            shown = str(Decimal(number).scaleb(-2)) if match[0].endswith("%") else number
+            if self._is_rare_number(shown, rounded=True):
+                return True
+            if (written.picks or written.extremes) and not self._rows_of_number(shown):
+                return True
+        return False
+
+    def _is_rare_number(self, number: str, *, rounded: bool = False) -> bool:
+        """Whether few rows hold a number, whatever its sign, and it is no label.
+
+        Args:
+            rounded: cells that round to it count too.
+        """
+        rows = self._rows_of_number(number)
+        if rows or not rounded:
+            return self.is_rare(rows)
+        return self.is_rare(max((counting.rows_near(column, number) for column in self._numeric), default=0))
+
+    def _rows_of_number(self, number: str) -> int:
+        signed = (number, f"-{number}")
+        return max((self.rows_with(column, value) for column in self._numeric for value in signed), default=0)
+
+    @cached_property
+    def _numeric(self) -> list[Column]:
+        return [column for table in self.sources for column in table.columns if counting.is_numeric(column)]
+
+    def is_chosen(self, text: str) -> bool:
+        """Whether a string is in the user's code, is a public column name, or is a library's word."""
+        words = self.written.words
+        return text in self.public or text in self.written or text in words or text.lower() in LIBRARY_WORDS
+
+    def rows_of_string(self, text: str) -> int:
+        """The most rows that hold a string in any one column of the sources."""
+        columns = (each for table in self.sources for each in table.columns if each.type.is_hashed)
+        return max((self.rows_with(each, text) for each in columns if self._count(each, text)), default=0)
+
+    def _count(self, column: Column, value: object) -> int:
+        if column.type.kind != "text" or not isinstance(value, str):
+            return counting.rows_with(column, value)
+        if column not in self._strings:
+            self._strings[column] = counting.Strings(column)
+        return self._strings[column].rows_with(value)
+
+    def _tells_an_extreme(self, text: str) -> bool:
+        """Whether a string names an outer bin whose edge pandas took from the data, as in `(500.0, 987654.0]`."""
+        columns = [each for table in self.sources for each in table.columns] if "]" in text else []
+        for low, high in _COMPUTED_BIN.findall(text):
+            # pandas lowers the first edge by 0.001, so that the bin holds the minimum.
+            edges = [
+                each for each in (high, str(Decimal(low) + Decimal("0.001"))) if each not in self.written
+            ]
+            if any(
+                self.is_rare(counting.rows_beside(column, edge))
+                for column in columns
+                for edge in edges
+                if counting.is_extreme(column, edge)
+            ):
+                return True
+        return False
+
+    def without_code(self) -> Screen:
+        """The same, with no exception for what the user wrote."""
+        other = Screen(self.policy, Written(), self.sources, self._at_hand, self.hidden)
+        other.public, other._strings = self.public, self._strings
+        return other
+
+
+def claim_key(use: Use) -> str:
+    """Identifies a constant across statements."""
+    return repr((use.columns, use.value))
+
+
+def sort_key(value: object) -> tuple[int, float, str]:
+    """Orders the constants of one column: numbers by size, all others as strings."""
+    with suppress(ValueError, TypeError, OverflowError):
+        if (number := float(value)) == number:  # type: ignore[arg-type]
+            return 0, number, str(value)
+    return 1, 0, str(value)
+
+
+def _is_numbering(number: re.Match[str], names: Collection[str]) -> bool:
+    """Whether a number in a name only counts a family of columns from 0 or 1, as in `pc1`, `pc2`, `pc3`."""
+    if not number[0].isdecimal() or len(number[0]) > 6 or int(number[0]) > len(names):
+        return False
+    before, after = number.string[: number.start()], number.string[number.end() :]
+    return all(
+        f"{before}{lower}{after}" in names or f"{before}{lower:0{len(number[0])}}{after}" in names
+        for lower in range(1, int(number[0]))
+    )
+
+
+def _only_strings(value: object, outputs: Sequence[Table]) -> bool:
+    """Whether a constant that looks like a number or a date is a string in the output."""
+    columns = (each for table in outputs for each in table.columns if each.type.kind == "text")
+    return isinstance(value, str) and any(counting.rows_with(each, value) for each in columns)
+
+
+def _is_code(value: object, statement: Statement) -> bool:
+    """Whether it only numbers the bins or the labels of a statement."""
+    numbered = getattr(statement, "pairs", None) or getattr(statement, "labels", ())
+    return type(value) is int and bool(numbered) and -1 <= value <= len(numbered)
+
+
+def _negated(value: object) -> list[object]:
+    if isinstance(value, str):
+        return [value[1:] if value.startswith("-") else f"-{value}"]
+    return [-value] if isinstance(value, (int, float)) else []

@@ -1,0 +1,52 @@
+"""Tables without rows. No circuit reads one, so the only thing proven of it is that no row of its parent matched."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Final
+
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.claim import Claim
+
+_NO_FILTER: Final = (
+    "It has no rows, and no filter of its parent was found that leaves none. "
+    'Name the condition: prove(zkp.filter("..."), parents=...).'
+)
+
+
+def check_provable(subject: BoundTable, claims: Sequence[Claim]) -> None:
+    """Refuses claims other than filters about a table without rows.
+
+    Raises:
+        StatementError: there is such a claim.
+    """
+    if not subject.table.n_rows and any(claim.predicate is None for claim in claims):
+        raise StatementError(
+            f"`{subject.name}` has no rows, so there is nothing to prove about its values.",
+            todo='Prove that no row of its parent matches: prove(zkp.filter("..."), parents=...).',
+        )
+
+
+def with_rows(other: BoundTable) -> BoundTable:
+    """Another table that a claim names.
+
+    Raises:
+        StatementError: it has no rows.
+    """
+    if not other.table.n_rows:
+        raise StatementError(f"`{other.name}` has no rows.", todo="Leave it out of the claim.")
+    return other
+
+
+def empty_origin(subject: BoundTable, hints: Sequence[Claim]) -> tuple[Sequence[Statement], str]:
+    """As `origin`, where the table or all its parents are empty: the filter among the hints that leaves no row."""
+    if subject.table.n_rows:
+        return (), "The tables that it was made from have no rows."
+    for hint in hints:
+        if hint.predicate is not None:
+            with suppress(StatementError):
+                return (hint.state(subject),), ""
+    return (), _NO_FILTER

@@ -1,0 +1,57 @@
+"""A plan is only a hint: it counts where it gives the user's table from the committed ones."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cached_property
+
+from zkp_nb.circuits.plans.statement import PlanStatement, evaluation_of, state_plan
+from zkp_nb.formats.plan.expressions import Expr, Literal, walk
+from zkp_nb.formats.plan.operators import Plan, expressions_of, names_of, operators_of
+from zkp_nb.formats.plan.positions import position_dependence
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.table import Table
+
+
+@dataclass(frozen=True)
+class Planned:
+    """A plan and the tables that it scans."""
+
+    plan: Plan
+    tables: Mapping[str, BoundTable]
+
+    @cached_property
+    def expressions(self) -> list[Expr]:
+        """Every node of every expression in the plan."""
+        exprs = (expr for each in operators_of(self.plan) for expr in expressions_of(each))
+        return [each for expr in exprs for each in walk(expr)]
+
+    @property
+    def literals(self) -> list[Literal]:
+        """The constants in the plan."""
+        return [each for each in self.expressions if isinstance(each, Literal)]
+
+    @cached_property
+    def names(self) -> set[str]:
+        """The names of all its columns and tables."""
+        schemas = {name: each.table.names for name, each in self.tables.items()}
+        return {*schemas, *(name for each in operators_of(self.plan) for name in names_of(each, schemas))}
+
+    def reads_order_of(self) -> set[str]:
+        """Ids of the tables on whose row order its rows or values depend."""
+        schemas = {name: each.table.names for name, each in self.tables.items()}
+        return {self.tables[name].dataset_id for name in position_dependence(self.plan, schemas).content}
+
+    def fitted(self, table: Table) -> Planned:
+        """Itself, if the table is its result.
+
+        Raises:
+            StatementError: it is not the result, or the plan cannot be proven.
+        """
+        evaluation_of(self.plan, self.tables, uncommitted(table, "result", next(iter(self.tables.values()))))
+        return self
+
+    def statement(self, result: BoundTable) -> PlanStatement:
+        """States that a table is the plan's result, and commits the witness tables. Raises as `fitted`."""
+        return state_plan(self.plan, self.tables, result)

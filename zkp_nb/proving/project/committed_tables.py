@@ -1,0 +1,498 @@
+"""A project's committed tables: recognized by their content, committed if they are new, and cached.
+
+What must not be lost is written first: the opening is stored before its dataset record.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import OrderedDict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from itertools import chain, count
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from zkp_nb.errors import TableError, reporting_memory
+from zkp_nb.formats.cells import vectors
+from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.records import (
+    MADE_FOR_A_PROOF,
+    AssertedEntry,
+    DatasetEntry,
+    DatasetRecord,
+    ProofEntry,
+)
+from zkp_nb.ledger import Ledger
+from zkp_nb.ledger.log import AnyEntry
+from zkp_nb.ledger.sizes import check_receipt_size
+from zkp_nb.progress import Progress
+from zkp_nb.proving import CommittedTable, Prover
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.project.committing import committed
+from zkp_nb.proving.project.setup_change import note_recommit
+from zkp_nb.proving.project.string_types import with_default_encodings
+from zkp_nb.proving.vault import Vault
+from zkp_nb.srs import srs_id_of, table_depth
+from zkp_nb.table import ColumnType, Table, from_frame
+from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
+from zkp_nb.table.hidden_names import as_recorded
+from zkp_nb.table.mixed import MIXED
+from zkp_nb.table.natural import cast
+from zkp_nb.table.repacking import TEXT, can_pack
+from zkp_nb.table.rounding import as_floats
+from zkp_nb.verification.openings import typed
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.remote import RemoteLedger
+    from zkp_nb.proving.distributed.frames import Natural
+
+HELD_BYTES: Final = 2 * 1024**3
+"""Cells of known tables that a session keeps at hand to find parents among; the oldest go first."""
+
+
+class VariableAt(NamedTuple):
+    """A variable at one moment of the session; it may hold another value later.
+
+    Attributes:
+        name: the variable's, or the place of a frame in a list or dictionary that it holds: `folds[0]`.
+        cell: how many cells of the notebook had begun.
+        line: where the last of them was.
+    """
+
+    name: str
+    cell: int = 0
+    line: int = 0
+
+
+@dataclass(frozen=True)
+class Known:
+    """A dataset that was committed before, and the seed that opens it."""
+
+    record: DatasetRecord
+    seed: bytes
+
+    def is_called(self, name: str) -> bool:
+        """Whether the dataset has that name, in any version."""
+        return self.record.name == name or self.record.name.startswith(_version_of(name))
+
+
+@dataclass(frozen=True)
+class Content:
+    """A frame's cells, and the datasets that already hold them, the most likely first.
+
+    Attributes:
+        digest: the digest of the frame as it is; if columns are rounded, the table has another one.
+    """
+
+    table: Table
+    known: Sequence[Known]
+    digest: bytes
+
+
+class CommittedTables:
+    """The committed tables of one project.
+
+    Args:
+        append: logs an entry.
+
+    Attributes:
+        packs_sources: whether strings of tables without parents are packed by default. They are not beside
+            partitioned datasets and Dask DataFrames, whose strings are hashed.
+    """
+
+    def __init__(
+        self, vault: Vault, ledger: Ledger | RemoteLedger, prover: Prover, append: Callable[[AnyEntry], int]
+    ) -> None:
+        self._vault = vault
+        self._ledger = ledger
+        self._prover = prover
+        self._append = append
+        self._read_on_workers: Callable[[object], Natural] | None = getattr(prover, "read", None)
+        self.packs_sources = self._read_on_workers is None
+        self._held: OrderedDict[str, CommittedTable] = OrderedDict()
+        self._named: dict[str, bytes] = {}
+        self._variables: dict[str, set[VariableAt]] = {}
+        self._unlogged: dict[str, DatasetRecord] = {}
+
+    def __getitem__(self, dataset_id: str) -> CommittedTable:
+        return self._held[dataset_id]
+
+    def __iter__(self) -> Iterator[str]:
+        """Ids of the user's own loaded tables, newest first."""
+        return (name for name in reversed(self._held) if not self._held[name].record.made_for_a_proof)
+
+    def __contains__(self, dataset_id: object) -> bool:
+        return dataset_id in self._held
+
+    def bound(self, dataset_id: str) -> BoundTable:
+        """A loaded table as statements take it, without parents."""
+        held = self._held[dataset_id]
+        return BoundTable(dataset_id, held.record, held.table)
+
+    def all_bound(self) -> list[BoundTable]:
+        """The same for each of the user's own loaded tables, newest first."""
+        return [*map(self.bound, self)]
+
+    def variables(self, dataset_id: str) -> set[VariableAt]:
+        """The variables that held its content when it was committed in this session."""
+        return self._variables.get(dataset_id, set())
+
+    def copy(
+        self, vault: Vault, ledger: Ledger, prover: Prover, append: Callable[[AnyEntry], int]
+    ) -> CommittedTables:
+        """The same loaded tables in another project, whose ledger must have their records."""
+        other = CommittedTables(vault, ledger, prover, append)
+        other._held.update((each, self._held[each]) for each in reversed([*self]))
+        other._read_on_workers, other.packs_sources = self._read_on_workers, self.packs_sources
+        other._named = {**self._named}
+        other._variables = {each: {*variables} for each, variables in self._variables.items()}
+        return other
+
+    def make_room(self) -> None:
+        """Evicts the oldest tables. Call it only between user operations: during one, any table may be needed."""
+        sizes = {
+            name: sum(p.nbytes for c in held.table.columns for p in c.parts)
+            for name, held in self._held.items()
+        }
+        total = sum(sizes.values())
+        while total > HELD_BYTES and len(self._held) > 1:
+            total -= sizes[self._held.popitem(last=False)[0]]
+
+    @reporting_memory("read the table")
+    def read(
+        self,
+        frame: object,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        sources: Sequence[str] = (),
+        variable: VariableAt | None = None,
+    ) -> Content:
+        """A frame's cells, typed like its parents, or else like its own dataset, or else like a table that has all its
+        rows.
+
+        A frame's inferred types depend on its rows: the prices that a filter leaves may all be whole numbers.
+        """
+        if natural := self._on_workers(frame):
+            return self._read_in_place(natural, scales, widths, sources, variable)
+        frame = at_hand(frame)
+        table = from_frame(frame, scales=scales, widths=widths)
+        # What is declared may round: a frame is known by what it holds.
+        is_rounded = any(column.type.rounded for column in table.columns)
+        digest = from_frame(frame).digest if is_rounded else table.digest
+        known = self._meant(digest, variable)
+        types: dict[str, ColumnType] = {}
+        names = {*table.names}
+        for name in sources or (() if known else self._with_rows_of(table)):
+            for column in self._held[name].table.columns:
+                if (
+                    column.name in names
+                    and column.name not in types
+                    and _may_come_from(table.column(column.name), column)
+                ):
+                    types[column.name] = column.type
+        types |= _renamed(table, types, [self._held[name].table for name in sources])
+        for record in known[0].record.columns if known else ():
+            types.setdefault(record.name, ColumnType.from_json(record.type))
+        for declared in [*(scales or ()), *(widths or ())]:
+            types.pop(declared, None)
+        if MIXED in types.values():
+            # Any value can be tagged, but a column that was converted to numbers must keep its sums and its order.
+            untyped = may_be_mixed(frame)
+            types = {name: type_ for name, type_ in types.items() if type_ != MIXED or name in untyped}
+        table = table.aligned(types)
+        if sources or self.packs_sources:
+            parents = [self._held[name].table for name in sources]
+            others = [self._held[name].table for name in self if name not in sources]
+            table = with_default_encodings(table, {*types, *(widths or ())}, parents, others)
+        return Content(table, known, digest)
+
+    def _on_workers(self, frame: object) -> Natural | None:
+        """A Dask DataFrame as the prover's workers read it; None for other frames and provers."""
+        return self._read_on_workers(frame) if self._read_on_workers and is_dask(frame) else None
+
+    def _read_in_place(
+        self,
+        natural: Natural,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        sources: Sequence[str] = (),
+        variable: VariableAt | None = None,
+    ) -> Content:
+        """As `read`. Rounding is not taken over from a parent, because its values are not compared."""
+        known = self._meant(natural.digest, variable)
+        columns = [column for name in reversed(sources) for column in self._held[name].table.columns]
+        types = {each.name: each.type for each in columns if not each.type.rounded}
+        own = (
+            {each.name: ColumnType.from_json(each.type) for each in known[0].record.columns} if known else {}
+        )
+        declared = {*(scales or ()), *(widths or ())}
+        preferred = {name: type_ for name, type_ in (own | types).items() if name not in declared}
+        return Content(natural.typed(preferred, scales, widths), known, natural.digest)
+
+    def _with_rows_of(self, table: Table) -> Sequence[str]:
+        """The newest table that has all rows of this one; nothing where there is none."""
+        return next(([name] for name in self if _has_rows(self._held[name].table, table)), [])
+
+    def find(self, frame: object, variable: VariableAt | None = None) -> DatasetRecord | None:
+        """Finds and loads the dataset with a frame's content: that of the variable that holds it, or else the
+        newest.
+        """
+        if natural := self._on_workers(frame):
+            content = self._read_in_place(natural, variable=variable)
+            return next((each.record for each in content.known if self._hold(content, each)), None)
+        table = from_frame(frame)
+        known = self._meant(table.digest, variable)
+        if not known:
+            return None
+        record = known[0].record
+        types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
+        typed = as_recorded(table, [*types]).aligned(types)
+        self._hold(Content(typed, known, table.digest), known[0])
+        return record
+
+    def datasets_of(self, frame: object) -> list[str]:
+        """Ids of all datasets with a frame's content, in whatever types."""
+        digest = (self._on_workers(frame) or from_frame(frame)).digest
+        return [each.record.id for each in self._known(digest, made_for_a_proof=False)]
+
+    def commit(
+        self,
+        content: Content,
+        name: str | None,
+        variable: VariableAt | None = None,
+        progress: Progress | None = None,
+        *,
+        with_step: bool = False,
+    ) -> tuple[DatasetRecord, float | None]:
+        """Commits a frame, unless it is already committed in these types (and under that name, if one is given).
+
+        Args:
+            variable: the variable that holds the frame; a new dataset gets its name if none is given.
+            with_step: a new record is logged only with the first entry that names it. Requires `step`.
+
+        Returns:
+            The record, and the seconds that committing took; None if nothing had to be done.
+        """
+
+        def is_meant(known: Known) -> bool:
+            # A variable whose frame got a name of its own is not another table.
+            held = {each.name for each in self.variables(known.record.id)}
+            return name is None or known.is_called(name) or name in held
+
+        known = filter(is_meant, content.known)
+        found = next((each.record for each in known if self._hold(content, each)), None)
+        seconds = None
+        if found is None:
+            started = time.perf_counter()
+            made = self._commit(content, name or (variable and variable.name), {}, progress)
+            found = made.record
+            if with_step:
+                self._unlogged[found.id] = found
+            else:
+                self._append(DatasetEntry(record=found))
+            # Not before: outside of a step a loaded table counts as logged, and the log may be out of reach.
+            self._hold(content, made)
+            seconds = time.perf_counter() - started
+            note_recommit(self._ledger, found, self._vault.datasets_of(content.digest))
+        if variable is not None:
+            self._variables.setdefault(found.id, set()).add(variable)
+        return found, seconds
+
+    @contextmanager
+    def step(self) -> Iterator[None]:
+        """Forgets, at the end, the tables whose step was not logged. Their records alone would look like sources."""
+        outer = {*self._unlogged}
+        try:
+            yield
+        finally:
+            for dataset_id in self._unlogged.keys() - outer:
+                record = self._unlogged.pop(dataset_id)
+                self._held.pop(dataset_id, None)
+                self._variables.pop(dataset_id, None)
+                if all(held.record.name != record.name for held in self._held.values()):
+                    self._named.pop(record.name, None)
+
+    def resumed(self, content: Content, record: DatasetRecord) -> Content:
+        """The content with the record that it had in a step that was not logged, if that fits. Requires `step`."""
+        seed, names = self._vault.opening(record.id), tuple(column.name for column in record.columns)
+        fits = (record.srs_id, names) == (self._srs_id(), content.table.names)
+        if seed is None or not fits or not self._hold(content, known := Known(record, seed)):
+            return content
+        self._unlogged[record.id] = record
+        return replace(content, known=[known])
+
+    def unlogged(self, dataset_ids: Collection[str] | None = None) -> list[DatasetEntry]:
+        """The records that wait for their step: those of some datasets, or all."""
+        waiting = self._unlogged.values()
+        return [DatasetEntry(record=it) for it in waiting if dataset_ids is None or it.id in dataset_ids]
+
+    def mark_logged(self, entries: Iterable[AnyEntry]) -> None:
+        """Notes that the records among these entries are in the log."""
+        for entry in entries:
+            if isinstance(entry, DatasetEntry):
+                self._unlogged.pop(entry.record.id, None)
+
+    def adopt(self, frame: object, record: DatasetRecord, seed: bytes) -> None:
+        """Imports a frame that somebody else committed, and logs its record."""
+        table = from_frame(frame)
+        content = Content(typed(table, record), [], table.digest)
+        self._vault.put_opening(record.id, seed, content.digest, record.name)
+        self._append(DatasetEntry(record=record))
+        self._hold(content, Known(record, seed))
+
+    def commit_for_a_proof(self, table: Table, name: str) -> str:
+        """Commits a table that only a proof needs, and returns its id. Its record is logged with the proof."""
+        content = Content(table, self._known(table.digest, made_for_a_proof=True), table.digest)
+        for each in content.known:
+            if each.is_called(name) and self._hold(content, each):
+                return each.record.id
+        made = self._commit(content, name, MADE_FOR_A_PROOF, None)
+        self._hold(content, made)
+        return made.record.id
+
+    def check_receipt_size(self, dataset_ids: Iterable[str], *entries: ProofEntry | AssertedEntry) -> None:
+        """Refuses a receipt about these tables that would be too large for a verifier.
+
+        The receipt includes the steps that produced the intermediate tables among them, and the tables that those name.
+
+        Raises:
+            ReceiptError: the receipt would be too large.
+        """
+        records: dict[str, DatasetRecord] = {}
+        waiting, steps = [*dataset_ids], {}
+        while waiting:
+            name = waiting.pop()
+            if name in records:
+                continue
+            records[name] = self._held[name].record if name in self._held else self._ledger.dataset(name)
+            made = self._ledger.find(name, ("outputs",)) if records[name].made_for_a_proof else []
+            for logged in made[:1]:
+                if isinstance(logged.entry, ProofEntry):
+                    steps[logged.index] = logged.entry
+                    waiting += chain(*logged.entry.named().values())
+        check_receipt_size(self._prover.verification_key(), records.values(), [*steps.values(), *entries])
+
+    @reporting_memory("commit the table")
+    def _commit(
+        self, content: Content, name: str | None, labels: Mapping[str, str], progress: Progress | None
+    ) -> Known:
+        made = committed(content.table, self._free_name(name, content.digest), self._prover, progress, labels)
+        record, seed = made.record, made.seed
+        check_receipt_size(self._prover.verification_key(), [record])
+        self._vault.put_opening(record.id, seed, content.digest, record.name)
+        return Known(record, seed)
+
+    def _free_name(self, name: str | None, digest: bytes) -> str:
+        """The name, or its next version if other content has that name in this session, so that names are
+        unambiguous. Other sessions are ignored, so a notebook gives the same names on every run. Unnamed frames are
+        numbered, because they are not versions of each other.
+        """
+        later = (f"{_version_of(name) if name else 'data '}{number}" for number in count(2))
+        return next(
+            each for each in chain([name or "data"], later) if self._named.get(each, digest) == digest
+        )
+
+    def _meant(self, digest: bytes, variable: VariableAt | None) -> list[Known]:
+        """The user's datasets with this content digest, in order of preference: those that a variable held or named,
+        then the loaded ones (another process may commit the same content concurrently), then the newest.
+        """
+
+        def is_other(known: Known) -> tuple[bool, bool]:
+            held = {each.name for each in self.variables(known.record.id)}
+            named = variable is not None and (variable.name in held or known.is_called(variable.name))
+            return not named, known.record.id not in self._held
+
+        return sorted(self._known(digest, made_for_a_proof=False), key=is_other)
+
+    def _known(self, digest: bytes, *, made_for_a_proof: bool) -> list[Known]:
+        """The datasets with the content of this digest that can be opened and are logged, the newest first."""
+        found = []
+        for dataset_id in reversed(self._vault.datasets_of(digest)):
+            held = self._held.get(dataset_id)
+            seed = self._vault.opening(dataset_id)
+            if held is not None:  # logged, as this session saw
+                found.append(Known(held.record, held.seed))
+            elif seed is not None:
+                logged = (each.entry for each in self._ledger.find(dataset_id, ("dataset",)))
+                found += [Known(each.record, seed) for each in logged if isinstance(each, DatasetEntry)]
+        srs_id = self._srs_id()
+        # A version before this one may have put it on another grid.
+        return [
+            each
+            for each in found
+            if each.record.srs_id == srs_id
+            and each.record.depth == table_depth(each.record.n_rows)
+            and each.record.made_for_a_proof == made_for_a_proof
+        ]
+
+    def _hold(self, content: Content, known: Known) -> bool:
+        """Caches the cells of a dataset, if they are in the types of its record.
+
+        Cells that are already cached stay, together with the prover's state for them.
+        """
+        schema = [(column.type, column.nullable) for column in known.record.columns]
+        same = schema == [(column["type"], column["nullable"]) for column in content.table.schema_json()]
+        if same:
+            held = self._held.pop(known.record.id, None)
+            self._held[known.record.id] = held or CommittedTable(known.record, content.table, known.seed)
+            self._named[known.record.name] = content.digest
+        return same
+
+    def _srs_id(self) -> str:
+        return srs_id_of(self._prover.verification_key())
+
+
+def _version_of(name: str) -> str:
+    """The prefix, before the version number, of later versions of that name."""
+    return f"{name}, version "
+
+
+def _renamed(table: Table, known: Collection[str], sources: Sequence[Table]) -> dict[str, ColumnType]:
+    """Types of columns of floats that a source holds rounded under another name."""
+    rounded = [each for source in sources for each in source.columns if each.type.rounded]
+    return {
+        column.name: theirs.type
+        for column in table.columns
+        if column.type.kind == "float64" and column.name not in known
+        for theirs in rounded
+        # One value rules most columns out, and is found faster than all are.
+        if column.data[0][0] in as_floats(theirs) and _may_come_from(column, theirs)
+    }
+
+
+def _has_rows(parent: Table, table: Table) -> bool:
+    """Whether a table is a selection of rows and columns of another one."""
+    if parent.is_remote or not {*table.names} <= {*parent.names}:
+        return False
+    theirs = parent.select(table.names)
+    if not all(map(_may_come_from, table.columns, theirs.columns)):
+        return False
+    ours = table.aligned(theirs.types())
+    return ours.types() == theirs.types() and bool(
+        vectors.known(_row_hashes(theirs), _row_hashes(ours)).all()
+    )
+
+
+def _row_hashes(table: Table) -> vectors.Words:
+    cells = [
+        (each, int(each is not None)) for column in table.columns for each in (*column.data, column.null)
+    ]
+    return vectors.hash_rows(0, table.n_rows, cells)
+
+
+def _may_come_from(column: Column, parent: Column) -> bool:
+    """Whether a column can take its parent's type. Any decimal could be a float64, and would then have no exact sum,
+    and any number could be rounded. So a column is treated as floats, or rounded like the parent's, only if its
+    values are the parent's own.
+    """
+    if column.type == TEXT and parent.type.words:
+        return can_pack(column, parent.type)
+    try:
+        taken = cast(column, parent.type)
+    except TableError:
+        return False
+    if not parent.type.rounded and (taken is column or parent.type.kind != "float64"):
+        return True
+    ours = as_floats(taken)
+    return bool(vectors.known(as_floats(parent), ours if taken.null is None else ours[~taken.null]).all())

@@ -1,0 +1,157 @@
+"""Claims that cannot be stated in the encodings that the strings of their tables have.
+
+A statement of the catalogue compares only columns of one type, and takes only constants that fit it. The claim is
+then stated about copies with wider or hashed strings, and a plan proves each copy equal to its table.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import replace
+from functools import cache
+
+from zkp_nb.circuits.plans.statement import state_plan
+from zkp_nb.circuits.sentences import stated
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.formats.cells.packed import MAX_LENGTH
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Unsupported
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.claim import Claim
+from zkp_nb.table import ColumnType, Table
+from zkp_nb.table.repacking import TEXT
+
+Types = Mapping[str, ColumnType]
+Commit = Callable[[Table, str], BoundTable]
+
+
+def stated_with_copies(
+    claim: Claim, subject: BoundTable, error: StatementError | TableError
+) -> list[Statement]:
+    """The statements that prove a claim about copies of its tables, in order.
+
+    Args:
+        error: why it could not be stated about the tables themselves. It is raised if copies do not help.
+    """
+    if subject.commit is None or (claim.sql and not isinstance(error, Unsupported)):
+        raise error
+    trials = _Trials(claim, subject)
+    hashed = trials.attempt(dict.fromkeys(trials.packed(), TEXT)) if trials.packed() else error
+    if not isinstance(hashed, Statement):
+        raise (
+            hashed if isinstance(hashed, StatementFalse) and not isinstance(error, StatementFalse) else error
+        )
+    types = trials.fewest_conversions()
+    trial = trials.attempt(types)
+    assert isinstance(trial, Statement)
+    tables = [it for it in trials.tables.values() if _converted(it, types) is not it.table]
+    ids = {it.dataset_id: trials.copy(it, types).dataset_id for it in tables}
+    made = [it for it in tables if ids[it.dataset_id] in trial.outputs]
+    read = [it for it in tables if ids[it.dataset_id] in trial.inputs and it not in made]
+    # Under two names, or a later claim would derive the copy from the table that derives from it.
+    copies = {
+        it.dataset_id: subject.commit(_converted(it, types), f"{it.name[:150]}: {role}")
+        for some, role in ((read, "converted"), (made, "before conversion"))
+        for it in some
+    }
+    statement = stated(claim, _with_tables(subject, lambda it: copies.get(it.dataset_id, it), subject.commit))
+    return [
+        *(_equality(it, copies[it.dataset_id], subject.commit) for it in read),
+        statement,
+        *(_equality(copies[it.dataset_id], it, subject.commit) for it in made),
+    ]
+
+
+def hashed_copy(table: BoundTable, names: Collection[str], commit: Commit) -> Statement | None:
+    """States that a new table is this one with these columns hashed; None if they are."""
+    converted = _converted(table, dict.fromkeys(names, TEXT))
+    if converted is table.table:
+        return None
+    return _equality(table, commit(converted, table.name), commit)  # A query knows it by its name.
+
+
+class _Trials:
+    """Attempts to state a claim about uncommitted copies.
+
+    Attributes:
+        tables: those that the claim may read, by id.
+    """
+
+    def __init__(self, claim: Claim, subject: BoundTable) -> None:
+        self._claim, self._subject = claim, subject
+        self.tables: dict[str, BoundTable] = {}
+        self._copy = cache(
+            lambda table, types: uncommitted(_converted(table, dict(types)), table.name, table)
+        )
+        self.attempt({})  # Only the claim knows which other frames it names.
+
+    def packed(self) -> dict[str, ColumnType]:
+        """The names of the packed columns, each with the widest of its types."""
+        columns = (it for table in self.tables.values() for it in table.table.columns if it.type.words)
+        return {it.name: it.type for it in sorted(columns, key=lambda it: it.type.words)}
+
+    def copy(self, table: BoundTable, types: Types) -> BoundTable:
+        """The table with its packed columns in these types."""
+        table = self.tables.setdefault(table.dataset_id, table)
+        changed = tuple(_changed(table, types).items())
+        return self._copy(table, changed) if changed else table
+
+    def attempt(self, types: Types) -> Statement | StatementError | TableError:
+        """The statement about copies in these types, or why there is none."""
+
+        def commit(table: Table, name: str) -> BoundTable:
+            return uncommitted(table, name, self._subject)
+
+        try:
+            return stated(self._claim, _with_tables(self._subject, lambda it: self.copy(it, types), commit))
+        except (StatementError, TableError) as error:
+            return error
+
+    def fewest_conversions(self) -> Types:
+        """Types that work, given that hashes do. Widening is much cheaper to prove than hashing."""
+        own = self.packed()
+        targets = [*own.values()][-1], ColumnType.packed(MAX_LENGTH), TEXT
+        options = (dict.fromkeys(own, target) for target in targets)
+        types = next(it for it in options if isinstance(self.attempt(it), Statement))
+        for name, widest in own.items():
+            kept = {other: type_ for other, type_ in types.items() if other != name}
+            cheaper = (it for it in (kept, kept | {name: widest}) if isinstance(self.attempt(it), Statement))
+            types = next(cheaper, types)
+        return types
+
+
+def _changed(table: BoundTable, types: Types) -> dict[str, ColumnType]:
+    columns = () if table.table.is_remote else table.table.columns
+    return {
+        it.name: types[it.name] for it in columns if it.type.words and types.get(it.name, it.type) != it.type
+    }
+
+
+def _converted(table: BoundTable, types: Types) -> Table:
+    changed = _changed(table, types)
+    return table.table.aligned(changed) if changed else table.table
+
+
+def _with_tables(subject: BoundTable, copy: Callable[[BoundTable], BoundTable], commit: Commit) -> BoundTable:
+    resolve = subject.resolve
+    return replace(
+        copy(subject),
+        parents=tuple(map(copy, subject.parents)),
+        resolve=resolve and (lambda frame: copy(resolve(frame))),
+        commit=commit,
+        frame=subject.frame,
+    )
+
+
+def _equality(source: BoundTable, output: BoundTable, commit: Commit) -> Statement:
+    """States that two tables have the same rows in the same order."""
+    position = "position"
+    while position in source.table.names:
+        position += "_"
+    rows = op.Scan(table=source.name, position=position)
+    plan = op.Project(
+        input=op.Sort(input=rows, keys=(op.SortKey(expr=Column(name=position)),)),
+        columns=tuple(op.Named(name=name, expr=Column(name=name)) for name in source.table.names),
+    )
+    return state_plan(plan, {source.name: source}, replace(output, commit=commit))

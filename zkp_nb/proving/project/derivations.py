@@ -1,0 +1,268 @@
+"""Turns what a front end has read in code into a plan that may be public."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from decimal import Decimal
+from functools import cached_property
+from typing import Any, Final, Protocol
+
+import pyarrow as pa
+
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import quoted
+from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.formats.plan.expressions import Expr, Literal, columns_of
+from zkp_nb.formats.plan.operators import Aggregate, Plan, Scan, names_of, operators_of, tables_of
+from zkp_nb.frontends.symbolic import Result
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.disclosure.gate import Gate
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.proving.planner.rewriting import with_constants_from, with_sorted_lists
+from zkp_nb.proving.planner.search import Fit, Search
+from zkp_nb.proving.planner.selection import is_composite, selected
+from zkp_nb.table import Table, from_frame
+
+MAX_CONSTANTS: Final = 64
+"""Private constants of one step."""
+
+_CONSTANTS: Final = ": constants"
+
+LARGE: Final = 2**16
+"""Rows of an input from which on the cost of a proof counts."""
+
+
+@dataclass(frozen=True)
+class Reading:
+    """What some code computes.
+
+    Attributes:
+        result: a whole plan is proven as it is, or not at all.
+        computed: it may have constants that do not follow from the code's literals.
+        codes: constants that are private even if the code has the same number as a literal.
+        places: constants that are public where they only meet a rank; see `Context`.
+    """
+
+    result: Result | Plan
+    computed: bool = True
+    codes: frozenset[Expr] = frozenset()
+    places: frozenset[Expr] = frozenset()
+
+
+class _Private(Exception):
+    """A plan would publish a private value. It ends a search, which would go on to a weaker plan after other errors."""
+
+
+class Inputs:
+    """The tables that readings scan, by their names in the plan."""
+
+    def __init__(
+        self,
+        bound: Callable[[str], BoundTable],
+        like: BoundTable,
+        read: Callable[[object], Table] = from_frame,
+    ) -> None:
+        self._bound, self._like, self._read = bound, like, read
+        self.tables: dict[str, BoundTable] = {}
+        self.new: dict[Table, object] = {}
+        """The frames that are committed only if the plan that scans them is proven, by their tables."""
+
+    def committed(self, dataset_id: str, name: str = "") -> tuple[str, BoundTable]:
+        """A committed table and its name, which is by default that of its dataset."""
+        table = self._bound(dataset_id)
+        known = (it for it, each in self.tables.items() if each.dataset_id == dataset_id)
+        name = name or next(known, "") or self._free(table.name)
+        self.tables[name] = table
+        return name, table
+
+    def added(self, frame: object, name: str) -> tuple[str, BoundTable]:
+        """A frame that is not committed yet, and its name."""
+        table = self.uncommitted(frame, name)
+        self.tables[table.name] = table
+        return table.name, table
+
+    def uncommitted(self, frame: object, name: str) -> BoundTable:
+        """As `added`, for one candidate plan: its name stays free."""
+        table = self._read(frame)
+        self.new[table] = frame
+        return uncommitted(table, self._free(name), self._like)
+
+    def _free(self, name: str) -> str:
+        return name if name not in self.tables else f"{name} {len(self.tables) + 1}"
+
+
+class Derivation(Protocol):
+    """How code says that a frame was derived. Like every hint, it is checked against the data."""
+
+    def readings(self, inputs: Inputs) -> Sequence[Reading]:
+        """The possible readings, the most likely first.
+
+        Raises:
+            StatementError: there is none.
+        """
+
+
+class Planning:
+    """The search for a plan of one step.
+
+    Attributes:
+        why: the reason why none was found, or "".
+        needs_constants: a plan was refused because its private constants were not allowed a table.
+    """
+
+    def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
+        self._derivation, self._inputs, self._gate, self._written = derivation, inputs, gate, written
+        self.why, self.needs_constants = "", False
+        self._outcomes: dict[tuple[int, Table, Plan], Planned | StatementError] = {}
+
+    @cached_property
+    def readings(self) -> Sequence[Reading]:
+        """What the front end read."""
+        try:
+            return self._derivation.readings(self._inputs)
+        except (StatementError, TableError) as error:
+            self.why = error.what
+            return ()
+
+    @cached_property
+    def hints(self) -> list[Claim]:
+        """Claims of the catalogue that may prove the step on their own."""
+        found = []
+        for result in (each.result for each in self.readings):
+            if not isinstance(result, Result):
+                found += selected(result)
+            elif not self._sorts(result):
+                found += selected(result.plan, result.columns)
+        return found
+
+    @property
+    def is_composite(self) -> bool:
+        """Whether each reading has more operations than the search of the catalogue can find."""
+        results = (reading.result for reading in self.readings)
+        return all(is_composite(it.plan if isinstance(it, Result) else it) for it in results)
+
+    @property
+    def is_large(self) -> bool:
+        """Whether a statement of the catalogue is worth a search: it is faster, but does not prove the row order."""
+        unsorted = (isinstance(it.result, Result) and not self._sorts(it.result) for it in self.readings)
+        is_large = any(each.table.n_rows >= LARGE for each in self._inputs.tables.values())
+        return is_large and all(unsorted) and not self.is_composite
+
+    def _sorts(self, result: Result) -> bool:
+        """Whether the code orders the rows by values, other than by the keys of groups."""
+        operators = [*operators_of(result.plan)]
+        natural = {each.position for each in operators if isinstance(each, Scan)}
+        natural |= {key.name for each in operators if isinstance(each, Aggregate) for key in each.keys}
+        return any(key.descending or not columns_of(key.expr) <= natural for key in result.order)
+
+    def fit(self, table: Table, name: str = "", *, partial: bool = False) -> Fit | None:
+        """A plan whose result the table is.
+
+        Args:
+            name: of the table. If it is given, private constants may become a table that is named after it.
+            partial: columns may be left unproven.
+        """
+        for reading in self.readings:
+            try:
+                return self._search(reading, table, name, partial)
+            except _Private as error:
+                self.why = str(error)
+            except StatementFalse:
+                self.why = "Its rows are not those that the code gives from the committed tables."
+            except (StatementError, TableError) as error:
+                self.why = error.what
+            except RecursionError:
+                self.why = "The step has too many operations for one plan. Assign a part of it to a variable."
+        return None
+
+    def statement(
+        self, fit: Fit, subject: BoundTable, commit: Callable[[Any, str], BoundTable]
+    ) -> Statement | None:
+        """The statement of a fit; None if it does not fit a receipt.
+
+        Args:
+            commit: commits a frame under a name.
+        """
+
+        def committed(name: str, tried: BoundTable) -> BoundTable:
+            if tried.table not in self._inputs.new:
+                return tried
+            bound = commit(self._inputs.new[tried.table], name)
+            # The evaluation is cached by table object.
+            is_same = bound.table.schema_json() == tried.table.schema_json()
+            return replace(bound, table=tried.table) if is_same else bound
+
+        tables = {name: committed(name, tried) for name, tried in fit.planned.tables.items()}
+        notes = [f"Column {quoted(name)} is not proven. {why}" for name, why in fit.unproven.items()]
+        notes += [
+            f"Constants that you did not write as literals were kept private, in the table {quoted(name)}."
+            for name in tables
+            if name.endswith(_CONSTANTS)
+        ]
+        try:
+            return self._gate.state_plan(replace(fit.planned, tables=tables), subject, self._written, notes)
+        except StatementError as error:
+            self.why = error.what
+            return None
+
+    def _search(self, reading: Reading, table: Table, name: str, partial: bool) -> Fit:
+        def fitted(planned: Planned, table: Table) -> Planned:
+            """Evaluates only the public form of a candidate, and only once for a step."""
+            key = id(reading), table, planned.plan
+            if key not in self._outcomes:
+                try:
+                    self._outcomes[key] = self._public(planned, reading, name).fitted(table)
+                except StatementError as error:
+                    self._outcomes[key] = _detached(error)
+            if isinstance(outcome := self._outcomes[key], StatementError):
+                raise outcome
+            return outcome
+
+        result, tables = reading.result, self._inputs.tables
+        if isinstance(result, Result):
+            return Search(result, tables, table, partial=partial, fitted=fitted).run()
+        return Fit(fitted(Planned(result, {it: tables[it] for it in tables_of(result)}), table))
+
+    def _public(self, planned: Planned, reading: Reading, name: str) -> Planned:
+        """The plan, with its private constants in a table of their own.
+
+        Raises:
+            StatementError: as `Gate.check_arguments`.
+        """
+        computed = reading.computed or self._written.outside or not self._written.known
+        if computed:
+            self._gate.check_arguments(planned, self._written)
+        if self._gate.names_private_values(planned, self._written):
+            raise _Private("Some columns are named after private cell values, which a plan would publish.")
+        private = self._gate.private_literals(
+            planned, self._written, computed=computed, codes=reading.codes, places=reading.places
+        )
+        if computed:
+            planned = replace(planned, plan=with_sorted_lists(planned.plan, self._written.__contains__))
+        if not private:
+            return planned
+        if not name or len(private) > MAX_CONSTANTS:
+            self.needs_constants = True
+            raise _Private("The statement that proves this step would publish a private cell value.")
+        columns = {each: f"constant {number}" for number, each in enumerate(private, 1)}
+        frame = pa.table({column: [_value(each)] for each, column in columns.items()})
+        constants = self._inputs.uncommitted(frame, name[:150] + _CONSTANTS)
+        tables = {**planned.tables, constants.name: constants}
+        schemas = {it: each.table.names for it, each in tables.items()}
+        plan = with_constants_from(planned.plan, constants.name, columns, schemas)
+        names_of(plan, schemas)
+        return Planned(plan, tables)
+
+
+def _detached(error: StatementError) -> StatementError:
+    """The error without its frames, which hold the cells of a whole evaluation."""
+    error.__context__ = error.__cause__ = None
+    return error.with_traceback(None)
+
+
+def _value(literal: Literal) -> object:
+    value = literal.as_python()
+    return float(value) if isinstance(value, Decimal) else value

@@ -1,0 +1,109 @@
+"""Finds the committed tables that a frame may derive from, when the user names none.
+
+The notebook's code is the best evidence. Without it, every loaded table is a candidate, except those derived
+from the frame itself: a table has the same rows as its sorted copy, but does not derive from it.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable, Collection, Mapping, Sequence
+from itertools import islice
+from typing import TYPE_CHECKING, NamedTuple
+
+from zkp_nb.ledger import Ledger
+from zkp_nb.proving.project.committed_tables import CommittedTables, VariableAt
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.remote import RemoteLedger
+
+
+MadeFrom = Callable[
+    [Collection[VariableAt], Collection[VariableAt]], Mapping[VariableAt, Sequence[VariableAt]]
+]
+
+
+class Tracked(NamedTuple):
+    """What tracking recorded about a table: the variables that got its content, and the tables that it derives from."""
+
+    variables: Collection[VariableAt] = ()
+    parents: Sequence[str] = ()
+
+
+class Parentage:
+    """The parents of frames among the committed tables of a project.
+
+    Attributes:
+        made_from: according to the code, the variables that each variable's value derives from.
+        chosen_from: the same, but only where the code selected rows and columns and calculated nothing.
+        tracked: what tracking recorded about a table, by its id.
+    """
+
+    def __init__(self, tables: CommittedTables, ledger: Ledger | RemoteLedger) -> None:
+        self._tables = tables
+        self._ledger = ledger
+        self.made_from: MadeFrom = lambda variables, among: {}
+        self.chosen_from: MadeFrom = lambda variables, among: {}
+        self.tracked: Callable[[str], Tracked] = lambda dataset_id: Tracked()
+
+    def among(self, tables: CommittedTables) -> Parentage:
+        """The same knowledge, for another set of loaded tables."""
+        other = copy.copy(self)
+        other._tables = tables
+        return other
+
+    def said(self, variable: VariableAt | None) -> list[str]:
+        """Ids of the tables that a variable's value derives from, the most likely first; empty if no code says so."""
+        return [] if variable is None else [*dict.fromkeys(self.nearest(variable).values())]
+
+    def chosen(self, variable: VariableAt | None) -> list[str]:
+        """Ids of the tables from which the code only selected rows and columns for a variable's value."""
+        return [] if variable is None else [*self._read(variable, self.chosen_from).values()]
+
+    def nearest(self, variable: VariableAt) -> dict[VariableAt, str]:
+        """The same by the variables that held them when the code read these."""
+        return self._read(variable, self.made_from)
+
+    def _read(self, variable: VariableAt, made_from: MadeFrom) -> dict[VariableAt, str]:
+        oldest_first = reversed([*self._tables])
+        held = {variable: each for each in oldest_first for variable in self._variables(each)}
+        return {each: held[each] for each in made_from([variable], held).get(variable, ())}
+
+    def possible(self, dataset_id: str) -> list[str]:
+        """Ids of all loaded tables that do not derive from this one: those with the fewest differing columns first,
+        then the newest.
+        """
+        held = {each: self._variables(each) for each in self._tables if each != dataset_id}
+        if not held:
+            return []
+        later = self.made_from(set().union(*held.values()), self._variables(dataset_id))
+        offspring = self._offspring(dataset_id)
+        found = [
+            each
+            for each, variables in held.items()
+            if each not in offspring and not any(later.get(variable) for variable in variables)
+        ]
+        names = {*self._tables[dataset_id].table.names}
+        return sorted(found, key=lambda each: len(names.symmetric_difference(self._tables[each].table.names)))
+
+    def variables(self, *ids: str) -> set[VariableAt]:
+        """The variables that held one of these tables; by default any loaded one."""
+        return {variable for each in ids or self._tables for variable in self._variables(each)}
+
+    def latest(self, count: int) -> dict[str, VariableAt]:
+        """The newest loaded tables that no code made from others, each with a variable that held it."""
+        held = ((each, max(found)) for each in self._tables if (found := self._variables(each)))
+        return dict(islice(((each, at) for each, at in held if not self.said(at)), count))
+
+    def _variables(self, dataset_id: str) -> set[VariableAt]:
+        return self._tables.variables(dataset_id).union(self.tracked(dataset_id).variables)
+
+    def _offspring(self, dataset_id: str) -> set[str]:
+        """The table and its descendants according to the ledger."""
+        found, waiting = {dataset_id}, [dataset_id]
+        while waiting:
+            for logged in self._ledger.find(waiting.pop(), ("inputs",)):
+                new = {*logged.entry.named().get("outputs", ())} - found
+                found |= new
+                waiting += new
+        return found

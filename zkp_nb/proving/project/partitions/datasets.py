@@ -1,0 +1,226 @@
+"""A project's partitioned datasets. The vault keeps each partition's record and seed as soon as it is committed,
+so that neither an interruption nor an append commits it again.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import closing
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import pyarrow as pa
+
+from zkp_nb.errors import TableError
+from zkp_nb.formats.records import DatasetEntry, DatasetRecord, sha256_hex
+from zkp_nb.ledger.sizes import check_receipt_size
+from zkp_nb.progress import Progress
+from zkp_nb.proving.project.committing import committed
+from zkp_nb.proving.project.partitions.tables import (
+    Partition,
+    Schema,
+    Survey,
+    numbered,
+    read_as,
+    schema_of,
+    survey,
+)
+from zkp_nb.proving.vault.vault import FILE_NAME, SEED_SIZE, Vault
+from zkp_nb.srs import srs_id_of
+from zkp_nb.table import ColumnType, from_frame
+from zkp_nb.table.streams import Files, Slice
+from zkp_nb.table.surveys import ColumnSurvey, common_type
+
+if TYPE_CHECKING:
+    from zkp_nb.proving import Prover
+    from zkp_nb.proving.project.recorder import Recorder
+
+MAX_PARTITIONS: Final = 400
+"""The proofs of more do not fit one receipt."""
+
+
+@dataclass(frozen=True)
+class PartitionedDataset:
+    """A logged dataset with the way to its rows.
+
+    Attributes:
+        seconds: that committing took; None if no partition was new.
+        omitted: sentences about what the files have beyond it, and what was assumed.
+    """
+
+    record: DatasetRecord
+    partitions: Sequence[Partition]
+    files: Files = field(repr=False)
+    seconds: float | None = None
+    omitted: Sequence[str] = ()
+
+
+class _Last(NamedTuple):
+    """The last commitment under a name."""
+
+    record: DatasetRecord
+    digests: Sequence[bytes]
+    seeds: Sequence[bytes]
+    fingerprint: str
+
+
+def _key(*parts: object) -> str:
+    return sha256_hex(json.dumps(parts).encode())
+
+
+def name_at(vault: Vault, files: Files) -> str | None:
+    """The name under which the files at this path were last committed in partitions."""
+    return vault.note(_key("partitioned path", os.fspath(Path(files.file).resolve())))
+
+
+def was_partitioned(folder: Path, files: Files) -> bool:
+    """Whether the project in a folder, if there is one, has committed this path in partitions."""
+    if not (folder / FILE_NAME).exists():
+        return False
+    with closing(Vault.open(folder / FILE_NAME)) as vault:
+        return name_at(vault, files) is not None
+
+
+class Committer:
+    """Commits files in partitions."""
+
+    def __init__(self, vault: Vault, prover: Prover, recorder: Recorder, progress: Progress | None) -> None:
+        self._vault, self._prover, self._recorder, self._progress = vault, prover, recorder, progress
+
+    def find(self, files: Files, name: str, like: Mapping[str, ColumnType]) -> PartitionedDataset | None:
+        """The dataset of that name, if the files seem unchanged and it has the types in `like`. No row is read."""
+        last = self._last(name)
+        if last is None or last.fingerprint != files.fingerprint():
+            return None
+        records, slices = last.record.partitions, files.cut([each.n_rows for each in last.record.partitions])
+        if [each.n_rows for each in slices] != [each.n_rows for each in records] or any(
+            like.get(column, own) != own for column, (own, _) in schema_of(last.record).items()
+        ):
+            return None
+        return PartitionedDataset(
+            last.record, [*map(Partition, records, slices, last.digests, last.seeds)], files
+        )
+
+    def commit(
+        self,
+        files: Files,
+        name: str,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        like: Mapping[str, ColumnType] | None = None,
+    ) -> PartitionedDataset:
+        """Commits the partitions that are new, and logs the dataset.
+
+        Args:
+            like: types that columns take if these can hold them.
+
+        Raises:
+            TableError: a column cannot be committed, or there are too many partitions.
+        """
+        started, last, like = time.perf_counter(), self._last(name), like or {}
+        earlier = {column: type_ for column, (type_, _) in schema_of(last.record).items()} if last else {}
+        slices = files.cut([each.n_rows for each in last.record.partitions] if last else ())
+        if len(slices) > MAX_PARTITIONS:
+            raise TableError(
+                f"The table would have {len(slices):,} partitions, and the limit is {MAX_PARTITIONS}.",
+                todo="Raise the memory budget, and commit it under a new name to merge small partitions.",
+            )
+        proposed = {each: [it[each] for it in (like, earlier) if each in it] for each in {*like, *earlier}}
+        surveys = []
+        for at, rows in enumerate(slices):
+            if self._progress:
+                self._progress("read", at, len(slices))
+            surveys.append(survey(rows, proposed))
+        is_same = last is not None and last.digests[0] == surveys[0].digest
+        schema = _schema(surveys, [like, earlier] if is_same else [like], scales, widths)
+        partitions, is_new = [], False
+        for at, (rows, each) in enumerate(zip(slices, surveys, strict=True)):
+            partition, was_new = self._partition(name, at, rows, each.digest, schema, len(slices))
+            if not at:
+                DatasetRecord.of_partitions(name, [partition.record])  # refuses a bad name early
+                sizes = (partition.record.model_copy(update={"name": str(it)}) for it in range(len(slices)))
+                check_receipt_size(self._prover.verification_key(), sizes)
+            partitions.append(partition)
+            is_new |= was_new
+        record = DatasetRecord.of_partitions(name, [each.record for each in partitions])
+        self._recorder.append(DatasetEntry(record=record))
+        # The openings list the project's datasets. This one has no commitments of its own, and so needs no seed.
+        self._vault.put_opening(record.id, bytes(SEED_SIZE), bytes.fromhex(record.id), name)
+        secrets = [[each.digest.hex() for each in partitions], [each.seed.hex() for each in partitions]]
+        note = [record.canonical().decode(), *secrets, files.fingerprint()]
+        self._vault.put_note(_key("partitioned name", name), record.id, json.dumps(note))
+        if files.spool is None:
+            self._vault.put_note(
+                _key("partitioned path", os.fspath(Path(files.file).resolve())), record.id, name
+            )
+        omitted = [*dict.fromkeys([*files.notes, *(it for each in surveys for it in each.omitted)])]
+        return PartitionedDataset(
+            record, partitions, files, time.perf_counter() - started if is_new else None, omitted
+        )
+
+    def _last(self, name: str) -> _Last | None:
+        if (note := self._vault.note(_key("partitioned name", name))) is None:
+            return None
+        text, digests, seeds, fingerprint = json.loads(note)
+        record = DatasetRecord.model_validate_json(text)
+        is_usable = record.srs_id == srs_id_of(self._prover.verification_key())
+        return _Last(
+            record,
+            [*map(bytes.fromhex, digests)],
+            [*map(bytes.fromhex, seeds)],
+            fingerprint if is_usable else "",
+        )
+
+    def _partition(
+        self, name: str, at: int, rows: Slice, digest: bytes, schema: Schema, count: int
+    ) -> tuple[Partition, bool]:
+        """A committed partition, and whether it is new."""
+        types = [(column, type_.to_json(), nullable) for column, (type_, nullable) in schema.items()]
+        # Shared with no other dataset or place, which would disclose that their rows are equal.
+        key = _key("partition", name, at, digest.hex(), types, srs_id_of(self._prover.verification_key()))
+        if note := self._vault.note(key):
+            text, seed = json.loads(note)
+            return Partition(
+                DatasetRecord.model_validate_json(text), rows, digest, bytes.fromhex(seed)
+            ), False
+        table = read_as(rows, digest, schema)
+        held = committed(table, f"partition {at + 1}", self._prover, numbered(self._progress, at, count))
+        self._vault.put_note(
+            key, held.record.id, json.dumps([held.record.canonical().decode(), held.seed.hex()])
+        )
+        return Partition(held.record, rows, digest, held.seed), True
+
+
+def _schema(
+    surveys: Sequence[Survey],
+    preferred: Sequence[Mapping[str, ColumnType]],
+    scales: Mapping[str, int] | None,
+    widths: Mapping[str, int | str] | None,
+) -> Schema:
+    """One type and nullability for each column, since differences would tell of the partitions' content."""
+    names = [*dict.fromkeys(name for each in surveys for name in each.columns)]
+    strings = {name for each in surveys for name, it in each.columns.items() if it.type == ColumnType("text")}
+    widths = {name: width for name, width in (widths or {}).items() if width != 0 or name not in strings}
+    for name in widths:
+        if name in strings:
+            raise TableError(
+                f"Column {name!r} holds strings, which cannot be packed in a partitioned dataset.",
+                todo="Leave its width out.",
+            )
+    nothing = pa.table({name: pa.array([], pa.int64()) for name in names})
+    declared, schema = from_frame(nothing, scales=scales, widths=widths).types(), {}
+    for name in names:
+        columns = [each.columns.get(name, ColumnSurvey(None, True)) for each in surveys]
+        is_declared = name in (scales or ()) or name in widths
+        wanted = () if is_declared else (each[name] for each in preferred if name in each)
+        type_, own = common_type(name, columns, wanted), declared[name]
+        if name in (scales or ()):
+            type_ = ColumnType.rounded_to(own.scale or 0, own.bits or 64) if type_.kind == "float64" else own
+        elif name in widths:
+            type_ = type_.with_bits(own.bits or 64, signed=bool(own.signed))
+        schema[name] = type_, any(each.nullable for each in columns)
+    return schema

@@ -1,0 +1,332 @@
+"""The work on one partition: measuring it, and proving its checksum.
+
+Both functions depend only on their arguments, which can be pickled apart from the prover and the progress callback.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple, TypeAlias, TypeVar
+
+import numpy as np
+
+from zkp_nb.circuits.facts.distribution import MAX_LISTED
+from zkp_nb.circuits.partitions.checksums import Cells, Challenges, checksum
+from zkp_nb.circuits.partitions.columns import (
+    ROUND_FLOATS,
+    PartitionLowering,
+    Slots,
+    as_cells,
+    least_factor,
+    totals_types,
+)
+from zkp_nb.circuits.partitions.parts import Part, check_exact, check_width
+from zkp_nb.circuits.partitions.splitting import EXTREMES
+from zkp_nb.circuits.plans import column_types, floats, integers
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
+from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.joins import Strategy
+from zkp_nb.circuits.plans.leaks import Reveals
+from zkp_nb.circuits.plans.strings import ascii_case
+from zkp_nb.circuits.plans.terms import ZERO, Term, Wire, evaluate
+from zkp_nb.circuits.plans.values import Value
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.records import DatasetRecord, PartProof, TypeProof
+from zkp_nb.progress import Progress
+from zkp_nb.proving import CommittedTable, Prover, Task
+from zkp_nb.proving.project.committing import committed
+from zkp_nb.proving.project.partitions.tables import Partition, loaded, release
+from zkp_nb.proving.project.partitions.totals import Extreme, Totals, added, groups_of
+from zkp_nb.proving.types import TypeProver
+from zkp_nb.table import ColumnType, Table
+
+T = TypeVar("T")
+Tables: TypeAlias = Sequence[Partition | CommittedTable]
+
+
+class Choices(NamedTuple):
+    """What a plan's prover chooses in public. All partitions choose alike, so that it tells nothing of any one.
+
+    Attributes:
+        all_matched: every row has a partner in every join.
+        sizes: the least value of each choice that is not a join's strategy or a window.
+        ranges: by column number, powers of two that bound the cells of the partitions.
+    """
+
+    width: int = WIDTHS[0]
+    all_matched: bool = True
+    sizes: tuple[int, ...] = ()
+    ranges: tuple[tuple[int, int, int], ...] = ()
+
+    @classmethod
+    def covering(cls, some: Sequence[Choices]) -> Choices:
+        """Those that suit each of some partitions."""
+        sizes = tuple(
+            max(it.sizes[at] for it in some if at < len(it.sizes))
+            for at in range(max(len(it.sizes) for it in some))
+        )
+        ranges: dict[int, tuple[int, int, int]] = {}
+        for number, low, high in (bounds for choices in some for bounds in choices.ranges):
+            _, least, most = ranges.get(number, (number, low, high))
+            ranges[number] = number, min(low, least), max(high, most)
+        return cls(
+            max(it.width for it in some), all(it.all_matched for it in some), sizes, (*ranges.values(),)
+        )
+
+
+class _Circuit(Circuit):
+    """A prover's circuit whose choices are at least the given ones.
+
+    Args:
+        large: the id of the partition.
+        small: the row counts of the tables that are the same for all partitions.
+    """
+
+    def __init__(self, least: Choices, tables: Mapping[str, Table], large: str, small: set[int]) -> None:
+        super().__init__(least.width, tables=tables, version=LATEST)
+        self.is_part = True
+        self._ranges = {(large, number): (low, high) for number, low, high in least.ranges}
+        self._least, self._small, self._is_join = least, small, False
+        self._sizes, self._all_matched = list[int](), least.all_matched
+
+    def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:
+        self._is_join = True
+        if right_rows not in self._small:
+            return Strategy.PAIRS  # It must not show whether the keys of a partition are distinct.
+        strategy = cheapest()
+        self._all_matched &= strategy != Strategy.MATCH
+        return strategy if self._least.all_matched else min(strategy, Strategy.MATCH)
+
+    def window_range(self, column: tuple[str, int], cells: Integers) -> tuple[int, int]:
+        return self._ranges.get(column) or super().window_range(column, cells)
+
+    def choose(self, options: int, pick: Callable[[], int], reveals: Reveals) -> int:
+        if pick.__module__.startswith(
+            floats.__name__
+        ):  # Its choices have no value that suits all partitions.
+            raise Unsupported(
+                "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
+                todo=ROUND_FLOATS,
+            )
+
+        if pick.__module__ == column_types.__name__:
+            return super().choose(options, pick, reveals)
+        if pick.__module__ == ascii_case.__name__:  # Other partitions may have other characters.
+            return super().choose(options, lambda: 0, reveals)
+
+        def covering() -> int:
+            self._is_join = False
+            wanted = pick()
+            if self._is_join:
+                return wanted
+            self._sizes.append(max([wanted, *self._least.sizes[len(self._sizes) :][:1]]))
+            return min(self._sizes[-1], options - 1)
+
+        return super().choose(options, covering, reveals)
+
+    def needs(self, columns: Iterable[tuple[Value, SourceColumn]]) -> Choices:
+        """The choices that its data need, given the scanned columns of the partition."""
+        ranges = []
+        for value, column in columns:
+            if column.type.kind in column_types.WINDOWED:
+                cells = self.space(column.source.extent.rows).values(value.number)
+                low, high = int(cells.min()), max(int(cells.max()), 0)
+                least = -(1 << (~low).bit_length()) if low < 0 else 0
+                ranges.append((column.number, least, (1 << high.bit_length()) - 1))
+        return Choices(self.width, self._all_matched, tuple(self._sizes), tuple(ranges))
+
+    def at(self, term: Term, rows: Places) -> Integers:
+        """A term on some rows. Only their cells are converted, which for strings is slow."""
+
+        def cells(wire: Wire) -> Integers:
+            if not wire.dataset:
+                return self.cells(wire)[rows]
+            parts = self._tables[wire.dataset].columns[wire.column].parts
+            return integers.of_cells(next(it.cells for it in parts if it.label == wire.part)[rows])
+
+        return evaluate(term, len(rows), cells)
+
+
+def _lowered(
+    least: Choices, tables: Sequence[CommittedTable], large: str, lower: Callable[[_Circuit, Builder], T]
+) -> tuple[_Circuit, T]:
+    """Lowers with the least width that the data allow."""
+    data, records = ({it.record.id: getattr(it, name) for it in tables} for name in ("table", "record"))
+    small = {1, *(each.record.n_rows for each in tables)} - {records[large].n_rows}
+    for width in WIDTHS[WIDTHS.index(least.width) :]:
+        circuit = _Circuit(least._replace(width=width), data, large, small)
+        try:
+            return circuit, lower(circuit, Builder(records))
+        except TooNarrow:
+            if width == WIDTHS[-1]:
+                raise
+    raise AssertionError("there is no width")
+
+
+class Measured(NamedTuple):
+    """What a plan gives on one partition.
+
+    Attributes:
+        types, factors, copied: see `RowsChecksum`.
+        nullable: whether each column can be null, by the plan.
+        result: the totals of an aggregate, or else the checksum.
+        strings: those of a few keys, by the heads of their hashes.
+    """
+
+    choices: Choices
+    types: tuple[ColumnType, ...]
+    factors: tuple[int, ...]
+    copied: tuple[int, ...]
+    nullable: tuple[bool, ...]
+    result: Totals | int
+    strings: Mapping[int, str]
+
+
+def measure(
+    plan: op.Plan,
+    tables: Tables,
+    large: str,
+    types: Sequence[ColumnType] | None = None,
+    factors: Sequence[int] | None = None,
+    seed: str = "",
+    least: Choices | None = None,
+) -> Measured:
+    """Runs a plan on one partition.
+
+    Args:
+        tables: those of the plan, in its order.
+        large: the id of the partition among them.
+        types, factors: in which the columns are compared; by default the least that can hold them.
+        seed: of the challenges; needed unless the plan aggregates.
+        least: what other partitions need.
+    """
+    held = [*map(loaded, tables)]
+
+    def lower(circuit: _Circuit, builder: Builder) -> Measured:
+        sources = [builder.table(each.record.id, may_be_empty=True) for each in held]
+        # Without windows, which are not known yet, and on which the types of the totals must not depend.
+        lowering = PartitionLowering(circuit, plan, dict(zip(op.tables_of(plan), sources, strict=True)))
+        rows, columns = lowering.computed()
+        check_width(columns, types or columns)
+        typed = [*zip(columns, types or totals_types(columns), strict=True)]
+        scaled = factors or [least_factor(*each, sources[0], rows) for each in typed]
+        slots = [
+            as_cells(*each, factor, sources[0], rows) for each, factor in zip(typed, scaled, strict=True)
+        ]
+        circuit.finish({each.extent.rows for each in sources})
+        check_exact(circuit)
+        choices = circuit.needs(pair for pair in lowering.scanned if pair[1].source.dataset == large)
+        live, strings = np.flatnonzero(rows.mask), {}
+        result: Totals | int
+        if isinstance(plan, op.Aggregate):
+            result = _totals(circuit, live, slots, [each.function for each in columns])
+            strings = _strings(circuit, result, [type_ for _, type_ in typed])
+            choices = _for_extremes(choices, result)
+        else:
+            terms = (term for each in slots for term in each)
+            key: list[Cells] = [circuit.at(it, live) if it.constant is None else it.constant for it in terms]
+            result = checksum(len(live), key, [1], Challenges.of(seed))
+        copied = tuple(
+            at
+            for at, (column, type_) in enumerate(typed)
+            if column.scanned and not column.function and (column.scanned.type, scaled[at]) == (type_, 1)
+        )
+        nullable = tuple(each.null != ZERO for each in slots)
+        return Measured(
+            choices, tuple(it for _, it in typed), tuple(scaled), copied, nullable, result, strings
+        )
+
+    return _lowered(least or Choices(), held, large, lower)[1]
+
+
+def _totals(circuit: _Circuit, live: Places, slots: Sequence[Slots], functions: Sequence[str]) -> Totals:
+    keys = slots[: functions.count("")]
+    order = [term for each in keys for term in (each.number, each.null) if term.constant is None]
+    places, some = groups_of([circuit.at(each, live) for each in order or [ZERO] * bool(keys)], len(live))
+    measures = []
+    for own, function in [*zip(slots, functions, strict=True)][len(keys) :]:
+        values: Integers | Extreme = circuit.at(own.number, live)
+        if function in EXTREMES:
+            present = circuit.at(1 - own.null, live)
+            values = Extreme(function == "min", circuit.at(own.number, live), present, present)
+        measures.append(added(values, places, len(some)))
+    return Totals([circuit.at(term, live[some]) for each in keys for term in each], measures)
+
+
+def _for_extremes(choices: Choices, totals: Totals) -> Choices:
+    """Every value will be compared with an extreme of all partitions, which may be anywhere in its type."""
+    extremes = [each.value for each in totals.measures if isinstance(each, Extreme)]
+    is_wide = any(each.dtype == object for each in extremes)
+    return choices._replace(width=max(choices.width, WIDTHS[1])) if is_wide else choices
+
+
+def _strings(circuit: Circuit, totals: Totals, types: Sequence[ColumnType]) -> dict[int, str]:
+    found: dict[int, str] = {}
+    for heads, type_ in zip(totals.key[::3], types, strict=False):
+        if type_.kind == "text" and len(heads) <= MAX_LISTED:
+            for column in (each for each in circuit.columns() if each.type.kind == "text"):
+                found |= {head: it.decode() for head, it in column.strings(heads.astype(np.uint64)).items()}
+    return found
+
+
+class Proving(NamedTuple):
+    """How statements are proven.
+
+    Attributes:
+        context: the id of the ledger.
+        known: type proofs that can be reused; None in a dry run, which makes none.
+    """
+
+    prover: Prover
+    context: str
+    known: Sequence[TypeProof] | None
+    progress: Progress | None = None
+
+    def prove(
+        self, statement: Statement, tables: Sequence[CommittedTable], own: Sequence[DatasetRecord]
+    ) -> PartProof:
+        """Proves one statement with the type proofs that it needs; `own` are the witness tables that it carries."""
+        task = Task(statement, self.context, {each.record.id: each for each in tables})
+        types = TypeProver(self.prover, lambda dataset: ())
+        for proof in self.known or ():
+            types.remember(proof, task.records)
+        return PartProof(
+            statement=statement.document(),
+            type_proofs=() if self.known is None else types.proofs_for(task, self.progress),
+            proofs=tuple(base64.b64encode(each).decode() for each in self.prover.prove(task, self.progress)),
+            layouts=statement.layouts(task.records),
+            records=tuple(own),
+        )
+
+
+def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: Proving) -> PartProof:
+    """Proves one checksum.
+
+    Args:
+        part: without the prover's choices and witness tables.
+        tables: its inputs and the table of checksums.
+        large: the id of the partition among them.
+    """
+    held = [*map(loaded, tables)]
+    circuit = _lowered(least, held, large, part.lower)[0]
+    chosen = {"width": circuit.width, "choices": tuple(circuit.choices)}
+    witnesses = [
+        committed(each, "witness", proving.prover, proving.progress, is_witness=True)
+        for each in circuit.witness_tables()
+    ]
+    del circuit
+    # Their own times would show how long each partition took, and so how many of its rows are live.
+    created = {"created": held[-1].record.created}
+    witnesses = [replace(each, record=each.record.model_copy(update=created)) for each in witnesses]
+    release(max(each.record.n_rows for each in held))
+    records = [each.record for each in witnesses]
+    statement = part.model_copy(
+        update={**chosen, "witnesses": (*part.witnesses, *(each.id for each in records))}
+    )
+    return proving.prove(statement, [*held, *witnesses], records)

@@ -1,0 +1,730 @@
+"""A project: one folder with a vault and a ledger, and the frames of this session that it knows.
+
+Everything a user does goes through here, in one order: frame, table, commitment, statement, proof,
+entry, receipt. What must not be lost is written first: the opening before the record that it opens,
+the proof before anybody is told of it.
+"""
+
+from __future__ import annotations
+
+import copy
+import os
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overload
+
+import numpy as np
+import numpy.typing as npt
+
+from zkp_nb.circuits.exactness import weaknesses
+from zkp_nb.errors import (
+    LedgerError,
+    ReceiptError,
+    SetupError,
+    StatementError,
+    VaultError,
+    reporting_memory,
+)
+from zkp_nb.formats.cells.encoding import float_values
+from zkp_nb.formats.records import DatasetEntry, ProofEntry
+from zkp_nb.ledger import Ledger, LoggedEntry
+from zkp_nb.ledger.endorser import Endorser
+from zkp_nb.ledger.listing import Unreadable, listing
+from zkp_nb.ledger.log import AnyEntry
+from zkp_nb.progress import Progress
+from zkp_nb.proving import LocalProver, Prover
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.disclosure.gate import Gate
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.disclosure.source import RevealedSource
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project.committed_tables import CommittedTables, VariableAt
+from zkp_nb.proving.project.dry_run import DryProver, throwaway
+from zkp_nb.proving.project.parent_resolution import Parentage
+from zkp_nb.proving.project.partitions.routing import Streams
+from zkp_nb.proving.project.recorder import Recorder
+from zkp_nb.proving.project.step import Chosen, Step
+from zkp_nb.proving.project.workspace import Workspace
+from zkp_nb.proving.vault import Vault
+from zkp_nb.proving.vault.vault import FILE_NAME as _VAULT
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.srs import srs_id_of
+from zkp_nb.storage.sqlite import make_private_folder
+from zkp_nb.table.index import omitted_index
+from zkp_nb.table.rounding import as_floats
+from zkp_nb.verification.disclosure.report import Disclosure
+from zkp_nb.verification.known import KnownLogs
+from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.trust import Origin, origin_of
+from zkp_nb.verification.verdict import (
+    AnyReceipt,
+    Status,
+    read_receipt,
+    sentence_of,
+    status_of,
+    verify,
+)
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.remote import RemoteLedger
+    from zkp_nb.proving.project.derivations import Derivation
+
+_DASK_SCHEMES: Final = ("tcp://", "tls://")
+
+
+@dataclass(frozen=True)
+class LogLine:
+    """One entry of the ledger, for people."""
+
+    index: int
+    when: str
+    status: Status | Literal["unreadable"]
+    sentence: str
+    exact: bool = False
+
+
+class _ProveOptions(TypedDict, total=False):
+    """The keywords that both overloads of `Project.prove` take."""
+
+    name: str | None
+    parents: object
+    chosen: Chosen
+    hints: Sequence[Claim]
+    code: str
+    written: Written | None
+    derivation: Derivation | None
+    progress: Progress | None
+
+
+def project_folder(folder: str | Path | None = None) -> Path:
+    """The folder itself, else `$ZKP_NB_PROJECT`, else `.zkp` of the working directory."""
+    return Path(folder or os.environ.get("ZKP_NB_PROJECT") or ".zkp").absolute()
+
+
+def is_project(folder: Path) -> bool:
+    """Whether a project was begun in the folder; nothing is made."""
+    return (folder / _VAULT).exists()
+
+
+class Project:
+    """A folder with a vault and a ledger, and the tables committed to them in this session.
+
+    Args:
+        folder: created on first use and readable only by its owner. It must hold nothing else.
+        prover: where proofs are made; by default in this process.
+        ledger: where they are logged; by default in the folder.
+
+    Attributes:
+        variable_of: returns the variable that holds a frame, or None. It names frames committed without a name.
+        written_of: returns the literals that the user wrote in the code that produced a variable.
+        parentage: finds the tables that a frame may be derived from.
+        endorser: signs the user's entries, and keeps signatures and stamps.
+        published: the models that claims have disclosed since the project was opened.
+        workspace: its parts, for the other packages of zkp_nb. They may change in any release.
+
+    Raises:
+        VaultError, LedgerError: the folder's files cannot be opened or are damaged, or it holds other files.
+        LedgerInconsistent: the ledger is not the one seen here before.
+
+    Examples:
+        >>> project = zkp.Project("audit")
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> print(project.prove(loans, [zkp.sum("age")], name="loans"))
+        The sum of age in `loans` is 122. [proven]
+    """
+
+    def __init__(
+        self, folder: str | Path, prover: Prover | None = None, ledger: Ledger | RemoteLedger | None = None
+    ) -> None:
+        policy = Policy.from_environment()
+        self.folder = folder = Path(folder)
+        if not is_project(folder):
+            _begin(folder)
+        self._vault = Vault.open(folder / _VAULT)
+        self._ledger = ledger or Ledger.open(folder / "ledger.sqlite")
+        self._logs = KnownLogs.open()
+        self._logs.observe(self._ledger)
+        self.endorser = Endorser(folder, self._ledger)
+        self._prover: Prover = prover or LocalProver()
+        self._tables = CommittedTables(self._vault, self._ledger, self._prover, self._append)
+        self._gate = Gate(self._vault, policy, self._tables.all_bound)
+        self._recorder = Recorder(
+            self._ledger, self._prover, self._tables, self._gate, self.endorser, self._logs
+        )
+        self.variable_of: Callable[[object], VariableAt | None] = lambda frame: None
+        self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
+        self.parentage = Parentage(self._tables, self._ledger)
+        self.published = set[str]()
+        self._streams = Streams(folder, self._vault, self._prover)
+        self.workspace = self._workspace()
+
+    def _workspace(self, models: Sequence[Claim] = ()) -> Workspace:
+        # The notebook assigns `variable_of` and `written_of` later.
+        return Workspace(
+            self._ledger,
+            self._tables,
+            self._gate,
+            self._recorder,
+            self.parentage,
+            lambda frame: self.variable_of(frame),
+            lambda variable: self.written_of(variable),
+            self.published,
+            self._streams,
+            models,
+        )
+
+    def _append(self, entry: AnyEntry) -> int:
+        return self._recorder.append(entry)
+
+    @classmethod
+    def open(cls, folder: str | Path | None = None) -> Project:
+        """Returns the project in `folder`, else in `$ZKP_NB_PROJECT`, else in `.zkp` in the working directory.
+
+        If `$ZKP_NB_SERVER` is set, the project uses that server's ledger, with the token `$ZKP_NB_TOKEN` and the prover
+        `$ZKP_NB_PROVER`; see `connect`. Even without a server, that may be the address of a Dask scheduler.
+
+        Examples:
+            >>> project = zkp.Project.open()
+            >>> project.folder.name
+            '.zkp'
+        """
+        server = os.environ.get("ZKP_NB_SERVER")
+        chosen: Any = os.environ.get("ZKP_NB_PROVER") or "local"
+        if chosen.startswith(_DASK_SCHEMES):
+            from zkp_nb.proving.distributed import Distributed
+
+            chosen = Distributed(chosen)
+        if not server:
+            return cls(project_folder(folder), None if isinstance(chosen, str) else chosen)
+        return cls.connect(server, os.environ.get("ZKP_NB_TOKEN") or None, prover=chosen, folder=folder)
+
+    @classmethod
+    def connect(
+        cls,
+        url: str,
+        token: str | None = None,
+        *,
+        prover: Literal["local", "remote"] | Prover = "local",
+        folder: str | Path | None = None,
+        tell: Callable[[str], object] = print,
+    ) -> Project:
+        """Returns a project that logs to a server's ledger. Openings stay in the local vault.
+
+        Args:
+            url: the server's address, such as "https://ledger.example.org".
+            token: a JWT or an API key; None for a server that allows anonymous reading.
+            prover: "local"; "remote" to prove on the server, which then sees the rows; or a `Distributed`.
+            folder: as in `open`.
+            tell: called with a notice before the first rows are uploaded.
+
+        Raises:
+            LedgerError: the server is unreachable or refuses the request, or `prover` is unknown.
+            LedgerInconsistent: its log was replaced, shrank or forked since the last connection.
+
+        Examples:
+            >>> project = zkp.Project.connect(url, token)
+            >>> project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans").receipt.verify().ok
+            True
+        """
+        if isinstance(prover, str) and prover not in ("local", "remote"):
+            raise LedgerError(f"There is no prover {prover!r}.", todo='Choose "local" or "remote".')
+        from zkp_nb.ledger.remote import RemoteLedger
+        from zkp_nb.proving.remote import RemoteProver
+
+        if isinstance(prover, str):
+            prover = RemoteProver(url, token, tell=tell) if prover == "remote" else LocalProver()
+        ledger = RemoteLedger(url, token, verification_key=prover.verification_key)
+        return cls(project_folder(folder), prover, ledger)
+
+    def __repr__(self) -> str:
+        return f"Project({str(self.folder)!r})"
+
+    @property
+    def ledger(self) -> Ledger | RemoteLedger:
+        """The project's ledger."""
+        return self._ledger
+
+    @property
+    def policy(self) -> Policy:
+        """The disclosure policy: what may be published beyond the user's literals and claims. It can be assigned."""
+        return self._gate.policy
+
+    @policy.setter
+    def policy(self, policy: Policy) -> None:
+        self._gate.policy = policy
+
+    def origin_of_setup(self, srs_id: str) -> Origin:
+        """Returns who made a trusted setup; "dev" for one that is unknown here.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> dataset = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.origin_of_setup(dataset.record.srs_id)
+            'dev'
+        """
+        key = self._recorder.key_of(srs_id)
+        return "dev" if key is None else origin_of(key)
+
+    @property
+    def ledger_id(self) -> str:
+        """Name of the ledger; every proof made here is bound to it."""
+        return self._ledger.id
+
+    def close(self) -> None:
+        """Closes the vault, the ledger and the prover.
+
+        Examples:
+            >>> zkp.Project("audit").close()
+            >>> project = zkp.Project("audit")  # it can be opened again
+            >>> project.log()
+            []
+        """
+        for part in (self._streams, self._prover, self._ledger, self._vault, self._logs, self.endorser):
+            part.close()
+
+    # -- committing ---------------------------------------------------------------------------
+
+    def commit(
+        self,
+        frame: object,
+        name: str | None = None,
+        *,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        written: Written | None = None,
+        progress: Progress | None = None,
+    ) -> Dataset:
+        """Commits a frame, logs its record and returns the dataset. Content is never committed twice.
+
+        Args:
+            frame: a pandas or polars DataFrame, an Arrow table, a path, a LazyFrame or a DuckDB relation. Parquet
+                and queries that exceed one grid or the memory budget are committed in partitions.
+            name: the public name; by default the variable that holds the frame, or else "data", "data 2" and so on. A
+                name that other content has gets a version: "loans, version 2".
+            scales: decimal places of numeric columns. Floats are rounded to them, so that sums and means can be proven.
+                The column's type records the rounding.
+            widths: bit widths of numeric columns (8, 16, 32, or a name such as "uint16"). They are public. Narrower
+                columns give smaller and faster proofs. For a column of strings, the most bytes of one, or 0 to
+                keep it hashed.
+            written: the literals in the code that produced the frame; by default from `written_of`.
+            progress: see `zkp_nb.progress`.
+
+        Raises:
+            TableError: a column cannot be committed; the message names it.
+            SetupError, VaultError, LedgerError: the trusted setup or the storage failed. It is safe to retry.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans").name
+            'loans'
+            >>> project.commit(pd.DataFrame({"age": [40, 65]}), "loans").name
+            'loans, version 2'
+        """
+        self._tables.make_room()
+        with self._streams.reading_once():
+            if self._streams.is_large(frame):
+                large = self._streams.partitioned(self.workspace, frame, name, progress, (scales, widths))
+                return replace(
+                    self._recorder.dataset(large.record, large.seconds), omitted=" ".join(large.omitted)
+                )
+            committed = self.workspace.commit(frame, name, scales, widths, progress, written)
+            return replace(
+                self._recorder.dataset(*committed), omitted=omitted_index(self._streams.rows(frame))
+            )
+
+    def dataset(self, frame: object) -> Dataset | None:
+        """Returns the committed dataset with this frame's content, or None.
+
+        If there are several, it is the one of the variable that holds the frame, or else the newest.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> project.dataset(df) is None
+            True
+            >>> project.commit(df, "loans").id == project.dataset(df).id
+            True
+        """
+        record = self._streams.find(self.workspace, frame)
+        return None if record is None else self._recorder.dataset(record)
+
+    def opening(self, frame: object, progress: Progress | None = None) -> Opening:
+        """Returns the opening of a frame or dataset, with which a recipient can check the table against its
+        commitment.
+
+        Raises:
+            StatementError: the frame was never committed in this project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = project.commit(df, "loans").receipt
+            >>> zkp.verify(receipt, table=df, opening=project.opening(df)).ok
+            True
+        """
+        if isinstance(frame, Dataset) and not frame.record.partitions:
+            dataset_id = self.workspace.resolve(frame)
+        elif record := self._tables.find(self._streams.rows(frame), self.variable_of(frame)):
+            dataset_id = record.id
+        else:
+            raise StatementError(
+                "Only a committed frame has an opening.", todo="Commit it first: df.zkp.commit()."
+            )
+        held = self._tables[dataset_id]
+        return Opening(
+            dataset=dataset_id, seed=held.seed.hex(), proof=self._prover.open(held, progress).hex()
+        )
+
+    def adopt(self, frame: object, receipt: AnyReceipt, opening: AnyOpening) -> Dataset:
+        """Returns a frame as the dataset that someone else committed, so that proofs here continue from theirs.
+
+        Args:
+            receipt: their receipt that names the dataset: a `.zkp` file, its bytes, or an object.
+            opening: the `.opening` file that came with the frame.
+
+        Raises:
+            ReceiptError: the receipt is invalid, or the frame is not the table that it names.
+            SetupError: the table was committed under another trusted setup.
+
+        Examples:
+            >>> theirs, ours = zkp.Project("theirs"), zkp.Project("ours")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = theirs.commit(df, "loans")
+            >>> ours.adopt(df, dataset.receipt, theirs.opening(df)).id == dataset.id
+            True
+        """
+        # Read once: what is taken up is what was checked, even where somebody writes to the files meanwhile.
+        file, held = read_receipt(receipt), Opening.read(opening)
+        verdict = verify(file, table=frame, opening=held)
+        if not verdict:
+            raise ReceiptError("The table cannot be imported.", why=verdict.failure)
+        record = file.records()[held.dataset]
+        if record.srs_id != srs_id_of(self._prover.verification_key()):
+            raise SetupError(
+                f"`{record.name}` was committed under another setup, and a proof cannot combine setups.",
+                todo="Work on the same ledger server (zkp.connect), or commit the frame yourself.",
+            )
+        self._tables.adopt(frame, record, bytes.fromhex(held.seed))
+        return self._recorder.dataset(record)
+
+    def values(self, dataset_id: str, column: str) -> npt.NDArray[np.float64] | list[str | None] | None:
+        """Returns a committed column: floats with NaN for null, or strings if it has few distinct ones.
+
+        The result is None for other columns, and for a table that is not in memory.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> dataset = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.values(dataset.id, "age")
+            array([17., 40., 65.])
+        """
+        columns = self._tables[dataset_id].table.columns if dataset_id in self._tables else ()
+        found = next((each for each in columns if each.name == column), None)
+        if found is None or found.type.wide:
+            return None
+        if found.type.kind in ("int", "decimal", "float64"):
+            return float_values(as_floats(found))
+        return found.known_texts() if found.type.kind == "text" else None
+
+    def ids_of(self, digest: bytes) -> list[str]:
+        """Returns the ids of the datasets with this content digest, including those whose proof is in progress.
+
+        Examples:
+            >>> from zkp_nb.table import from_frame
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = project.commit(df, "loans")
+            >>> project.ids_of(from_frame(df).digest) == [dataset.id]
+            True
+        """
+        return self._vault.datasets_of(digest)
+
+    def newest_ids(self, limit: int) -> list[str]:
+        """Returns the ids of the datasets that this project committed last, in any session, the newest first.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> dataset = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.newest_ids(10) == [dataset.id]
+            True
+        """
+        return self._vault.newest(limit)
+
+    # -- proving ------------------------------------------------------------------------------
+
+    @overload
+    def prove(
+        self,
+        frame: object,
+        claims: Sequence[Claim] = (),
+        *,
+        dry_run: Literal[True],
+        **options: Unpack[_ProveOptions],
+    ) -> Disclosure: ...
+
+    @overload
+    def prove(
+        self,
+        frame: object,
+        claims: Sequence[Claim] = (),
+        *,
+        dry_run: Literal[False] = False,
+        **options: Unpack[_ProveOptions],
+    ) -> Receipt: ...
+
+    @reporting_memory("prove this")
+    def prove(
+        self,
+        frame: object,
+        claims: Sequence[Claim] = (),
+        *,
+        name: str | None = None,
+        parents: object = (),
+        chosen: Chosen = None,
+        hints: Sequence[Claim] = (),
+        code: str = "",
+        written: Written | None = None,
+        derivation: Derivation | None = None,
+        dry_run: bool = False,
+        progress: Progress | None = None,
+    ) -> Receipt | Disclosure:
+        """Returns a receipt that proves claims about a frame or, without claims, how it was derived.
+
+        Args:
+            frame: committed first if it is new.
+            claims: if empty, the strongest statement or chain of statements that links the frame to a parent is proven.
+                If there is none, the change is logged as asserted. A frame without parents is proven to conform to its
+                schema.
+            name: the public name of the dataset, if this call commits it.
+            parents: the frames or datasets that it may be derived from. By default those that the notebook's code used,
+                or else all that this session knows.
+            chosen: ids of the parents that rows and columns are known to be selected from, or a function that
+                returns them; by default those in `parents`, or those that the code selects from. For any other
+                parent, a selection is proven only if the match is unlikely to be a coincidence.
+            hints: claims to try in the search; each is checked against the data.
+            code: the code that produced the frame. For an asserted change, the vault keeps it and the log gets it with
+                literals masked.
+            written: the literals in that code; by default the constants of the hints. Other constants are published
+                only if they are labels or aggregates.
+            derivation: what a front end has read in that code.
+            dry_run: prove and log nothing, and return what the receipt would disclose.
+            progress: see `zkp_nb.progress`.
+
+        Raises:
+            StatementFalse: a claim does not hold.
+            StatementError: a claim does not apply to this frame.
+            EntryTooLarge: the claims do not fit in one entry of the log.
+            TableError, SetupError, LedgerError: as in `commit`.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> loans = project.commit(df, "loans")
+            >>> print(project.prove(df[df.age >= 18], [zkp.filter("age >= 18")], name="adults", parents=loans))
+            `adults` is exactly the rows of `loans` with age >= 18, in any order. [proven]
+        """
+        if dry_run:
+            with self.dry_run() as dry:
+                return dry.prove(
+                    frame,
+                    claims,
+                    name=name,
+                    parents=parents,
+                    chosen=chosen,
+                    hints=hints,
+                    code=code,
+                    written=written,
+                    derivation=derivation,
+                ).disclosed
+        for claim in claims:
+            if not isinstance(claim, Claim):
+                raise StatementError(
+                    f"What is proven is a claim, and this is {'text' if isinstance(claim, str) else 'none'}.",
+                    todo='Call one, as in prove(zkp.mean("price")) or prove(zkp.filter("price > 5")).',
+                )
+        self._tables.make_room()
+        with self._streams.reading_once(), self._tables.step():
+            named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
+            if any(
+                map(self._streams.is_large, [frame, *named, *(it for each in claims for it in each.others)])
+            ):
+                return self._streams.prove(self.workspace, frame, claims, name, named, progress)
+            step = Step(self.workspace, frame, name, parents, claims, hints, written, progress)
+            return step.claimed() if claims else step.derived(derivation, chosen, code)
+
+    @contextmanager
+    def dry_run(self) -> Iterator[Project]:
+        """Yields a temporary copy of this project, for previewing what receipts would disclose.
+
+        Nothing done in the copy is kept, and its receipts have no valid proofs.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> with project.dry_run() as dry:
+            ...     dry.prove(pd.DataFrame({"age": [17, 40, 65]}), [zkp.mean("age")]).disclosed.steps
+            ('mean',)
+            >>> project.log()
+            []
+        """
+        with throwaway(self._vault, self.folder) as (vault, ledger):
+            dry = copy.copy(self)
+            dry._vault, dry._ledger, dry._prover = vault, ledger, DryProver(self._prover)
+            dry._tables = self._tables.copy(vault, ledger, dry._prover, dry._append)
+            dry._gate, dry.published = self._gate.copy(vault, dry._tables.all_bound), {*self.published}
+            dry._recorder = self._recorder.dry(ledger, dry._prover, dry._tables, dry._gate)
+            dry.parentage = self.parentage.among(dry._tables)
+            dry._streams = self._streams.copy(vault, dry._prover)
+            dry.workspace = dry._workspace(self.workspace.models)
+            records = [DatasetEntry(record=self._tables[each].record) for each in self._tables]
+            ledger.extend(records, verifier=dry._recorder.verify)
+            yield dry
+
+    # -- looking back -------------------------------------------------------------------------
+
+    def history(self, frame: object) -> list[Receipt]:
+        """Returns every receipt that names a dataset, or a frame's content under any column types, oldest first.
+
+        Raises:
+            StatementError: the frame was never committed in this project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> [each.status for each in project.history(loans)]
+            ['committed']
+        """
+        with self._streams.reading_once():
+            if isinstance(frame, Dataset):
+                ids = [frame.id]
+            elif self._streams.is_large(frame):
+                ids = [record.id] if (record := self._streams.find(self.workspace, frame)) else []
+            else:
+                ids = self._tables.datasets_of(self._streams.rows(frame))
+        if not ids:
+            raise StatementError(
+                "This frame is not committed, so it has no history.", todo="Commit it first."
+            )
+        found = {logged.index for each in ids for logged in self._ledger.find(each)}
+        return [self._recorder.receipt(index) for index in sorted(found)]
+
+    def log(self, limit: int = 50) -> list[LogLine]:
+        """Returns the latest entries of the ledger, newest first.
+
+        An entry that this version cannot read has the status "unreadable". The witness tables of plans
+        are left out, and do not count towards `limit`.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> [(line.index, line.status) for line in project.log()]
+            [(0, 'committed')]
+        """
+        lines, end = list[LogLine](), self._ledger.size
+        while (count := min(limit - len(lines), end)) > 0:
+            end -= count
+            lines += [
+                LogLine(line.index, line.logged_at, "unreadable", line.reason)
+                if isinstance(line, Unreadable)
+                else line
+                for line in reversed(listing(self._ledger, end, count, self._log_line))
+                if line is not None
+            ]
+        return lines
+
+    def _log_line(self, logged: LoggedEntry) -> LogLine | None:
+        entry, named = logged.entry, logged.entry.named()
+        if isinstance(entry, DatasetEntry) and entry.record.version == 5:
+            return None  # A witness table. Those of earlier releases keep their lines.
+        ids = () if isinstance(entry, DatasetEntry) else {each for role in named.values() for each in role}
+        records = {each: self._ledger.dataset(each) for each in ids}
+        exact = isinstance(entry, ProofEntry) and not weaknesses([entry], records)
+        return LogLine(logged.index, logged.logged_at, status_of(entry), sentence_of(entry, records), exact)
+
+    def receipt(self, index: int) -> Receipt:
+        """Returns the receipt of the ledger entry at an index.
+
+        Raises:
+            LedgerError: there is no such entry.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.receipt(loans.index).status
+            'committed'
+        """
+        return self._recorder.receipt(index)
+
+    def stamp(self, *, timestamp: str | None = None, witness: str | None = None) -> int:
+        """Has third parties date all entries so far, and returns their number. Receipts then carry the stamps.
+
+        Args:
+            timestamp: the URL of an RFC 3161 timestamp authority.
+            witness: the URL of a C2SP witness that knows the ledger's key.
+
+        Raises:
+            LedgerError: no service is named, or one is unreachable or refuses.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.stamp(timestamp="https://tsa.example.org")  # doctest: +SKIP
+            1
+        """
+        return self.endorser.stamp(timestamp, witness)
+
+    def reveal(self, receipt: AnyReceipt) -> RevealedSource:
+        """Returns the source code of an asserted step, with the salt that lets a reader check it against the
+        receipt.
+
+        Raises:
+            ReceiptError: the receipt has no hidden source code.
+            VaultError: it was made in another project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = project.prove(df**5 % 97, parents=df, code="out = df**5 % 97")
+            >>> project.reveal(receipt).code
+            'out = df**5 % 97'
+        """
+        return self._gate.reveal(read_receipt(receipt).entry)
+
+    def source_of(self, receipt: Receipt) -> str | None:
+        """Returns the source code of an asserted step; None for any other receipt, or one from another project.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> df = pd.DataFrame({"age": [17, 40, 65]})
+            >>> receipt = project.prove(df**5 % 97, parents=df, code="out = df**5 % 97")
+            >>> receipt.status, project.source_of(receipt)
+            ('asserted', 'out = df**5 % 97')
+        """
+        return self._gate.source_of(receipt.file.entry)
+
+    def hidden_columns(self, dataset: Dataset) -> dict[str, str]:
+        """Returns the private names of a dataset's hidden columns, keyed by their public aliases.
+
+        A column name is hidden if it would disclose a cell value, as after a pivot on a private column.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> project.hidden_columns(loans)
+            {}
+        """
+        return {alias: real for real, alias in self._gate.naming_of(dataset.id).hidden.items()}
+
+
+def _begin(folder: Path) -> None:
+    """Makes the folder of a new project. Where other things lie, git may take the private key along with them."""
+    with suppress(OSError):  # the vault's own error says more
+        others = folder.exists() and any(each.name != ".gitignore" for each in folder.iterdir())
+        if others and not is_project(folder):  # another process may have begun it just now
+            raise VaultError(
+                f"A project cannot be created in {folder}, which holds other files.",
+                why="Its folder holds private keys, and is for it alone.",
+                todo=f"Name a new folder, such as {folder / '.zkp'}.",
+            )
+        make_private_folder(folder)

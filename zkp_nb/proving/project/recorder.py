@@ -1,0 +1,168 @@
+"""Proves statements about committed tables, logs the entries, and issues their receipts."""
+
+from __future__ import annotations
+
+import base64
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from importlib.metadata import version
+from itertools import chain
+from typing import TYPE_CHECKING, Final
+
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import EntryTooLarge, LedgerError
+from zkp_nb.formats.records import MAX_LEAF_BYTES, DatasetEntry, DatasetRecord, ProofEntry, TypeProof
+from zkp_nb.ledger import Ledger
+from zkp_nb.ledger.endorser import Endorser
+from zkp_nb.ledger.log import AnyEntry
+from zkp_nb.progress import Progress
+from zkp_nb.proving import Prover, Task
+from zkp_nb.proving.disclosure.gate import Gate
+from zkp_nb.proving.project.committed_tables import CommittedTables
+from zkp_nb.proving.project.row_order import unordered_inputs
+from zkp_nb.proving.types import TypeProver, blank_proofs
+from zkp_nb.receipt import Dataset, Receipt, Timings
+from zkp_nb.srs import known_key, srs_id_of
+from zkp_nb.verification.entries import assumes_types, entry_version
+from zkp_nb.verification.known import KnownLogs
+from zkp_nb.verification.verdict import (
+    verify_entry,
+)
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.remote import RemoteLedger
+
+PROVER: Final = f"zkp-nb/{version('zkp-nb')}"
+
+
+class Recorder:
+    """The one way in which a project writes to its ledger. An entry is logged before anybody gets its receipt."""
+
+    def __init__(
+        self,
+        ledger: Ledger | RemoteLedger,
+        prover: Prover,
+        tables: CommittedTables,
+        gate: Gate,
+        endorser: Endorser,
+        logs: KnownLogs,
+    ) -> None:
+        self._ledger = ledger
+        self._prover = prover
+        self._tables = tables
+        self._gate = gate
+        self._endorser = endorser
+        self._logs = logs
+        self._types = TypeProver(prover, ledger.find)
+        self.is_dry = False
+
+    def dry(self, ledger: Ledger, prover: Prover, tables: CommittedTables, gate: Gate) -> Recorder:
+        """The recorder of a dry run, which neither verifies nor signs."""
+        other = Recorder(ledger, prover, tables, gate, self._endorser, self._logs)
+        other.is_dry = True
+        return other
+
+    def prove(self, statement: Statement, progress: Progress | None) -> Receipt:
+        """The receipt of a statement: of its entry if the ledger has one, or else of a new proof."""
+        outputs = statement.outputs or statement.inputs
+        for logged in self._ledger.find(outputs[0]):
+            if isinstance(logged.entry, ProofEntry) and statement.says_the_same(logged.entry.statement):
+                receipt = self.receipt(logged.index)
+                if not assumes_types(receipt.file):  # an entry of format version 1 may, and is proven again
+                    return receipt
+        return self.prove_anew(statement, progress)
+
+    def prove_all(self, statements: Sequence[Statement], progress: Progress | None) -> Receipt:
+        """Proves a chain of statements in order, if each fits in the log, and returns the last one's receipt."""
+        for statement in statements[1:]:  # the first is checked when it is proven
+            self._check_size(self._task(statement))
+        return [self.prove(statement, progress) for statement in statements][-1]
+
+    def prove_anew(self, statement: Statement, progress: Progress | None) -> Receipt:
+        """Proves a statement with the type proofs that it needs, and logs it."""
+        task = self._task(statement)
+        self._check_size(task)
+        started = time.perf_counter()
+        type_proofs = () if self.is_dry else self._types.proofs_for(task, progress)
+        proofs = self._prover.prove(task, progress)
+        proven = time.perf_counter()
+        entry = self._entry(task, proofs, type_proofs)
+        # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
+        records = [record for record in task.records.values() if record.made_for_a_proof]
+        index = self.append(*(DatasetEntry(record=record) for record in records), entry)
+        return self.receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
+
+    def _task(self, statement: Statement) -> Task:
+        named = (*statement.inputs, *statement.outputs, *statement.witnesses)
+        return Task(statement, self._ledger.id, {name: self._tables[name] for name in named})
+
+    def _entry(self, task: Task, proofs: Sequence[bytes], type_proofs: tuple[TypeProof, ...]) -> ProofEntry:
+        statement = task.statement
+        unordered = unordered_inputs(self._ledger, statement, task.records)
+        return ProofEntry(
+            version=entry_version(statement, type_proofs, unordered),
+            statement=statement.document(),
+            proofs=tuple(base64.b64encode(proof).decode() for proof in proofs),
+            layouts=statement.layouts(task.records),
+            prover=PROVER,
+            type_proofs=type_proofs,
+            unordered=unordered,
+        )
+
+    def _check_size(self, task: Task) -> None:
+        """Refuses, before any proof is made, an entry that the log or a verifier would refuse for its size."""
+        self._tables.check_receipt_size(task.tables)
+        if len(task.statement.canonical()) <= MAX_LEAF_BYTES:  # or else compiling it is wasted
+            entry = self._entry(task, blank_proofs(task), self._types.blanks_for(task))
+            self._tables.check_receipt_size(task.tables, entry)
+            with suppress(LedgerError):
+                entry.leaf()
+                return
+        raise EntryTooLarge(
+            f"The statement and its proofs exceed the {MAX_LEAF_BYTES:,} bytes of one entry of the log.",
+            why="Its size grows with the number of claims, columns, constants and published results.",
+            todo="Claim less in one statement.",
+        )
+
+    def append(self, *entries: AnyEntry) -> int:
+        """Logs them all, after the records that wait for them, and gives the last one's index."""
+        if not isinstance(last := entries[-1], DatasetEntry):
+            named = [*chain(*last.named().values())]
+            self._tables.check_receipt_size(named, last)
+            entries = (*self._tables.unlogged(named), *entries)
+        self._gate.admit(entries)
+        extend = partial(self._ledger.extend, entries, verifier=self.verify)
+        *_, index = extend() if self.is_dry else self._endorser.signing(entries, extend)
+        self._tables.mark_logged(entries)
+        if not self.is_dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
+            self._logs.observe(self._ledger)
+        return index
+
+    def verify(self, entry: ProofEntry, records: Mapping[str, DatasetRecord]) -> None:
+        """Checks an entry before the ledger takes it."""
+        if not self.is_dry:
+            verify_entry(entry, records, self._prover.verification_key(), self._ledger.id)
+
+    def dataset(self, record: DatasetRecord, seconds: float | None = None) -> Dataset:
+        """The dataset of a record, whose commitment took that long. One that waits for its step is logged now."""
+        if waiting := self._tables.unlogged([record.id]):
+            self.append(*waiting)
+        index = self._ledger.index_of(DatasetEntry(record=record))
+        assert index is not None
+        return Dataset(record, self.receipt(index, commit=seconds))
+
+    def receipt(self, index: int, **seconds: float | None) -> Receipt:
+        """The receipt of the entry at an index, with the fields of `Timings`."""
+        file = self._ledger.receipt(index)
+        if file.verification_key is None and len(file.setups) == 1 and (key := self.key_of(*file.setups)):
+            file = file.with_key(key)
+        if not self.is_dry:
+            file = self._endorser.attach(file)
+        return Receipt.of(file, Timings(**seconds), self._gate.notes(file))
+
+    def key_of(self, srs_id: str) -> bytes | None:
+        """The verification key of the trusted setup in use, or of an earlier one."""
+        key = self._prover.verification_key()
+        return key if srs_id_of(key) == srs_id else known_key(srs_id)

@@ -1,0 +1,140 @@
+"""After a change of the trusted setup: which tables are bound to another one, and proving their statements again.
+
+A commitment cannot be moved to another setup, and the vault holds no data. So the user has to supply the tables.
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final
+
+from pydantic_core import from_json
+
+from zkp_nb.circuits.naming import fenced, printable
+from zkp_nb.circuits.statement import parse
+from zkp_nb.errors import ProofRejected, StatementError, TableError
+from zkp_nb.formats.records import DatasetRecord, ProofEntry, canonical_json
+from zkp_nb.ledger.log import UnknownDataset
+from zkp_nb.proving.claim import Claim
+from zkp_nb.table import ColumnType, from_frame
+from zkp_nb.verification.openings import typed
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger import Ledger
+    from zkp_nb.ledger.remote import RemoteLedger
+    from zkp_nb.progress import Progress
+    from zkp_nb.proving.project.project import Project
+    from zkp_nb.receipt import Dataset, Receipt
+
+_MAX_TABLES: Final = 10_000
+_told: Final[set[tuple[str, str]]] = set()
+"""The ledgers and setups about which this process has printed the note."""
+
+
+def _records(ledger: Ledger | RemoteLedger, ids: Sequence[str]) -> Iterator[DatasetRecord]:
+    """The user's own tables among these; the vault also knows some that were never logged."""
+    for each in ids:
+        with suppress(UnknownDataset):
+            if not (record := ledger.dataset(each)).made_for_a_proof:
+                yield record
+
+
+def note_recommit(ledger: Ledger | RemoteLedger, record: DatasetRecord, same_content: Sequence[str]) -> None:
+    """Says once, on stderr, that a table was committed again only because the setup has changed.
+
+    Args:
+        same_content: the ids of all datasets with the content of `record`.
+    """
+    if (ledger.id, record.srs_id) in _told:
+        return
+    setups = {each.srs_id for each in _records(ledger, [each for each in same_content if each != record.id])}
+    if setups and record.srs_id not in setups:
+        _told.add((ledger.id, record.srs_id))
+        note = (
+            f"Note: the trusted setup has changed, so {fenced(record.name)} was committed again and has a new id. "
+            "The same goes for other tables. Earlier receipts stay under the earlier setup: prove them again."
+        )
+        print(printable(note), file=sys.stderr)
+
+
+def under_other_setups(project: Project, srs_id: str) -> list[str]:
+    """The names of the project's tables that are committed only under other setups than this one."""
+    records = [*_records(project.ledger, project.newest_ids(_MAX_TABLES)[::-1])]
+    moved = {each.name for each in records if each.srs_id == srs_id}
+    return [*dict.fromkeys(each.name for each in records if each.name not in moved)]
+
+
+@dataclass
+class Redone:
+    """The outcome of `redo`.
+
+    Attributes:
+        receipts: the new ones.
+        left: the old receipts of statements that could not be proven again from these tables alone.
+        unknown: positions of the frames that were never committed under another setup.
+    """
+
+    receipts: list[Receipt] = field(default_factory=list)
+    left: list[Receipt] = field(default_factory=list)
+    unknown: list[int] = field(default_factory=list)
+
+
+def redo(project: Project, frames: Sequence[object], srs_id: str, progress: Progress | None = None) -> Redone:
+    """Commits frames again under the setup in use, and proves the same statements about them as before.
+
+    Args:
+        srs_id: of the setup in use.
+    """
+    done, old = Redone(), list[tuple[DatasetRecord, object]]()
+    for at, frame in enumerate(frames):
+        ids = project.ids_of(from_frame(frame).digest)
+        found = [(each, frame) for each in _records(project.ledger, ids) if each.srs_id != srs_id]
+        old += found
+        done.unknown += [] if found else [at]
+    logged = {each.index: each.entry for record, _ in old for each in project.ledger.find(record.id)}
+    age = {each: at for at, each in enumerate(project.newest_ids(_MAX_TABLES))}
+    new: dict[str, tuple[Dataset, object]] = {}
+    # Parents first, as before: a table takes its types from them.
+    for record, frame in sorted(old, key=lambda each: -age.get(each[0].id, _MAX_TABLES)):
+        with suppress(ProofRejected, TableError):
+            new[record.id] = _commit(project, record, frame, progress), frame
+    proven: dict[int, Receipt] = {}
+    for index, entry in sorted(logged.items()):
+        if isinstance(entry, ProofEntry):
+            if receipt := _prove(project, entry, new, progress):
+                proven[receipt.index] = receipt
+            else:
+                done.left.append(project.receipt(index))
+    done.receipts += proven.values()
+    return done
+
+
+def _commit(project: Project, record: DatasetRecord, frame: object, progress: Progress | None) -> Dataset:
+    types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
+    scales = {name: each.scale or 0 for name, each in types.items() if each.rounded}
+    # A rounded table is recognised by the frame from before the rounding.
+    return project.commit(
+        frame if scales else typed(frame, record), record.name, scales=scales, progress=progress
+    )
+
+
+def _prove(
+    project: Project, entry: ProofEntry, new: Mapping[str, tuple[Dataset, object]], progress: Progress | None
+) -> Receipt | None:
+    """The same statement about the new ids; None if it names a table that is missing, such as a witness table."""
+    named = entry.named()
+    if not all(each in new for ids in named.values() for each in ids):
+        return None
+    text = canonical_json(entry.statement).decode()
+    text = re.sub("[0-9a-f]{64}", lambda found: new[found[0]][0].id if found[0] in new else found[0], text)
+    dataset, frame = new[(named["outputs"] or named["inputs"])[0]]
+    try:
+        statement = parse(from_json(text))
+        claim = Claim("the earlier statement", lambda _: statement)
+        return project.prove(frame, [claim], name=dataset.name, progress=progress)
+    except StatementError:
+        return None

@@ -1,0 +1,176 @@
+"""The state that the steps of a project share, and the way from a frame to a committed table."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import (
+    VaultError,
+)
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.ledger import Ledger
+from zkp_nb.progress import Progress
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.disclosure.gate import Gate
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.inference.empty import with_rows
+from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.project.committed_tables import CommittedTables, Content, VariableAt
+from zkp_nb.proving.project.parent_resolution import Parentage
+from zkp_nb.proving.project.partitions.routing import Streams, file_name
+from zkp_nb.proving.project.recorder import Recorder
+from zkp_nb.receipt import Dataset
+from zkp_nb.table import ColumnType, Table
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.remote import RemoteLedger
+
+
+@dataclass(eq=False)
+class Workspace:
+    """The parts of an open project that a `Step` works with.
+
+    Attributes:
+        variable_of, written_of, parentage, published: as in `Project`.
+        models: the claims so far that name a fitted model.
+    """
+
+    ledger: Ledger | RemoteLedger
+    tables: CommittedTables
+    gate: Gate
+    recorder: Recorder
+    parentage: Parentage
+    variable_of: Callable[[object], VariableAt | None]
+    written_of: Callable[[VariableAt], Written]
+    published: set[str]
+    streams: Streams
+    models: Sequence[Claim] = ()
+
+    def commit(
+        self,
+        frame: object,
+        name: str | None = None,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        progress: Progress | None = None,
+        written: Written | None = None,
+    ) -> tuple[DatasetRecord, float | None]:
+        """Commits a frame unless it is known; see `CommittedTables.commit`."""
+        content, name, variable = self._read(frame, name, scales, widths, written)
+        return self.tables.commit(content, name, variable, progress)
+
+    def commit_with_step(
+        self, content: Content, name: str | None, variable: VariableAt | None, progress: Progress | None
+    ) -> DatasetRecord:
+        """Commits a derived table, whose record is logged with its step; see `CommittedTables.step`."""
+        record, _ = self.tables.commit(content, name, variable, progress, with_step=True)
+        self.gate.admit(
+            self.tables.unlogged([record.id])
+        )  # the step must know which column names are private
+        return record
+
+    def commit_part(self, frame: object, name: str, progress: Progress | None) -> DatasetRecord:
+        """As `commit_with_step`, for another output of the step that is about to be proven."""
+        return self.commit_with_step(*self._read(frame, name), progress)
+
+    def _read(
+        self,
+        frame: object,
+        name: str | None,
+        scales: Mapping[str, int] | None = None,
+        widths: Mapping[str, int | str] | None = None,
+        written: Written | None = None,
+    ) -> tuple[Content, str | None, VariableAt | None]:
+        variable = self.variable_of(frame)
+        sources = self.parentage.said(variable)
+        content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
+        name = name or (None if content.known else file_name(frame))
+        return self.screened(content, sources, written or self.written(variable)), name, variable
+
+    def written(self, variable: VariableAt | None) -> Written:
+        """The literals in the code that produced a variable."""
+        return Written() if variable is None else self.written_of(variable)
+
+    def screened(
+        self,
+        content: Content,
+        sources: Sequence[str],
+        written: Written,
+        claims: Sequence[Claim] = (),
+        hints: Sequence[Claim] = (),
+    ) -> Content:
+        """The content under column names that may be public, and the datasets that have it under these."""
+        table, parents = content.table, [*map(self.tables.bound, sources)]
+        if content.known and "values" not in self.gate.policy.publish:
+            naming = self.gate.naming_of(content.known[0].record.id)
+        else:
+            naming = self.gate.name_columns(table, written, parents, hints)
+        if claims and naming.hidden and (others := parents or self.tables.all_bound()):
+            naming = self.gate.release_claimed(
+                naming, table, lambda it: tried(it, others, claims, (), self.subject_of)
+            )
+        public = self.gate.clear_columns(table, naming)
+        known = [
+            each for each in content.known if tuple(it.name for it in each.record.columns) == public.names
+        ]
+        # Types were matched by the real names, which these records do not have.
+        records = [*(each.record for each in parents), *(each.record for each in known[:1])]
+        hidden = [
+            each for record in records for each in record.columns if each.name in naming.hidden.values()
+        ]
+        public = (
+            public.aligned({each.name: ColumnType.from_json(each.type) for each in hidden})
+            if hidden
+            else public
+        )
+        return replace(content, table=public, known=known)
+
+    def subject(self, dataset_id: str, parents: Sequence[str], frame: object) -> BoundTable:
+        """A loaded table with its possible parents, ready for claims."""
+        held = self.tables[dataset_id]
+        return BoundTable(
+            dataset_id,
+            held.record,
+            held.table,
+            parents=tuple(map(self.tables.bound, parents)),
+            resolve=self.subject_of,
+            commit=lambda table, name: self.tables.bound(self.tables.commit_for_a_proof(table, name)),
+            frame=frame,
+        )
+
+    def subject_of(self, frame: object) -> BoundTable:
+        """The table of a frame or dataset that a claim names."""
+        return with_rows(self.tables.bound(self.resolve(frame)))
+
+    def resolve(self, frame: object) -> str:
+        """The id of a dataset, or of a frame, which is committed if it is new."""
+        if isinstance(frame, (Dataset, DatasetRecord)):
+            if frame.id not in self.tables:
+                raise VaultError(
+                    f"The data of `{frame.name}` are not loaded.", todo="Load the frame and commit it again."
+                )
+            return frame.id
+        return self.commit(frame)[0].id
+
+
+def tried(
+    table: Table,
+    parents: Sequence[BoundTable],
+    claims: Sequence[Claim],
+    hints: Sequence[Claim],
+    resolve: Callable[[object], BoundTable],
+) -> Sequence[Statement]:
+    """The claims about a table that is not committed, or else the steps that lead to it."""
+    alone = uncommitted(table, "tried", parents[0])
+    subject = replace(
+        alone,
+        parents=tuple(parents),
+        resolve=resolve,
+        commit=lambda table, name: uncommitted(table, name, alone),
+    )
+    found = [claim.state(subject) for claim in claims] or path(subject, hints)
+    return [part for each in found for part in each.parts]

@@ -1,0 +1,56 @@
+"""Witness tables: auxiliary tables that a statement needs, committed only for its proof."""
+
+from __future__ import annotations
+
+from typing import TypeVar
+
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
+from zkp_nb.table import Table
+
+S = TypeVar("S", bound=Statement)
+
+
+class WitnessTables:
+    """The witness tables of one statement.
+
+    They are committed last, once the statement is known to fit, because a commitment is permanent.
+
+    Args:
+        subject: what the claim is about; it commits them.
+    """
+
+    def __init__(self, subject: BoundTable) -> None:
+        self._subject = subject
+        self._tried: list[BoundTable] = []
+
+    def add(self, table: Table, name: str) -> BoundTable:
+        """Adds a table for use in the statement; it is not committed yet."""
+        self._tried.append(uncommitted(table, name, self._subject))
+        return self._tried[-1]
+
+    @property
+    def ids(self) -> tuple[str, ...]:
+        """The provisional ids that the statement uses as its witnesses until the tables are committed."""
+        return tuple(each.dataset_id for each in self._tried)
+
+    def committed(self, statement: S, *others: BoundTable) -> S:
+        """Commits the tables, and returns the statement with their real ids in place of `ids`.
+
+        Args:
+            others: the tables that it names besides these and the subject.
+
+        Raises:
+            StatementError: they cannot be committed here, or the statement does not fit into its proofs.
+        """
+        assert statement.witnesses == self.ids
+        commit = self._subject.commit
+        if commit is None and self._tried:
+            raise StatementError("This claim needs a witness table, and there is no project to commit it in.")
+        check_fits = statement.layouts if statement.has_size_classes else statement.programs
+        check_fits(records_of(self._subject, *others, *self._tried))
+        if commit is None:
+            return statement
+        held = tuple(commit(each.table, each.name).dataset_id for each in self._tried)
+        return statement.model_copy(update={"witnesses": held})

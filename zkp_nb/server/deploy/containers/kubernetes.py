@@ -1,0 +1,339 @@
+"""Generates the manifests in k8s/."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from zkp_nb.server.deploy.containers import layout
+from zkp_nb.server.deploy.containers.layout import Probe, Service
+
+Manifest = dict[str, Any]
+
+OPERATOR_SECRETS: Final = {
+    "DB_PASSWORD": ("DATABASE_URL", "secrets", "database-url"),
+    "JWT_SECRET": ("JWT_SECRET", "secrets", "jwt-secret"),
+    "GRAFANA_ADMIN_PASSWORD": (layout.RENAMED["GRAFANA_ADMIN_PASSWORD"], "grafana", "admin-password"),
+}
+"""For each of the operator's secrets: the container's variable, and the group and key that fill it."""
+
+_NAME: Final = "app.kubernetes.io/name"
+_COMPONENT: Final = "app.kubernetes.io/component"
+_DASK_MAP: Final = "zkp-ledger-dask"
+"""While this config map exists, nodes that start use the Dask cluster."""
+_CONFINED: Final = {
+    "allowPrivilegeEscalation": False,
+    "readOnlyRootFilesystem": True,
+    "capabilities": {"drop": ["ALL"]},
+}
+
+
+def files() -> dict[str, list[Manifest]]:
+    """The manifests by file name. kubectl applies the files in alphabetical order, and skips the folder dask."""
+    levels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
+    namespace = {
+        "apiVersion": "v1",
+        "kind": "Namespace",
+        "metadata": {"name": layout.NAMESPACE, "labels": levels},
+    }
+    found = {
+        "00-namespace.yaml": [namespace],
+        "10-network-policies.yaml": _policies(),
+        "20-setup.yaml": _setup(),
+    }
+    for service in layout.SERVICES:
+        if not service.is_dask:
+            found[f"30-{service.name}.yaml"] = [_service(service), _workload(service), *_budget(service)]
+    found |= _dask()
+    nodes = {"matchLabels": {_COMPONENT: "node"}}
+    metrics = [{"name": "metrics", "port": layout.PRIMARY.ports["metrics"]}]
+    every_node = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": nodes["matchLabels"]}
+    found[f"30-{layout.ALL_NODES}.yaml"] = [
+        _object("v1", "Service", layout.ALL_NODES, spec=every_node | {"ports": metrics}),
+        # The nodes are equal, so one budget covers both deployments.
+        _object(
+            "policy/v1",
+            "PodDisruptionBudget",
+            layout.ALL_NODES,
+            spec={"maxUnavailable": 1, "selector": nodes},
+        ),
+    ]
+    return dict(sorted(found.items()))
+
+
+def _dask() -> dict[str, list[Manifest]]:
+    scheduler, worker = layout.DASK_SCHEDULER, layout.DASK_WORKER
+    one, many = _workload(scheduler), _workload(worker)
+    one["spec"]["strategy"] = {"type": "Recreate"}  # two schedulers would divide the workers between them
+    del many["spec"]["replicas"]  # or applying the file would overrule the autoscaler
+    cpu = {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 50}}
+    scaling = {
+        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": worker.name},
+        "minReplicas": layout.DASK_WORKERS[0],
+        "maxReplicas": layout.DASK_WORKERS[1],
+        "metrics": [{"type": "Resource", "resource": cpu}],
+        # Removing a worker restarts the proof that it is working on.
+        "behavior": {"scaleDown": {"stabilizationWindowSeconds": 900}},
+    }
+    return {
+        "dask/10-network-policies.yaml": [_policy_of(scheduler), _policy_of(worker)],
+        "dask/20-setting.yaml": [
+            _object("v1", "ConfigMap", _DASK_MAP, data={layout.DASK_SETTING: layout.DASK_ADDRESS})
+        ],
+        f"dask/30-{scheduler.name}.yaml": [_service(scheduler), one],
+        f"dask/30-{worker.name}.yaml": [
+            many,
+            *_budget(worker),
+            _object("autoscaling/v2", "HorizontalPodAutoscaler", worker.name, spec=scaling),
+        ],
+    }
+
+
+def _object(version: str, kind: str, name: str, **body: Any) -> Manifest:
+    return {
+        "apiVersion": version,
+        "kind": kind,
+        "metadata": {"name": name, "namespace": layout.NAMESPACE},
+        **body,
+    }
+
+
+def _select(name: str) -> Manifest:
+    return {"matchLabels": {_NAME: name}}
+
+
+def _replicas(service: Service) -> int:
+    if service is layout.DASK_WORKER:
+        return layout.DASK_WORKERS[0]
+    return 2 if service is layout.NGINX else len(service.members) or 1
+
+
+def _service(service: Service) -> Manifest:
+    spec: Manifest = {"selector": {_NAME: service.name}}
+    if service is layout.NGINX:
+        # "Local" keeps the client's address, by which nginx limits requests.
+        spec |= {"type": "LoadBalancer", "externalTrafficPolicy": "Local"}
+        spec["ports"] = [{"name": "https", "port": 443, "targetPort": "https"}]
+    else:
+        if service.is_node or service.volumes:
+            spec["clusterIP"] = "None"
+        if service.volumes and service.members:
+            spec["publishNotReadyAddresses"] = True  # members must find each other to become ready
+        spec["ports"] = [{"name": name, "port": port} for name, port in service.ports.items()]
+    return _object("v1", "Service", service.name, spec=spec)
+
+
+def _budget(service: Service) -> list[Manifest]:
+    if service.is_node or _replicas(service) == 1:
+        return []
+    spec = {"maxUnavailable": 1, "selector": _select(service.name)}
+    return [_object("policy/v1", "PodDisruptionBudget", service.name, spec=spec)]
+
+
+def _workload(service: Service) -> Manifest:
+    labels = {_NAME: service.name} | ({_COMPONENT: "node"} if service.is_node else {})
+    spec: Manifest = {
+        "selector": _select(service.name),
+        "template": {"metadata": {"labels": labels}, "spec": _service_pod(service)},
+    }
+    spec = {"replicas": _replicas(service), **spec}
+    if not service.volumes:
+        spec["strategy"] = {"rollingUpdate": {"maxUnavailable": 0, "maxSurge": 1}}
+        return _object("apps/v1", "Deployment", service.name, spec=spec)
+    claims = [
+        {
+            "metadata": {"name": folder.name},
+            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}},
+        }
+        for folder, size in service.volumes.items()
+    ]
+    spec |= {"serviceName": service.name, "podManagementPolicy": "Parallel", "volumeClaimTemplates": claims}
+    return _object("apps/v1", "StatefulSet", service.name, spec=spec)
+
+
+def _pod(uid: int) -> Manifest:
+    context = {
+        "runAsNonRoot": True,
+        "runAsUser": uid,
+        "runAsGroup": uid,
+        "fsGroup": uid,
+        "fsGroupChangePolicy": "OnRootMismatch",  # PostgreSQL refuses a data folder that its group can write
+        "seccompProfile": {"type": "RuntimeDefault"},
+    }
+    return {"securityContext": context, "enableServiceLinks": False}
+
+
+def _container(name: str, image: str, command: tuple[str, ...], resources: tuple[str, ...]) -> Manifest:
+    memory, most_memory, cpu, most_cpu = resources
+    return {
+        "name": name,
+        "image": image,
+        "imagePullPolicy": "IfNotPresent",
+        **({"args": list(command)} if command else {}),
+        "securityContext": _CONFINED,
+        "resources": {
+            "requests": {"memory": memory, "cpu": cpu},
+            "limits": {"memory": most_memory, "cpu": most_cpu},
+        },
+    }
+
+
+def _service_pod(service: Service) -> Manifest:
+    volumes = _volumes(service)
+    mounts = [
+        {"name": volume["name"], "mountPath": path, **({} if "emptyDir" in volume else {"readOnly": True})}
+        for path, volume in volumes.items()
+    ]
+    mounts += [{"name": folder.name, "mountPath": str(folder)} for folder in service.volumes]
+    container = _container(service.name, service.image, service.command, service.resources) | {
+        "env": _environment(service),
+        "ports": [{"name": name, "containerPort": port} for name, port in service.ports.items()],
+        "volumeMounts": mounts,
+        "startupProbe": _probe(service.live) | {"failureThreshold": 60},
+        "readinessProbe": _probe(service.ready),
+        "livenessProbe": _probe(service.live) | {"failureThreshold": 6},
+    }
+    if service is layout.NGINX:  # keeps serving until the load balancer has dropped the pod
+        container["lifecycle"] = {"preStop": {"exec": {"command": ["sleep", "10"]}}}
+    pod = _pod(service.uid) | {"automountServiceAccountToken": False, "terminationGracePeriodSeconds": 60}
+    if _replicas(service) > 1 or service.is_node:
+        peers = {"matchLabels": {_COMPONENT: "node"}} if service.is_node else _select(service.name)
+        spread = {
+            "maxSkew": 1,
+            "topologyKey": "kubernetes.io/hostname",
+            "whenUnsatisfiable": "ScheduleAnyway",
+        }
+        pod["topologySpreadConstraints"] = [spread | {"labelSelector": peers}]
+    if service.name == "grafana":
+        writer = _container("dashboards", layout.SERVICES_IMAGE, ("dashboards",), service.resources)
+        pod["initContainers"] = [writer | {"volumeMounts": mounts[: len(volumes)]}]
+    return pod | {"containers": [container], "volumes": list(volumes.values())}
+
+
+def _volumes(service: Service) -> dict[str, Manifest]:
+    def secret(name: str, group: str) -> Manifest:
+        return {"name": name, "secret": {"secretName": f"zkp-ledger-{group}", "defaultMode": 0o440}}
+
+    # In memory, because the rendered configuration holds secrets.
+    found: dict[object, Manifest] = {"/tmp": {"name": "tmp", "emptyDir": {"medium": "Memory"}}}
+    if service.certs:
+        found[layout.CERTS] = secret("certs", service.certs)
+    if service.uses_dask:
+        found[layout.DASK_CERTS] = secret("dask", "dask")
+    if service.is_ours and not service.is_dask:
+        found[layout.CONFIG] = {
+            "name": "config",
+            "configMap": {"name": "zkp-ledger-config", "optional": True},
+        }
+    if service.is_node or service is layout.DASK_WORKER:
+        found[layout.DATA] = {"name": "data", "emptyDir": {}}
+    if service is layout.NGINX:
+        found[layout.PUBLIC] = secret("public", "tls")
+    if service is layout.POSTGRES:
+        found["/dev/shm"] = {"name": "shm", "emptyDir": {"medium": "Memory", "sizeLimit": "256Mi"}}
+    if service.name == "grafana":
+        found[layout.PROVISIONING] = {"name": "provisioning", "emptyDir": {}}
+    return {str(path): volume for path, volume in found.items()}
+
+
+def _environment(service: Service) -> list[Manifest]:
+    values = dict(service.environment)
+    found: list[Manifest] = []
+    if service.is_ours:
+        values["ZKP_PLATFORM"] = "kubernetes"
+    if service.is_node:
+        values["ZKP_LEDGER_BIND_ADDRESS"] = f"0.0.0.0:{service.port}"
+        setting = {"name": _DASK_MAP, "key": layout.DASK_SETTING, "optional": True}
+        found.append({"name": layout.DASK_SETTING, "valueFrom": {"configMapKeyRef": setting}})
+    if service.is_node or service.members:
+        name = "ZKP_LEDGER_NODE_ID" if service.is_node else "ZKP_MEMBER"
+        found.append({"name": name, "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}})
+    for variable, group, key in (OPERATOR_SECRETS[each] for each in service.secrets):
+        reference = {"name": f"zkp-ledger-{group}", "key": key}
+        found.append({"name": variable, "valueFrom": {"secretKeyRef": reference}})
+    return [
+        *({"name": name, "value": value} for name, value in values.items()),
+        *found,
+        *_options(service.options),
+    ]
+
+
+def _options(names: tuple[str, ...]) -> list[Manifest]:
+    return [
+        {
+            "name": name,
+            "valueFrom": {"secretKeyRef": {"name": "zkp-ledger-options", "key": name, "optional": True}},
+        }
+        for name in names
+    ]
+
+
+def _probe(probe: Probe) -> Manifest:
+    if probe.path:
+        action: Manifest = {"httpGet": {"path": probe.path, "port": probe.port}}
+    elif probe.command:
+        action = {"exec": {"command": list(probe.command)}}
+    else:
+        action = {"tcpSocket": {"port": probe.port}}
+    return action | {"periodSeconds": 5, "timeoutSeconds": 5}
+
+
+def _setup() -> list[Manifest]:
+    rbac, name = "rbac.authorization.k8s.io", "setup"
+    secrets = [f"zkp-ledger-{group}" for group in (*layout.GROUPS, "secrets", "grafana")]
+    rules = [
+        {"apiGroups": [""], "resources": ["secrets"], "verbs": ["create"]},
+        {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "patch"], "resourceNames": secrets},
+    ]
+    container = _container(name, layout.SERVICES_IMAGE, ("setup",), layout.VALKEY.resources)
+    container["env"] = [{"name": "ZKP_PLATFORM", "value": "kubernetes"}, *_options(("ZKP_PUBLIC_NAME",))]
+    pod = _pod(layout.UID) | {
+        "serviceAccountName": name,
+        "restartPolicy": "OnFailure",
+        "containers": [container],
+    }
+    job = {"ttlSecondsAfterFinished": 600, "template": {"metadata": {"labels": {_NAME: name}}, "spec": pod}}
+    return [
+        _object("v1", "ServiceAccount", name),
+        _object(f"{rbac}/v1", "Role", name, rules=rules),
+        _object(
+            f"{rbac}/v1",
+            "RoleBinding",
+            name,
+            roleRef={"apiGroup": rbac, "kind": "Role", "name": name},
+            subjects=[{"kind": "ServiceAccount", "name": name, "namespace": layout.NAMESPACE}],
+        ),
+        _object("batch/v1", "Job", name, spec=job),
+    ]
+
+
+def _policies() -> list[Manifest]:
+    # To any address: many clusters run a DNS cache outside the pod network.
+    dns = {"ports": [{"port": 53, "protocol": protocol} for protocol in ("UDP", "TCP")]}
+    return [
+        _policy("default-deny", {}),
+        _policy("dns", {}, egress=[dns]),
+        _policy("setup", _select("setup"), egress=[_ports(443, 6443, 8443)]),  # the API server
+        *(_policy_of(service) for service in layout.SERVICES if not service.is_dask),
+    ]
+
+
+def _policy_of(service: Service) -> Manifest:
+    def rule(direction: str, peer: Service, caller: Service, called: Service) -> Manifest:
+        numbers = (called.ports[name] for name in caller.calls[called.name])
+        return {direction: [{"podSelector": _select(peer.name)}], **_ports(*numbers)}
+
+    ingress = [rule("from", each, each, service) for each in layout.SERVICES if service.name in each.calls]
+    egress = [rule("to", each, service, each) for each in layout.SERVICES if each.name in service.calls]
+    ingress += [_ports(service.port)] if service is layout.NGINX else []
+    egress += [_ports(*service.internet)] if service.internet else []
+    return _policy(service.name, _select(service.name), ingress=ingress, egress=egress)
+
+
+def _policy(name: str, selector: Manifest, **rules: list[Manifest]) -> Manifest:
+    spec = {"podSelector": selector, "policyTypes": ["Ingress", "Egress"]}
+    given = {direction: each for direction, each in rules.items() if each}
+    return _object("networking.k8s.io/v1", "NetworkPolicy", name, spec=spec | given)
+
+
+def _ports(*numbers: int) -> Manifest:
+    return {"ports": [{"port": number} for number in numbers]}

@@ -1,0 +1,171 @@
+"""Starts a node, and lets nginx and Prometheus find all of them."""
+
+from __future__ import annotations
+
+import json
+import socket
+import time
+import tomllib
+from pathlib import Path
+
+import psycopg
+
+from zkp_nb.server.deploy.containers import dask_cluster, layout
+from zkp_nb.server.deploy.containers.context import Container, Start, log
+from zkp_nb.server.deploy.containers.provisioning import write_private
+from zkp_nb.server.deploy.topology import PORTS, Member
+from zkp_nb.server.settings import DatabaseSection
+
+
+def environment(container: Container) -> dict[str, str]:
+    """Returns the variables of `zkp serve`. They override the settings file, and the container's own override them."""
+    if "ZKP_PLATFORM" not in container.environment:
+        found = _single(container)
+    else:
+        found = _member(container)
+    if container.settings_file.exists():
+        found["ZKP_CONFIG"] = str(container.settings_file)
+    return found | {name: value for name, value in container.environment.items() if value}
+
+
+def _single(container: Container) -> dict[str, str]:
+    """`docker run` of the image alone: one node on SQLite, with TLS."""
+    certs = container.path(layout.CERTS)
+    return variables_for(
+        {
+            "server": {
+                "environment": "production",
+                "bind_address": f"0.0.0.0:{PORTS['node']}",
+                "data_folder": str(container.path(layout.DATA)),
+            },
+            "security": {
+                "enable_tls": True,
+                "tls_certificate": str(certs / "server.crt"),
+                "tls_private_key": str(certs / "server.key"),
+            },
+            "backup": {"folder": str(container.path(layout.BACKUPS))},
+        }
+    )
+
+
+def _member(container: Container) -> dict[str, str]:
+    name = container.variable("ZKP_LEDGER_NODE_ID")
+    configuration = container.configure(
+        layout.PRIMARY,
+        Member(name, name, {"node": PORTS["node"], "metrics": PORTS["metrics"]}),
+        state=str(container.path(layout.DATA / name)),
+        database_password="",
+        jwt_secret="",
+    )
+    container.write_certificates("node")
+    container.write("log.key", configuration.render("log.key"))
+    lines = (line.partition("=") for line in configuration.render("node.env").splitlines())
+    found = {key: value for key, _, value in lines if key.startswith("ZKP_LEDGER_")}
+    found |= variables_for(tomllib.loads(configuration.render("node.toml")))
+    if container.environment.get(layout.DASK_SETTING):
+        authority, certificate, key = dask_cluster.certificates(container)
+        files = {"dask_authority": authority, "dask_certificate": certificate, "dask_private_key": key}
+        found |= variables_for({"crypto": {**files}})
+    # The database servers make the backups.
+    return found | {"DB_PASSWORD": container.database_password(), "ZKP_LEDGER_BACKUP__ENABLED": "false"}
+
+
+def variables_for(sections: dict[str, dict[str, object]]) -> dict[str, str]:
+    """Returns the variables that set these settings."""
+    return {
+        f"ZKP_LEDGER_{section}__{key}".upper(): value if isinstance(value, str) else json.dumps(value)
+        for section, keys in sections.items()
+        for key, value in keys.items()
+    }
+
+
+def start(container: Container) -> Start:
+    """Prepares `zkp serve`."""
+    variables = environment(container)
+    if "ZKP_PLATFORM" in variables:
+        database = _wait_for_database(variables)
+        if container.platform == "compose":
+            announce(container, _address_towards(database))
+    powers = container.path(layout.CONFIG / "setup.powers")
+    if powers.exists():
+        return Start([["sh", "-c", 'zkp ceremony use "$0" && exec zkp serve', str(powers)]], variables)
+    return Start([["zkp", "serve"]], variables)
+
+
+def _address_towards(peer: tuple[str, int]) -> str:
+    """The node's address on the network that it shares with a peer. Its host name also has one on Dask's network."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+        probe.connect(peer)  # chooses a route, and sends nothing
+        return str(probe.getsockname()[0])
+
+
+def _wait_for_database(variables: dict[str, str]) -> tuple[str, int]:
+    """Returns the primary's address. On the first start, the database is created at the same time as the nodes."""
+    default = DatabaseSection()
+    servers = [each.rpartition(":") for each in json.loads(variables["ZKP_LEDGER_DATABASE__HOSTS"])]
+    reported = 0.0
+    while True:
+        try:
+            with psycopg.connect(
+                host=",".join(host for host, _, _ in servers),
+                port=",".join(port for _, _, port in servers),
+                user=default.user,
+                dbname=default.name,
+                password=variables["DB_PASSWORD"],
+                sslmode="verify-ca",
+                sslrootcert=variables["ZKP_LEDGER_DATABASE__TLS_AUTHORITY"],
+                target_session_attrs="read-write",
+                connect_timeout=5,
+            ) as connection:
+                return connection.info.host, connection.info.port
+        except psycopg.OperationalError as error:
+            if time.monotonic() > reported + 30:
+                log("warning", f"waiting for the database: {error}")
+                reported = time.monotonic()
+            time.sleep(2)
+
+
+def announcement(container: Container, name: str) -> Path:
+    """Returns the file in which a node announces itself."""
+    return container.path(layout.MEMBERS / f"{name}.json")
+
+
+def announce(container: Container, host: str) -> None:
+    """Writes this node's address as a target file of Prometheus, which drops labels that begin with __."""
+    name = container.variable("ZKP_LEDGER_NODE_ID")
+    labels = {
+        "instance": name,
+        "__api_port": container.variable("ZKP_LEDGER_BIND_ADDRESS").rpartition(":")[2],
+        "__role": container.environment.get("ZKP_LEDGER_NODE_ROLE", ""),
+    }
+    targets = [{"targets": [f"{host}:{PORTS['metrics']}"], "labels": labels}]
+    write_private(announcement(container, name), json.dumps(targets))
+
+
+def discover(container: Container) -> list[Member]:
+    """Returns the nodes that exist now, in a stable order."""
+    found = []
+    if container.platform == "compose":
+        for path in container.path(layout.MEMBERS).glob("*.json"):
+            try:
+                (node,) = json.loads(path.read_text("utf-8"))
+            except FileNotFoundError:  # removed since it was listed
+                continue
+            labels = node["labels"]
+            found.append((node["targets"][0].rpartition(":")[0], int(labels["__api_port"]), labels["__role"]))
+    else:
+        for service in (layout.PRIMARY, layout.SECONDARY):
+            role = service.environment["ZKP_LEDGER_NODE_ROLE"]
+            found += [(host, service.port, role) for host in _resolve(service.name)]
+    return [
+        Member(f"{host}:{port}", host, {"node": port}, layout.WEIGHTS.get(role, layout.WEIGHTS["secondary"]))
+        for host, port, role in sorted(found)
+    ]
+
+
+def _resolve(name: str) -> set[str]:
+    try:
+        answers = socket.getaddrinfo(name, None, socket.AF_INET)
+    except socket.gaierror:  # no pod of this service is ready
+        return set()
+    return {str(answer[4][0]) for answer in answers}

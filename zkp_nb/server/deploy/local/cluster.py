@@ -1,0 +1,232 @@
+"""Starts, inspects and stops the services of three machines, which are three addresses of this one."""
+
+from __future__ import annotations
+
+import signal
+import ssl
+import time
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
+from functools import cached_property, partial
+from pathlib import Path
+from typing import Any
+
+import httpx
+import psutil
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.server.deploy.local import layout, programs
+from zkp_nb.server.deploy.local.layout import MONITOR
+from zkp_nb.server.deploy.local.service import Service, family, kill, signal_all, wait_for_end
+from zkp_nb.server.deploy.topology import MONITORING_PORTS, PROBES, Port
+
+SERVICE_PORTS: Mapping[str, Port] = {
+    "etcd": "etcd", "patroni": "patroni", "valkey-server": "valkey", "valkey-sentinel": "sentinel",
+    "zkp-ledger": "node", "nginx": "public", "prometheus-node-exporter": "exporter", "prometheus": "prometheus",
+    "prometheus-alertmanager": "alertmanager",
+}  # fmt: skip
+
+_START_SECONDS = 300
+_RESTARTS = 6
+"""Of a service that ends while starting, as a node does if etcd is slow to answer."""
+
+
+class LocalCluster:
+    """The cluster in a folder, whether it runs or not.
+
+    Attributes:
+        machines: the addresses of the ledger's machines, by name.
+        ports: the same on every machine.
+        secrets: what the Ansible vault would hold.
+        services: by machine and unit name. Prometheus and Alertmanager are on the machine "monitor".
+        url: of the first machine's nginx.
+        authority: the certificate that clients must trust.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder.resolve()
+        self._description = description = layout.read(self.folder)
+        self.machines, self.ports, self.secrets = description.machines, description.ports, description.secrets
+        self.url = self.url_of(next(iter(self.machines)), "public")
+        self.authority = self.folder / "authority.pem"
+        self.services: dict[str, dict[str, Service]] = {}
+        for machine in description.addresses:
+            listed = description.configuration(self.folder, machine)[_group(machine, "services")]
+            launcher = description.launchers.get(machine, ())
+            self.services[machine] = {
+                each["name"]: Service(self.folder / machine, each, launcher) for each in listed
+            }
+
+    @classmethod
+    def create(
+        cls,
+        folder: Path,
+        variables: Mapping[str, Any] | None = None,
+        *,
+        addresses: Mapping[str, str] = layout.LOOPBACK,
+        launchers: Mapping[str, list[str]] | None = None,
+    ) -> LocalCluster:
+        """Creates a cluster in a new or empty folder, and does not start it. See `layout.Description`."""
+        programs.check_machine()
+        layout.create(folder.resolve(), variables or {}, addresses, launchers or {})
+        return cls(folder)
+
+    def every(self, name: str) -> list[Service]:
+        """Returns a service of all machines that have it."""
+        return [its[name] for its in self.services.values() if name in its]
+
+    def missing_programs(self, *, monitoring: bool) -> list[str]:
+        """Returns the programs that `start` needs and does not find."""
+        needed = dict.fromkeys([*(each.program for each in self._chosen(monitoring)), "postgres"])
+        return [name for name in needed if programs.find(name) is None]
+
+    def start(self, *, monitoring: bool = False, tell: Callable[[str], object] = lambda _: None) -> None:
+        """Starts the services that do not run, and waits until all are ready.
+
+        Args:
+            monitoring: also start Prometheus, Alertmanager and the exporters.
+            tell: is given the name of each service that is waited for.
+        """
+        if lacking := self.missing_programs(monitoring=monitoring):
+            raise programs.missing(lacking)
+        self._write_files()
+        chosen = self._chosen(monitoring)
+        for name in dict.fromkeys(each.name for each in chosen):  # each needs those before it
+            tell(name)
+            for service in self.every(name):
+                service.start()
+            self._wait(partial(self._all_ready, name), name)
+            if name == "patroni":
+                self._wait(self.replicated, name)
+
+    def stop(self) -> None:
+        """Stops every service. The data stays."""
+        for name in reversed(dict.fromkeys(each.name for each in self._chosen(monitoring=True))):
+            for service in self.every(name):
+                # Each in turn would hand its leadership to the next one, or wait for the others.
+                service.stop(signal.SIGKILL if name in ("etcd", "patroni") else signal.SIGTERM)
+        for machine in self.machines:
+            self._stop_postgres(machine)
+
+    def url_of(self, machine: str, port: Port) -> str:
+        """Returns the address of a service that speaks HTTP."""
+        host = "127.0.0.1" if port in ("prometheus", "alertmanager") else self._description.addresses[machine]
+        return f"{'http' if port in (*MONITORING_PORTS, 'metrics') else 'https'}://{host}:{self.ports[port]}"
+
+    def tls(self) -> ssl.SSLContext:
+        """Returns what a client trusts."""
+        return ssl.create_default_context(cafile=self.authority)
+
+    def ask(self, machine: str, port: Port, path: str) -> httpx.Response | None:
+        """Asks a service directly, with a machine's certificate. Returns None if it does not answer."""
+        url = self.url_of(machine, port) + path
+        with suppress(httpx.TransportError):
+            return httpx.get(url, verify=self._machine_tls, timeout=3, trust_env=False)
+        return None
+
+    def ready(self, machine: str, name: str) -> bool:
+        """Whether a service runs and, if it has a probe, passes it."""
+        if not self.services[machine][name].runs:
+            return False
+        port = SERVICE_PORTS.get(name)
+        if port is None or port not in PROBES:
+            return True
+        answer = self.ask(machine, port, PROBES[port])
+        return answer is not None and answer.status_code == 200
+
+    def database(self) -> dict[str, str]:
+        """Returns the role of each running PostgreSQL server, as Patroni sees it; empty if no Patroni answers."""
+        for machine in self.machines:
+            answer = (
+                self.ask(machine, "patroni", "/cluster") if self.services[machine]["patroni"].runs else None
+            )
+            if answer is not None and answer.status_code == 200:
+                return {
+                    each["name"]: each["role"]
+                    for each in answer.json()["members"]
+                    if each.get("state") in ("running", "streaming")
+                }
+        return {}
+
+    def primary(self) -> str:
+        """Returns the machine whose PostgreSQL accepts writes; empty if there is none."""
+        return next((name for name, role in self.database().items() if role == "leader"), "")
+
+    def replicated(self) -> bool:
+        """Whether there is a primary, a synchronous standby and one more."""
+        return sorted(self.database().values()) == ["leader", "replica", "sync_standby"]
+
+    def postgres(self, machine: str) -> list[psutil.Process]:
+        """Returns the processes of a machine's PostgreSQL, the postmaster first."""
+        data = self.folder / machine / "state/patroni/data"
+        with suppress(OSError, ValueError, psutil.Error):
+            process = psutil.Process(int((data / "postmaster.pid").read_text().partition("\n")[0]))
+            if str(data) in process.cmdline():  # the file outlives a killed server, and ids are reused
+                return family(process)
+        return []
+
+    @cached_property
+    def _machine_tls(self) -> ssl.SSLContext:
+        context = self.tls()
+        context.load_cert_chain(self.folder / next(iter(self.machines)) / "node.pem")
+        return context
+
+    def _chosen(self, monitoring: bool) -> list[Service]:
+        return [
+            each
+            for its in self.services.values()
+            for each in its.values()
+            if monitoring or each.name not in self.services[MONITOR]
+        ]
+
+    def _write_files(self) -> None:
+        postgres = str(Path(programs.command("postgres")[0]).resolve().parent)
+        for machine, services in self.services.items():
+            configuration = self._description.configuration(self.folder, machine, postgres_programs=postgres)
+            files = configuration.files(_group(machine, "files"))
+            if machine != MONITOR and configuration["backups"]:
+                files |= configuration.files("backup_files")
+            for path, text in files.items():
+                if not path.is_relative_to(self.folder):
+                    raise ZkpError(f"A local cluster writes only in its folder, and {path} is outside it.")
+                layout.write_private(path, text)
+            for name in services:
+                (self.folder / machine / "state" / name).mkdir(parents=True, exist_ok=True)
+
+    def _all_ready(self, name: str) -> bool:
+        return all(self.ready(machine, name) for machine, its in self.services.items() if name in its)
+
+    def _wait(self, ready: Callable[[], bool], name: str) -> None:
+        end, restarts = time.monotonic() + _START_SECONDS, 0
+        while not ready():
+            if ended := [each for each in self.every(name) if not each.runs]:
+                if restarts == _RESTARTS:
+                    raise _failure(f"{name} ended while it was starting.", ended)
+                restarts += 1
+                for each in ended:
+                    each.start()
+            if time.monotonic() > end:
+                raise _failure(f"{name} is not ready after {_START_SECONDS} seconds.", self.every(name))
+            time.sleep(0.25)
+
+    def _stop_postgres(self, machine: str) -> None:
+        """An immediate shutdown: it waits for no standby, and unlike SIGKILL it frees the shared memory."""
+        processes = self.postgres(machine)
+        signal_all(processes[:1], signal.SIGQUIT)
+        signal_all(processes, signal.SIGCONT)
+        wait_for_end(processes[:1])
+        kill(processes)
+
+
+def _group(machine: str, kind: str) -> str:
+    return f"monitoring_{kind}" if machine == MONITOR else kind
+
+
+def _failure(what: str, services: Iterable[Service]) -> ZkpError:
+    log = next(iter(services)).log
+    last = "".join(log.read_text(errors="replace").strip().splitlines()[-1:])[-400:]
+    return ZkpError(
+        what,
+        why=f"Its log ends with: {last}",
+        todo=f"Read {log}. Then run `zkp cluster up` again, or `zkp cluster down` to stop the rest.",
+    )

@@ -1,0 +1,318 @@
+"""Checks the claims that a policy requires, and the thresholds on their results."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from datetime import date, datetime
+from decimal import Decimal
+from fractions import Fraction
+from math import inf
+from typing import Any, Final, NamedTuple, TypeAlias
+
+from zkp_nb.circuits.freedom import Bound, number_text
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
+from zkp_nb.errors import ZkpError
+from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.policy import AuditPolicy, ClaimRule, Threshold
+from zkp_nb.verification.auditing.precision import error_of
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.verification.results import Result, Results
+from zkp_nb.verification.results.readers import results_of
+
+_SYMMETRIC: Final = ("disjoint-keys", "class-balance")
+"""Facts that say the same of each of their tables."""
+
+_KEYS: Final = {"disjoint-keys": ("on", "other_on"), "in-key": ("columns", "key")}
+"""The parameters that name the key in each of two tables. Unless the policy says otherwise they must be equal, or a
+prover could compare with any column."""
+
+_ROWS_SCORED: Final = {
+    "confusion": ("count",),
+    "prediction-errors": ("count",),
+    "auc": ("positives", "negatives"),
+}
+"""Results that add up to the rows of a model's score. The others have nulls, and could be the wrong predictions."""
+
+_BY_GROUP: Final = ("precision", "recall", "f1", "support", "coefficient", "standard_error", "rate")
+"""Metrics that exist only for each class, term or group."""
+
+_LONGEST_SENTENCE: Final = 240
+
+
+_BoundsOf: TypeAlias = Callable[[str], Mapping[str, Bound]]
+"""The bounds of the approximate columns of the table with an id."""
+
+
+class _Match(NamedTuple):
+    """A proven statement that fits a rule, and those of its results that do."""
+
+    edge: ProvenanceEdge
+    results: Results
+
+
+def check_claim(
+    rule: ClaimRule,
+    trace: Trace,
+    table_called: Callable[[str], Table],
+    bounds_of: _BoundsOf,
+    policy: AuditPolicy,
+) -> tuple[list[Finding], list[ProvenanceEdge]]:
+    """A finding on a required claim, or one for each of its thresholds; and the statements that they rest on."""
+    title = f"{rule.name.rstrip('.')}: " if rule.name else ""
+    try:
+        tables = [table_called(each).id for each in rule.tables]
+    except ZkpError as error:
+        return [Finding("claim", False, f"{title}{error}")], []
+    # Else a sender could "split" a union of any tables into them and their supposed parent.
+    subject = policy.tables.get(rule.tables[0])
+    parents = {
+        table
+        for name, table in zip(rule.tables[1:], tables[1:], strict=True)
+        if subject and name in subject.sources
+    }
+    edges = [*trace.order.facts, *(step for step in trace.order.changes if parents.isdisjoint(step.outputs))]
+    # The prover picks how coarse a copy or a rounded sum is, so the policy has to say what it accepts.
+    fitting, coarse, hint = list[_Match](), Decimal(0), ""
+    copies = ((copy, unit, trace.order.facts) for copy, unit in _copies(tables[0], trace))
+    for table, copy_unit, candidates in ((tables[0], Decimal(0), edges), *copies):
+        for edge in candidates:
+            if edge.proven and edge.statement and (found := _match(rule, [table, *tables[1:]], edge, trace)):
+                unit = max(copy_unit, edge.statement.rounding or copy_unit)
+                if unit <= (rule.rounding or 0):
+                    fitting.append(found)
+                elif unit > coarse:
+                    what = "of a copy whose floats are" if copy_unit else "with a sum that is"
+                    coarse, hint = unit, f" A receipt states such a fact {what} rounded to {unit:e}. "
+    matches = [match for match in fitting if policy.allow.accepts(match.edge.freedoms)]
+    if fitting and not matches:
+        return [Finding("claim", False, f"{title}It is proven only weakly. {fitting[0].edge.weakness}")], []
+    if missing := _missing(rule, matches):
+        hint += f"To accept that, set rounding = {coarse:e}." if coarse else _only_parts(rule, matches)
+        wanted = _wanted(rule, missing, tables, trace)
+        return [Finding("claim", False, f"{title}No receipt proves {wanted}.{hint}")], []
+    if not rule.results:
+        return [Finding("claim", True, title + _shortened(matches[0].edge.sentence))], [
+            it.edge for it in matches
+        ]
+    findings = []
+    for metric, threshold in rule.results.items():
+        ok, detail = _check_threshold(rule, metric, threshold, matches, trace, bounds_of)
+        findings.append(Finding("threshold", ok, title + detail))
+    return findings, [
+        it.edge for it in matches if any(_selected(rule, metric, [it]) for metric in rule.results)
+    ]
+
+
+def _copies(table: str, trace: Trace) -> Iterator[tuple[str, Decimal]]:
+    """The proven copies of a table that have its floats as decimals, each with the unit that they are rounded to."""
+    for edge in trace.order.changes:
+        if edge.kind == "plan" and edge.proven and edge.statement and edge.inputs == (table,):
+            # Imported on first use: building the classes of plans takes time.
+            from zkp_nb.circuits.plans.fixed_point import rounding_of
+
+            if unit := rounding_of(edge.statement, trace.records[table]):
+                yield edge.outputs[0], unit
+
+
+def _match(rule: ClaimRule, tables: Sequence[str], edge: ProvenanceEdge, trace: Trace) -> _Match | None:
+    statement = edge.statement
+    if statement is None or rule.kind not in (None, edge.kind) or not _is_about(statement, tables):
+        return None
+    wanted = dict(rule.parameters)
+    parameters = statement.document()["parameters"]
+    if edge.kind in _KEYS:
+        own, other = _KEYS[edge.kind]
+        wanted.setdefault(other, parameters[own])
+    if not all(name in parameters and _same(value, parameters[name]) for name, value in wanted.items()):
+        return None
+    results = Results(
+        each
+        for each in results_of(statement, trace.records, trace.names)
+        if (each.dataset == tables[0] or (edge.kind in _SYMMETRIC and not rule.results))
+        and rule.condition in (None, each.condition)
+        and (not rule.columns or _columns(each) == rule.columns or _one_of(_columns(each), rule.columns))
+    )
+    narrowed = rule.columns or rule.condition
+    return _Match(edge, results) if len(results) or not narrowed else None
+
+
+def _is_about(statement: Statement, tables: Sequence[str]) -> bool:
+    """Whether the first table is the statement's subject, and it names the others."""
+    subjects = statement.outputs or (
+        statement.inputs if statement.kind in _SYMMETRIC else statement.inputs[:1]
+    )
+    named = [*statement.inputs, *statement.outputs]
+    return tables[0] in subjects and all(tables.count(each) <= named.count(each) for each in tables)
+
+
+def _columns(result: Result) -> tuple[str, ...]:
+    """The columns that a result is about; for the size of a group, those that form the groups."""
+    return result.columns or tuple(dimension for dimension, _ in result.group)
+
+
+def _one_of(columns: Sequence[str], wanted: Sequence[str]) -> bool:
+    return len(columns) == 1 and columns[0] in wanted
+
+
+def _same(wanted: Any, found: Any) -> bool:
+    """Compares a TOML value with one of a statement document, which holds decimals and times as strings."""
+    if isinstance(wanted, Mapping):
+        return (
+            isinstance(found, Mapping)
+            and wanted.keys() == {name for name in found if found[name] is not None}
+            and all(_same(wanted[name], found[name]) for name in wanted)
+        )
+    if isinstance(wanted, (list, tuple)):
+        return isinstance(found, list) and len(wanted) == len(found) and all(map(_same, wanted, found))
+    if isinstance(wanted, date):
+        return bool(wanted.isoformat() == found)
+    if isinstance(wanted, (Decimal, float, int)) and not isinstance(wanted, bool):
+        try:
+            return not isinstance(found, bool) and Decimal(str(found)) == Decimal(str(wanted))
+        except ArithmeticError:
+            return False
+    return type(wanted) is type(found) and wanted == found
+
+
+def _covers(rule: ClaimRule, results: Sequence[Result]) -> bool:
+    """Whether results are about the rule's columns: all together, or each by itself."""
+    about = {_columns(each) for each in results}
+    return not rule.columns or rule.columns in about or all((each,) in about for each in rule.columns)
+
+
+def _selected(rule: ClaimRule, metric: str, matches: Sequence[_Match]) -> list[Result]:
+    """The values of a metric: in the rule's group, else of the whole table, else in every group that the rule fixes."""
+    results = (result for match in matches for result in match.results if result.metric == metric)
+    found = Results(result for result in results if result.condition == (rule.condition or ""))
+    if rule.group:
+        group = {name: float(key) if isinstance(key, Decimal) else key for name, key in rule.group.items()}
+        # A further key would make it a subgroup of the sender's choice.
+        return [
+            it for it in found.select(group=group) if len(it.group) == len(group) or _fixes_groups(rule, it)
+        ]
+    return [*found.select(group={})] or [it for it in found if metric in _BY_GROUP or _fixes_groups(rule, it)]
+
+
+def _fixes_groups(rule: ClaimRule, result: Result) -> bool:
+    """Whether the rule says how the groups of a result are formed."""
+    is_size = not result.columns and _columns(result) == rule.columns
+    return is_size or not rule.parameters.keys().isdisjoint({"by", "edges"})
+
+
+def _only_parts(rule: ClaimRule, matches: Sequence[_Match]) -> str:
+    """A hint if a metric is proven only for rows that the rule does not name."""
+    for metric in rule.results:
+        results = [result for match in matches for result in match.results if result.metric == metric]
+        if results and not _selected(rule, metric, matches):
+            if results[0].condition and not rule.condition:
+                return (
+                    f" One is about {fenced(results[0].condition)}. To accept that, set it as the condition."
+                )
+            if not rule.group:
+                return " It is proven only by group. Name a group, or the grouping as parameters.by."
+    return ""
+
+
+def _missing(rule: ClaimRule, matches: Sequence[_Match]) -> str:
+    """What the matches lack, in words; "" if nothing."""
+    if not matches or not _covers(rule, [each for match in matches for each in match.results]):
+        return f"a statement of kind {rule.kind}" if rule.kind else listed(rule.results)
+    for metric in rule.results:
+        if not (selected := _selected(rule, metric, matches)) or not _covers(rule, selected):
+            others = dict.fromkeys(each.metric for match in matches for each in match.results)
+            return metric if metric in others or not others else f"{metric} (only {listed(others)})"
+    return ""
+
+
+def _wanted(rule: ClaimRule, what: str, tables: Sequence[str], trace: Trace) -> str:
+    words = [what, "about", listed(name_of(trace.names, each) for each in tables)]
+    if rule.columns:
+        words += ["on", listed(map(quoted, rule.columns))]
+    if rule.condition:
+        words += ["where", rule.condition]
+    if rule.group:
+        words += ["for", listed(f"{name} = {value_text(key)}" for name, key in rule.group.items())]
+    return " ".join([*words, "with the policy's parameters"] if rule.parameters else words)
+
+
+def _check_threshold(
+    rule: ClaimRule,
+    metric: str,
+    threshold: Threshold,
+    matches: Sequence[_Match],
+    trace: Trace,
+    bounds_of: _BoundsOf,
+) -> tuple[bool, str]:
+    """Every value that fits the rule must meet it, so that a good one cannot hide a bad one."""
+    selected = _selected(rule, metric, matches)
+    missed = [each for each in selected if not _meets(each, threshold)]
+    first, demanded = (missed or selected)[0], _demanded(threshold)
+    value = f"{fenced(first.name)} is {'undefined' if first.value is None else value_text(first.value)}"
+    if missed:
+        more = f" {len(missed):,} of {len(selected):,} values miss it." if len(missed) > 1 else ""
+        return False, f"{value}, which is not {demanded}.{more}"
+    for edge, results in matches:
+        counts = _ROWS_SCORED.get(edge.kind, ())
+        if counts and metric in results and rule.results.keys().isdisjoint({*counts, "nulls"}):
+            scored = sum(
+                each.value for each in results if each.metric in counts and isinstance(each.value, int)
+            )
+            if scored < (rows := trace.records[edge.inputs[0]].n_rows):
+                return False, (
+                    f"{value}, but only on {scored:,} of {rows:,} rows: the others have nulls. "
+                    f"To accept that, set a threshold on results.{counts[0]}."
+                )
+    bounds = {table: bounds_of(table) for table in {result.dataset for result in selected}}
+    errors = [error_of(it, bounds[it.dataset], trace.records[it.dataset].n_rows) for it in selected]
+    for result, error in zip(selected, errors, strict=True):
+        if 0 < error < inf and not all(_meets(_moved(result, by), threshold) for by in (-error, error)):
+            return False, (
+                f"{fenced(result.name)} is {value_text(result.value)}, but only to within {number_text(error)}, "
+                f"so it may not be {demanded}."
+            )
+    unbounded = " That holds of the committed values: no bound follows on its error." if inf in errors else ""
+    if len(selected) > 1:
+        return True, f"All {len(selected):,} values of {metric} are {demanded}.{unbounded}"
+    return True, f"{value}, which is {demanded}.{unbounded}"
+
+
+def _moved(result: Result, by: float) -> Result:
+    return replace(result, exact=Fraction(result.number or 0) + Fraction(by))
+
+
+def _meets(result: Result, threshold: Threshold) -> bool:
+    if isinstance(threshold.equals, (str, bool)):
+        if type(result.value) is not type(threshold.equals) or result.value != threshold.equals:
+            return False
+    elif threshold.equals is not None and _order(result, threshold.equals) != 0:
+        return False
+    return (threshold.min is None or _order(result, threshold.min) in (0, 1)) and (
+        threshold.max is None or _order(result, threshold.max) in (-1, 0)
+    )
+
+
+def _order(result: Result, limit: Decimal | date) -> int | None:
+    """The sign of the result minus the limit; None if they cannot be compared."""
+    value: Any = result.number if isinstance(limit, Decimal) else result.value
+    bound: Any = Fraction(limit) if isinstance(limit, Decimal) else limit
+    if isinstance(value, float):
+        bound = float(limit) if isinstance(limit, Decimal) else bound
+    elif isinstance(value, datetime) and not isinstance(bound, datetime):
+        value = value.date()
+    try:
+        return 0 if value == bound else 1 if value > bound else -1 if value < bound else None
+    except TypeError:
+        return None
+
+
+def _demanded(threshold: Threshold) -> str:
+    limits = (("at least", threshold.min), ("at most", threshold.max), ("equal to", threshold.equals))
+    return " and ".join(f"{words} {value_text(limit)}" for words, limit in limits if limit is not None)
+
+
+def _shortened(sentence: str) -> str:
+    return sentence if len(sentence) <= _LONGEST_SENTENCE else f"{sentence[:_LONGEST_SENTENCE]}…"

@@ -1,0 +1,98 @@
+"""Who signed an entry and when third parties saw it, checked against the keys of a policy."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from typing import Literal
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.errors import LedgerError
+from zkp_nb.formats.endorsements import Stamp, cosignatures
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.timestamps import read_timestamp
+from zkp_nb.verification.auditing.policy import AuditPolicy
+
+
+@dataclass(frozen=True)
+class Endorsement:
+    """A signature on an entry, or a cosignature or timestamp on a checkpoint that includes it.
+
+    Attributes:
+        name: of the signer, the witness or the authority.
+        time: the entry was in the log by then; None for a signature.
+        trusted: it verifies under a key or certificate of the policy. Otherwise anyone could have made it, with any
+            name and time.
+        key: the signer's vkey, or the trusted witness's public key in hex.
+    """
+
+    kind: Literal["signature", "cosignature", "timestamp"]
+    name: str
+    time: datetime | None
+    trusted: bool
+    key: str = field(default="", repr=False)
+
+    def __str__(self) -> str:
+        verb = {"signature": "Signed", "cosignature": "Cosigned", "timestamp": "Timestamped"}[self.kind]
+        when = "" if self.time is None else f" at {time_text(self.time)}"
+        return f"{verb} by {fenced(self.name)}{when}{'' if self.trusted else ', with a key that you do not know'}."
+
+
+def time_text(time: datetime) -> str:
+    """A time in UTC, to the second."""
+    return f"{time.astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"
+
+
+class Endorsements:
+    """Reads the endorsements of verified receipts. Receipts share stamps, and each is checked once."""
+
+    def __init__(self, policy: AuditPolicy) -> None:
+        trust = policy.trust
+        self._signers = {*trust.signers, *(key for each in policy.tables.values() for key in each.signed_by)}
+        self._witnesses, self._quorum = trust.witness_keys, max(policy.quorum, 1)
+        self._roots = [each for file in trust.timestamp_authorities for each in file]
+        self._seen: dict[tuple[str, tuple[str, ...]], tuple[Endorsement, ...]] = {}
+
+    def of(self, file: ReceiptFile, index: int) -> tuple[Endorsement, ...]:
+        """Those of one of a receipt's entries."""
+        found = [
+            Endorsement("signature", each.key.partition("+")[0], None, each.key in self._signers, each.key)
+            for each in file.signatures
+            if each.index == index
+        ]
+        for stamp in file.stamps:
+            if index < stamp.head.size:
+                key = stamp.checkpoint, stamp.timestamps
+                if key not in self._seen:
+                    self._seen[key] = tuple(self._read(stamp))
+                found += self._seen[key]
+        return tuple(dict.fromkeys(found))
+
+    def _read(self, stamp: Stamp) -> Iterator[Endorsement]:
+        for each in cosignatures(stamp.checkpoint.encode(), self._witnesses):
+            key = each.witness.key.public.hex() if each.witness else ""
+            yield Endorsement("cosignature", each.name, each.time, bool(key), key)
+        for response in stamp.responses():
+            try:
+                read = read_timestamp(response, stamp.head.text().encode(), self._roots)
+            except LedgerError:
+                continue  # it shows nothing, and a rule that needs it fails
+            yield Endorsement("timestamp", read.authority, read.time, read.trusted)
+
+    def earliest(self, endorsements: Collection[Endorsement]) -> datetime | None:
+        """The first time by which a trusted authority, or a quorum of witnesses, had seen the entry."""
+        stamped = [
+            each.time for each in endorsements if each.kind == "timestamp" and each.trusted and each.time
+        ]
+        seen = sorted(witnessed(endorsements).values())
+        return min([*stamped, *seen[self._quorum - 1 : self._quorum]], default=None)
+
+
+def witnessed(endorsements: Iterable[Endorsement]) -> dict[str, datetime]:
+    """When each trusted witness first cosigned, by its key."""
+    first: dict[str, datetime] = {}
+    for each in endorsements:
+        if each.kind == "cosignature" and each.trusted and each.time:
+            first[each.key] = min(first.get(each.key, each.time), each.time)
+    return first

@@ -1,0 +1,160 @@
+"""The result of an audit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Final, Literal, TypeAlias
+
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.util.text import printable
+from zkp_nb.verification.auditing.endorsements import Endorsement
+from zkp_nb.verification.auditing.policy import AuditPolicy
+from zkp_nb.verification.provenance import Trace
+
+Rule: TypeAlias = Literal[
+    "receipt",
+    "setup",
+    "types",
+    "lineage",
+    "log",
+    "signer",
+    "witness",
+    "timestamp",
+    "source",
+    "table",
+    "claim",
+    "threshold",
+    "query",
+    "leakage",
+    "keys",
+    "precision",
+]
+
+_LONGEST_STEP: Final = 400
+_MOST_STEPS: Final = 12
+_INDENT: Final = " " * 13
+
+
+@dataclass(frozen=True)
+class Finding:
+    """The outcome of one check.
+
+    Attributes:
+        detail: what was found, in plain English.
+        waived: the check failed, and passes only because the policy allows that.
+        steps: the whole sentences of the steps that it is about, the earliest first.
+    """
+
+    rule: Rule
+    ok: bool
+    detail: str
+    waived: bool = False
+    steps: tuple[str, ...] = ()
+
+    def __str__(self) -> str:
+        mark = "!" if self.waived else "✓" if self.ok else "✗"
+        return printable(
+            f"{mark} {self.rule:<9}  {'Allowed by the policy: ' if self.waived else ''}{self.detail}"
+        )
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Audit:
+    """The result of `zkp.audit`. It is truthy if `ok` is.
+
+    Attributes:
+        findings: every check, passed or not.
+        trace: the receipts with their verdicts, and the provenance of their tables.
+        policy: what was demanded.
+        endorsements: of each valid receipt's entry, by the receipt's name.
+        table_endorsements: of each table's commitment, by the table's id.
+
+    Examples:
+        >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
+        >>> [each.rule for each in zkp.audit(receipt).failures]
+        ['setup']
+    """
+
+    findings: tuple[Finding, ...]
+    trace: Trace
+    policy: AuditPolicy
+    endorsements: Mapping[str, tuple[Endorsement, ...]] = field(default_factory=dict)
+    table_endorsements: Mapping[str, tuple[Endorsement, ...]] = field(default_factory=dict)
+
+    def __bool__(self) -> bool:
+        return self.ok
+
+    @property
+    def ok(self) -> bool:
+        """Whether every check passed."""
+        return not self.failures
+
+    @property
+    def failures(self) -> tuple[Finding, ...]:
+        """The checks that failed."""
+        return tuple(each for each in self.findings if not each.ok)
+
+    @property
+    def policy_name(self) -> str:
+        """The policy's name, or that of its file; "" if there is none."""
+        return self.policy.name
+
+    @property
+    def summary(self) -> str:
+        """The outcome in one sentence."""
+        checks = count_of(len(self.findings), "check")
+        under = f" under the policy {self.policy_name!r}" if self.policy_name else ""
+        if not self.ok:
+            return f"The audit FAILED{under}: {len(self.failures):,} of {checks} did not pass."
+        waived = sum(each.waived for each in self.findings)
+        exceptions = f", {count_of(waived, 'exception')}" if waived else ""
+        return f"The audit passed{under}: {checks}{exceptions}."
+
+    def lines(self) -> Iterator[str]:
+        """Yields each finding, followed by its steps. One that passed leaves out those that are quoted above it."""
+        shown = set[str]()
+        for finding in self.findings:
+            yield str(finding)
+            steps = [step for step in finding.steps if not finding.ok or step not in shown]
+            shown.update(steps[:_MOST_STEPS])
+            yield from (printable(f"{_INDENT}- {_shortened(step)}") for step in steps[:_MOST_STEPS])
+            if len(steps) > _MOST_STEPS:
+                yield f"{_INDENT}- … ({count_of(len(steps) - _MOST_STEPS, 'more step')} in the JSON output)"
+
+    def __str__(self) -> str:
+        return "\n".join([*self.lines(), "", printable(self.summary)])
+
+    __repr__ = __str__
+
+    def to_json(self) -> dict[str, Any]:
+        """Returns the audit as JSON values, as `zkp audit --json` prints it."""
+        return {
+            "ok": self.ok,
+            "policy": self.policy_name,
+            "findings": [vars(each) | {"steps": [*each.steps]} for each in self.findings],
+            "receipts": [
+                {
+                    "file": each.name,
+                    "ok": each.verdict.ok,
+                    "endorsements": _json(self.endorsements, each.name),
+                }
+                for each in self.trace.receipts
+            ],
+            "tables": [
+                {"id": each.id, "name": each.name, "endorsements": _json(self.table_endorsements, each.id)}
+                for each in self.trace.tables
+            ],
+        }
+
+
+def _shortened(step: str) -> str:
+    """Keeps the end too, which has the filter of a query."""
+    omitted, half = len(step) - _LONGEST_STEP, _LONGEST_STEP // 2
+    if omitted <= half:
+        return step
+    return f"{step[:half]} … ({omitted:,} more characters in the JSON output) … {step[-half:]}"
+
+
+def _json(endorsements: Mapping[str, tuple[Endorsement, ...]], of: str) -> list[dict[str, Any]]:
+    return [vars(each) | {"time": each.time and each.time.isoformat()} for each in endorsements.get(of, ())]

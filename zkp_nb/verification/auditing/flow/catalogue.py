@@ -1,0 +1,241 @@
+"""The data flow of the catalogue's steps, read from their parameters."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import Any, Final
+
+from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.verification.auditing.flow.model import (
+    Aspect,
+    Carried,
+    ColumnFlow,
+    Flow,
+    Node,
+    Nodes,
+    copy_of,
+    stacked,
+    union,
+)
+
+_COLUMN_KEYS: Final = ("across", "by", "column", "left", "name", "on", "place", "right")
+"""The members of parameters, formulas and predicates whose strings name input columns."""
+
+
+class _Step:
+    """One output of a statement."""
+
+    def __init__(self, statement: Statement, output: str, records: Records) -> None:
+        self.kind, self.inputs, self.source = statement.kind, statement.inputs, statement.inputs[0]
+        self.parameters: Mapping[str, Any] = statement.document()["parameters"]
+        self.schemas = {table: [column.name for column in records[table].columns] for table in self.inputs}
+        self.names = [column.name for column in records[output].columns]
+        self.rows, self.order = self.of_inputs(Aspect.ROWS), self.of_inputs(Aspect.ORDER)
+
+    def of_inputs(self, aspect: Aspect) -> Nodes:
+        return frozenset(Node(table, aspect=aspect) for table in self.inputs)
+
+    def read(self, document: object) -> Nodes:
+        """The columns of the first input that a part of the parameters names."""
+        return self.columns(name for name in _names(document) if name in self.schemas[self.source])
+
+    def columns(self, names: Iterable[str] | None, index: int = 0) -> Nodes:
+        return frozenset(Node(self.inputs[index], name) for name in names or ())
+
+    def keys(self) -> Nodes:
+        """The keys of a join."""
+        other = self.parameters.get("right_on") or self.parameters["other_on"]
+        return self.columns(self.parameters["on"]) | self.columns(other, 1)
+
+    def rewriting(self, written: Mapping[str, ColumnFlow]) -> Flow:
+        """The rows of the first input in their order, with these columns written and the others copied."""
+        columns = {name: written.get(name) or copy_of(self.source, name) for name in self.names}
+        names = {name: column.copies[0].column for name, column in columns.items() if column.copies}
+        return Flow(columns, self.rows, self.order, (Carried(self.source, names),), row_wise=True)
+
+
+def catalogue_flow(statement: Statement, output: str, records: Records) -> Flow:
+    """The flow into one output. In a kind without a rule, everything depends on everything."""
+    step = _Step(statement, output, records)
+    if statement.kind in RULES:
+        return RULES[statement.kind](step)
+    values = union(step.columns(step.schemas[table], index) for index, table in enumerate(step.inputs))
+    everything = values | step.rows | step.order
+    return Flow(dict.fromkeys(step.names, ColumnFlow(everything)), everything, everything)
+
+
+def _names(document: object, *, is_name: bool = False) -> Iterator[str]:
+    if isinstance(document, Mapping):
+        for key, value in document.items():
+            yield from _names(value, is_name=key in _COLUMN_KEYS)
+    elif isinstance(document, list):
+        for item in document:
+            yield from _names(item, is_name=is_name)
+    elif is_name and isinstance(document, str):
+        yield document
+
+
+def _subset(step: _Step) -> Flow:
+    flow = step.rewriting({})
+    carried = flow.carried[0]._replace(at_least_once=False)
+    order = step.order if step.kind == "slice" else frozenset()
+    return replace(flow, rows=step.rows | _chosen_by(step), order=order, carried=(carried,))
+
+
+def _chosen_by(step: _Step) -> Nodes:
+    parameters = step.parameters
+    match step.kind:
+        case "filter":
+            return _tested(step, parameters["predicate"])
+        case "drop-nulls":
+            return union(copy_of(step.source, name).nulls for name in parameters["subset"])
+        case "slice" | "sample":
+            return step.order
+        case "rows-without":
+            return step.columns(step.names) | step.columns(step.names, 1)
+        case "drop-duplicates":
+            subset = parameters["subset"]
+            is_partial = subset and len(subset) < len(step.names)
+            return step.columns(subset) if is_partial else step.of_inputs(Aspect.DUPLICATES)
+        case "semi-join":
+            return step.keys()
+        case "folds":
+            return step.columns(parameters["key"])
+    # The label of a stratified split only restricts a choice that the prover has in any split.
+    return frozenset()
+
+
+def _tested(step: _Step, predicate: Mapping[str, Any]) -> Nodes:
+    match predicate:
+        case {"op": "and", "terms": terms}:
+            return union(_tested(step, term) for term in terms)
+        case {"op": "not", "term": {"op": "null", "column": name}}:
+            return copy_of(step.source, name).nulls
+    return step.read(predicate)
+
+
+def _append(step: _Step) -> Flow:
+    columns = {name: replace(copy_of(step.source, name), asserted=True) for name in step.names}
+    return Flow(columns, step.rows, step.order, asserted=True)
+
+
+def _concat(step: _Step) -> Flow:
+    columns = {
+        name: ColumnFlow(selectors=step.rows)
+        if name == step.parameters.get("into")
+        else stacked((copy_of(table, name) for table in step.inputs), step.rows)
+        for name in step.names
+    }
+    return Flow(columns, step.rows, step.order)
+
+
+def _side_by_side(step: _Step) -> Flow:
+    columns: dict[str, ColumnFlow] = {}
+    names: list[dict[str, str]] = [{} for _ in step.inputs]
+    for taken in step.parameters["columns"]:
+        columns[taken["into"]] = copy_of(step.inputs[taken["input"]], taken["column"]).selected_by(step.order)
+        names[taken["input"]][taken["into"]] = taken["column"]
+    return Flow(columns, step.rows, step.order, tuple(map(Carried, step.inputs, names)))
+
+
+def _join(step: _Step) -> Flow:
+    kind, parameters, keys = step.kind, step.parameters, step.keys()
+    keeps_left = kind in ("left-join", "asof-join", "outer-join") or parameters.get("keeps_left", False)
+    keeps_right = kind in ("right-join", "outer-join")
+    columns: dict[str, ColumnFlow] = {}
+    carried: list[Carried] = []
+    for table, side, padded in zip(step.inputs, ("left", "right"), (keeps_right, keeps_left), strict=True):
+        names = {taken["name"]: taken["column"] for taken in parameters[side]}
+        columns |= {new: copy_of(table, old).selected_by(keys, padded=padded) for new, old in names.items()}
+        if not padded:
+            is_left = side == "left"
+            carried.append(
+                Carried(table, names, is_left and kind != "many-to-many-join", keeps_left or keeps_right)
+            )
+    if keeps_right:  # A key column may hold the keys of both tables.
+        columns |= {
+            taken["name"]: ColumnFlow(keys)
+            for taken in parameters["left"]
+            if taken["column"] in parameters["on"]
+        }
+    order = step.order if parameters.get("ordered") else frozenset()
+    return Flow(columns, step.rows | keys, order, tuple(carried))
+
+
+def _derive(step: _Step) -> Flow:
+    formulas = {column["name"]: column["formula"] for column in step.parameters["columns"]}
+    return step.rewriting(
+        {
+            name: copy_of(step.source, formula["name"])
+            if formula["op"] == "column"
+            else ColumnFlow(step.read(formula))
+            for name, formula in formulas.items()
+        }
+    )
+
+
+def _computed(step: _Step) -> Flow:
+    """Columns that are computed within each row. The parameters describe one, or list several."""
+    parameters = step.parameters
+    if step.kind == "one-hot":
+        return step.rewriting(
+            {flag["into"]: ColumnFlow(step.read(parameters)) for flag in parameters["flags"]}
+        )
+    items = parameters.get("columns") or parameters.get("filled") or [parameters]
+    return step.rewriting({item.get("into") or item["column"]: ColumnFlow(step.read(item)) for item in items})
+
+
+def _window(step: _Step) -> Flow:
+    parameters = step.parameters
+    selectors = step.rows | step.order | step.columns(parameters.get("by"))
+    if step.kind == "with-totals":
+        written = _aggregates(step, selectors)
+    else:
+        operands = step.keys() if step.kind == "key-flagged" else step.read(parameters)
+        written = {parameters["into"]: ColumnFlow(operands, selectors)}
+    return replace(step.rewriting(written), row_wise=False)
+
+
+def _aggregates(step: _Step, selectors: Nodes) -> dict[str, ColumnFlow]:
+    return {
+        item["name"]: ColumnFlow(step.read({"column": item["column"]}), selectors)
+        for item in step.parameters["aggregates"]
+    }
+
+
+def _grouped(step: _Step) -> Flow:
+    parameters = step.parameters
+    rows = step.rows | step.read({key: parameters.get(key) for key in ("by", "across")})
+    columns = {name: copy_of(step.source, name) for name in parameters["by"]}
+    if step.kind == "group-table":
+        return Flow(columns | _aggregates(step, rows), rows)
+    cell = ColumnFlow(step.read({"column": parameters.get("column") or parameters.get("value")}), rows)
+    return Flow(dict.fromkeys(step.names, cell) | columns, rows)
+
+
+def _melt(step: _Step) -> Flow:
+    melted = ColumnFlow(step.read(step.parameters["melted"]))
+    kept = {name: copy_of(step.source, name) for name in step.parameters["kept"]}
+    return Flow(dict.fromkeys(step.names, melted) | kept, step.rows, step.order)
+
+
+_KINDS: Final[Mapping[Callable[[_Step], Flow], str]] = {
+    _subset: """drop-duplicates drop-nulls filter folds rows-of rows-without same-rows sample semi-join slice split
+        stratified-split""",
+    _append: "append",
+    _concat: "concat labelled-concat",
+    _side_by_side: "side-by-side",
+    _join: "asof-join inner-join left-join many-to-many-join outer-join right-join",
+    _derive: "derive",
+    lambda step: step.rewriting({}): "cast",  # the same values in other types
+    _computed: """choice clip cut fill-nulls flagged magnitude one-hot parsed quotient replace root scaled time-floor
+        time-part""",
+    _window: """codes extreme-in-groups fill-along in-groups key-flagged place-lag rank running-extreme running-sum
+        shift with-totals""",
+    _grouped: "group-table pivot unstack",
+    _melt: "melt",
+}
+
+RULES: Final = {kind: rule for rule, kinds in _KINDS.items() for kind in kinds.split()}
+"""The rule of each kind."""

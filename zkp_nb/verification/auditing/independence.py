@@ -1,0 +1,258 @@
+"""Checks that the steps before a fact did not make it true by construction.
+
+A model's metric says nothing if the predictions or the rows were chosen by the label, and a claim about keys says
+nothing if the keys were rewritten.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import combinations
+from typing import Any, Final, NamedTuple
+
+from zkp_nb.circuits.expressions.formula import BinaryComparison, Reference, columns_of
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.verification.auditing.findings import Finding, Rule
+from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, copies, operands
+from zkp_nb.verification.auditing.flow.model import Aspect, ColumnFlow, Node
+from zkp_nb.verification.auditing.policy import Allowed
+from zkp_nb.verification.edges import ProvenanceEdge
+
+ALWAYS_CHECKED: Final = ("auc", "confusion", "prediction-errors", "disjoint-keys")
+"""Other kinds also describe cleaned data, so they are checked only where a policy requires them."""
+
+_KEY_FIELDS: Final = {
+    "disjoint-keys": ("on", "other_on"),
+    "in-key": ("columns", "key"),
+    "unique": ("columns",),
+    "functional-dependency": ("columns",),
+    "folds": ("key",),
+}
+"""The field that names the key of each input."""
+
+_NUMERIC: Final = ("prediction-errors", "regression")
+"""Metrics of a numeric label, which a fact about floats has to round."""
+
+
+class _Fault(NamedTuple):
+    """Why a fact may hold by construction, the key of `[allow]` that accepts that, and the steps to blame."""
+
+    sentence: str
+    exception: str
+    steps: Sequence[ProvenanceEdge]
+
+
+class Independence:
+    """Checks facts against the steps before them.
+
+    Args:
+        pinned: ids of the tables that the policy gives by id.
+        approved: ids of the tables that are the result of a query in the policy.
+    """
+
+    def __init__(
+        self, graph: FlowGraph, allow: Allowed, pinned: Collection[str], approved: Collection[str]
+    ) -> None:
+        self._graph, self._allow = graph, allow
+        self._pinned, self._approved, self._known = pinned, approved, {*pinned, *approved}
+
+    def check(self, fact: ProvenanceEdge) -> Iterator[Finding]:
+        """Yields the findings on a proven statement. A kind without labels or keys has none."""
+        fields = dict(fact.statement or ())
+        if fact.kind in _KEY_FIELDS:
+            keys = [
+                [Node(table, name) for name in fields[field] or ()]
+                for table, field in zip(fact.inputs, _KEY_FIELDS[fact.kind], strict=True)
+            ]
+            yield from self._findings("keys", self._key_faults(fact.kind, keys))
+        for labels, predictions in _roles(fact.kind, fields):
+            label_nodes = [Node(fact.inputs[0], name) for name in labels]
+            predicted = [Node(fact.inputs[0], name) for name in predictions]
+            faults = [
+                fault for label in label_nodes for fault in self._label_faults(fact.kind, label, predicted)
+            ]
+            yield from self._findings("leakage", faults)
+            if not faults and predicted:
+                yield Finding("leakage", True, self._origins(label_nodes, predicted))
+
+    def _findings(self, rule: Rule, faults: Iterable[_Fault]) -> Iterator[Finding]:
+        for sentence, exception, steps in faults:
+            allowed = getattr(self._allow, exception)
+            hint = "" if allowed else f" To accept that, set allow.{exception}."
+            quotes = tuple(dict.fromkeys(step.sentence for step in steps))
+            yield Finding(rule, allowed, sentence + hint, waived=allowed, steps=quotes)
+
+    def _label_faults(self, kind: str, label: Node, predictions: Sequence[Node]) -> Iterator[_Fault]:
+        graph, called = self._graph, f"label {self._called(label)}"
+        origin = graph.reach([label], operands)
+        follow = graph.apart_from(label, operands, graph.dependencies, row_wise=True)
+        rows = Node(label.table, aspect=Aspect.ROWS)
+        for node in (*predictions, rows):
+            reached = graph.reach([node], follow)
+            subject = "The choice of rows" if node is rows else f"The prediction {quoted(node.column)}"
+            if shared := next((it for it in reached if it in origin), None):
+                sentence = f"{subject} depends on the {called}: both go back to {self._called(shared)}."
+                yield _Fault(
+                    sentence, "label_dependence", self._path(shared, origin) + self._path(shared, reached)
+                )
+            elif steps := self._asserting(reached):
+                yield _Fault(
+                    f"{subject} is only asserted, so it may depend on the {called}.", "asserted", steps
+                )
+            elif node is not rows:
+                selecting = graph.reach([label], graph.dependencies)
+                if shared := next((it for it in graph.reach([node], copies) if it in selecting), None):
+                    sentence = f"The {called} depends on the prediction {quoted(node.column)}."
+                    yield _Fault(sentence, "label_dependence", self._path(shared, selecting))
+        if steps := self._asserting(origin):
+            yield _Fault(f"The {called} is only asserted.", "asserted", steps)
+        elif predictions and (fault := self._rewritten(label, "label", may_round=kind in _NUMERIC)):
+            yield fault
+        if steps := [step.edge for node, step in self._steps(origin) if self._repeats(node, step)]:
+            yield _Fault(f"Rows may be counted more than once with the {called}.", "repeated_rows", steps)
+
+    def _key_faults(self, kind: str, keys: Sequence[Sequence[Node]]) -> Iterator[_Fault]:
+        for key in (key for side in keys for key in side):
+            if steps := self._asserting(self._copied_from(key)):
+                yield _Fault(f"The key {self._called(key)} is only asserted.", "asserted", steps)
+            elif fault := self._rewritten(key, "key", must_copy=kind == "disjoint-keys"):
+                yield fault
+        for one, other in zip(*keys, strict=True) if kind == "disjoint-keys" else ():
+            own, others = self._copied_from(one), self._copied_from(other)
+            tables = {node.table for node in own} & {node.table for node in others}
+            if one.column == other.column and (
+                mixed := [it for it in own if it.table in tables and it not in others]
+            ):
+                table = name_of(self._graph.trace.names, mixed[0].table)
+                sentence = f"The keys {self._called(one)} and {self._called(other)} are different columns of {table}."
+                yield _Fault(
+                    sentence, "rewritten_keys", [step.edge for _, step in self._steps([*own, *others])]
+                )
+
+    def _rewritten(
+        self, column: Node, role: str, *, must_copy: bool = False, may_round: bool = False
+    ) -> _Fault | None:
+        """The first `_changed` of a column, or of what a query of the policy computes it from."""
+        steps = self._steps(node for node in self._computed_from([column]) if node.table in self._approved)
+        inputs = sorted({it for node, step in steps for it in operands(node, step)})
+        faults = (
+            self._changed(it, role, must_copy=must_copy, may_round=may_round) for it in (column, *inputs)
+        )
+        return next(filter(None, faults), None)
+
+    def _changed(
+        self, column: Node, role: str, *, must_copy: bool = False, may_round: bool = False
+    ) -> _Fault | None:
+        """Why a label or a key is not the column that its name suggests.
+
+        One that is computed under a new name is accepted unless `must_copy`: the reader knows that no source has it.
+        """
+        graph, exception = self._graph, f"rewritten_{role}s"
+
+        def changes(flow: ColumnFlow) -> bool:
+            return not flow.copies or (flow.rounded and not may_round) or (flow.padded and role == "key")
+
+        copied = self._copied_from(column)
+        steps = [(node, step) for node, step in self._steps(copied) if node.table not in self._known]
+        changing = [step.edge for node, step in steps if changes(step.flow.columns[node.column])]
+        starts = [it for it in graph.ancestors(column.table, self._known) if self._begins(it)]
+        namesakes = [Node(table, column.column) for table in starts if column.column in graph.columns(table)]
+        # The sender can add a source of its own that has the name too.
+        namesakes = [node for node in namesakes if node.table in self._known] or namesakes
+        subject = f"The {role} {self._called(column)}"
+        if namesakes and (changing or any(self._begins(it.table) and it not in namesakes for it in copied)):
+            sentence = f"{subject} is not an unchanged copy of {listed(map(self._called, namesakes), 'or')}."
+            return _Fault(sentence, exception, changing or [step.edge for _, step in steps])
+        if changing and must_copy:
+            return _Fault(f"{subject} is computed, not copied from a source.", exception, changing)
+        if role == "label" and not any(self._begins(it.table) for it in graph.reach([column], operands)):
+            return _Fault(f"{subject} is computed from no column of a source.", exception, changing)
+        return None
+
+    def _repeats(self, node: Node, step: Derivation) -> bool:
+        """Whether a step visibly puts a value of an input into several rows of a column."""
+        graph, flow = self._graph, step.flow.columns[node.column]
+        records, tables = graph.trace.records, {it.table for it in operands(node, step)}
+        if node.table in self._known or not tables:
+            return False
+        if records[node.table].n_rows > sum(records[table].n_rows for table in tables):
+            return True
+        for one, other in combinations(flow.copies, 2):
+            follow = graph.apart_from(one, operands, operands, row_wise=False)
+            if graph.reach([one], operands).keys() & graph.reach([other], follow).keys():
+                return True
+        return False
+
+    def _origins(self, labels: Sequence[Node], predictions: Sequence[Node]) -> str:
+        """What a passed check leaves to the reader: where the label and the predictions begin."""
+        graph = self._graph
+        names, called = listed(quoted(node.column) for node in predictions), listed(map(self._called, labels))
+        words = [f"No step makes {names} or the choice of rows depend on the label {called}."]
+        for label in labels:
+            steps = self._steps(it for it in self._copied_from(label) if it.table not in self._known)
+            if not all(copies(node, step) for node, step in steps):
+                words.append(
+                    f"The label {quoted(label.column)} is computed by a step that the policy does not name."
+                )
+        reached = self._computed_from(predictions)
+        if free := sorted({it.table for it in reached if graph.is_source(it.table)} - self._known):
+            tables = listed(sorted(name_of(graph.trace.names, table) for table in free))
+            words.append(
+                f"Nothing shows how the sender made the values of {tables} that the predictions come from."
+            )
+        return " ".join(words)
+
+    def _begins(self, table: str) -> bool:
+        return table in self._known or self._graph.is_source(table)
+
+    def _computed_from(self, columns: Iterable[Node]) -> Mapping[Node, Node | None]:
+        return self._graph.reach(
+            columns, lambda node, step: () if node.table in self._pinned else operands(node, step)
+        )
+
+    def _copied_from(self, column: Node) -> Mapping[Node, Node | None]:
+        return self._graph.reach(
+            [column], lambda node, step: () if node.table in self._known else copies(node, step)
+        )
+
+    def _steps(self, nodes: Iterable[Node]) -> list[tuple[Node, Derivation]]:
+        """The steps that make each node, the earliest first."""
+        return [(node, step) for node in nodes for step in self._graph.derivations(node.table)][::-1]
+
+    def _asserting(self, nodes: Iterable[Node]) -> list[ProvenanceEdge]:
+        return [
+            edge
+            for node, (edge, flow) in self._steps(nodes)
+            if (flow.columns[node.column].asserted if node.column else flow.asserted)
+        ]
+
+    def _path(self, end: Node, reached: Mapping[Node, Node | None]) -> list[ProvenanceEdge]:
+        """The steps by which a search came to a node, the earliest first."""
+        edges, node = [], end
+        while (later := reached[node]) is not None:
+            steps = self._graph.derivations(later.table)
+            edges += [step.edge for step in steps if node in self._graph.dependencies(later, step)][:1]
+            node = later
+        return edges
+
+    def _called(self, node: Node) -> str:
+        return f"{quoted(node.column)} of {name_of(self._graph.trace.names, node.table)}"
+
+
+def _roles(kind: str, fields: Mapping[str, Any]) -> list[tuple[Sequence[str], Sequence[str]]]:
+    """The labels of a metric, and its predictions."""
+    match kind, fields.get("predicate"):
+        case "confusion" | "prediction-errors", _:
+            return [(fields["columns"][:1], fields["columns"][1:])]
+        case "auc", _:
+            return [([*dict.fromkeys(columns_of(fields["outcome"]))], [fields["score"]])]
+        case "regression", _:
+            return [([fields["target"]], fields["on"])]
+        case "share" | "group-rates", BinaryComparison(
+            sign="==" | "!=", left=Reference() as a, right=Reference() as b
+        ):
+            # An accuracy or an error rate, of which either column may be the label.
+            return [([a.name], [b.name]), ([b.name], [a.name])]
+        case "group-rates", _:
+            return [([*dict.fromkeys(columns_of(fields["predicate"]))], [])]
+    return []

@@ -1,0 +1,424 @@
+"""An audit policy: whom the reader trusts, and what receipts must show. `docs/audit.md` describes the TOML file.
+
+A rule that is misread would pass silently, so unknown keys, empty lists and ambiguous values are errors.
+"""
+
+from __future__ import annotations
+
+import re
+import tomllib
+from collections.abc import Iterable, Mapping
+from datetime import UTC, date, datetime, time
+from decimal import Decimal
+from difflib import get_close_matches
+from os import PathLike
+from pathlib import Path
+from typing import Annotated, Any, Final, Self, TypeAlias
+
+from cryptography import x509
+from pydantic import (
+    AfterValidator,
+    BaseModel,
+    BeforeValidator,
+    ConfigDict,
+    Field,
+    PlainValidator,
+    ValidationError,
+    ValidationInfo,
+    model_validator,
+)
+
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.kinds import MODULE_OF
+from zkp_nb.errors import LedgerError, ZkpError
+from zkp_nb.formats.endorsements import WitnessKey
+from zkp_nb.formats.note import VerifierKey
+from zkp_nb.util.encoding import decode_text
+
+PUBLIC: Final = "public"
+"""In `trust.setups`: every setup that builds on the Perpetual Powers of Tau."""
+
+_MAX_BYTES: Final = 1024 * 1024
+_MAX_EXPONENT: Final = 400
+_KINDS: Final = " `zkp verify --json` prints those of a receipt."
+_TYPOGRAPHIC: Final = "\u201c\u201d\u201e\u2018\u2019\u00a0"
+_EXPECTED: Final = {
+    "string_type": "must be a string in quotes",
+    "bool_type": "must be true or false, without quotes",
+    "int_type": "must be a whole number, without quotes",
+    "dict_type": "must be a table",
+    "model_type": "must be a table",
+    "too_short": "is empty: fill it in, or remove it",
+    "string_too_short": "is empty: fill it in, or remove it",
+    "missing": "is missing",
+}
+
+
+class PolicyError(ZkpError):
+    """An audit policy cannot be read, or is invalid."""
+
+
+def _suggestion(word: str, known: Iterable[str]) -> str:
+    close = get_close_matches(word.lower(), [*known], 1)
+    return f" Did you mean {close[0]}?" if close else ""
+
+
+def _as_list(value: object) -> object:
+    return tuple(value) if isinstance(value, (list, tuple)) else (value,)
+
+
+def _id(text: str) -> str:
+    if not re.fullmatch("[0-9a-fA-F]{64}", text.strip()):
+        raise ValueError("must be an id with all its 64 hexadecimal digits.")
+    return text.strip().lower()
+
+
+def _setup(text: str) -> str:
+    try:
+        return text if text == PUBLIC else _id(text)
+    except ValueError:
+        raise ValueError(f'must be "{PUBLIC}", or the 64 hexadecimal digits of a setup\'s id.') from None
+
+
+def _vkey(whose: str) -> AfterValidator:
+    def checked(text: str) -> str:
+        try:
+            if whose == "witness":
+                WitnessKey.parse(text.strip())
+            else:
+                VerifierKey.parse(text.strip(), whose)
+        except LedgerError as error:
+            raise ValueError(f"is not a public key. {error}") from None
+        return text.strip()
+
+    return AfterValidator(checked)
+
+
+def _kind(text: str) -> str:
+    kind = text.replace("_", "-")
+    if kind not in MODULE_OF or kind == "all":
+        hint = " Accuracy is a result of the kind confusion." if kind == "accuracy" else ""
+        raise ValueError(f"is not a kind of statement.{hint or _suggestion(kind, MODULE_OF) or _KINDS}")
+    return kind
+
+
+def _moment(value: object) -> datetime:
+    """A date stands for its first instant in UTC."""
+    if isinstance(value, str) and re.match(r"\d{4}-\d\d-\d\d", value):
+        try:
+            value = date.fromisoformat(value) if len(value) == 10 else datetime.fromisoformat(value)
+        except ValueError:
+            raise ValueError("is not a valid date.") from None
+    if isinstance(value, datetime):
+        if value.tzinfo is None:
+            raise ValueError("has no time zone: add Z for UTC, or an offset such as +02:00.")
+        return value
+    if isinstance(value, date):
+        return datetime.combine(value, time(), UTC)
+    raise ValueError("must be a date such as 2026-06-01, or a time such as 2026-06-01T12:00:00Z.")
+
+
+def _limit(value: object) -> Decimal | date:
+    if isinstance(value, date):
+        return value
+    if isinstance(value, bool) or not isinstance(value, (int, float, Decimal)):
+        raise ValueError("must be a number such as 0.9 or a date, without quotes.")
+    number = Decimal(str(value))  # 0.9 means nine tenths, and not the nearest float
+    if not number.is_finite() or abs(number.adjusted()) > _MAX_EXPONENT:
+        raise ValueError("must be a finite number.")
+    return number
+
+
+def _unit(value: object) -> Decimal:
+    if isinstance(value, date) or not isinstance(unit := _limit(value), Decimal) or unit <= 0:
+        raise ValueError("must be a positive number such as 1e-9.")
+    return unit
+
+
+def _error(value: object) -> Decimal:
+    if isinstance(value, date) or not isinstance(limit := _limit(value), Decimal) or limit < 0:
+        raise ValueError("must be 0, or a positive number such as 1e-9.")
+    return limit
+
+
+def _expected(value: object) -> Decimal | date | str | bool:
+    return value if isinstance(value, (str, bool)) else _limit(value)
+
+
+def _columns(value: object) -> tuple[str, ...] | bool:
+    if isinstance(value, bool):
+        return value
+    names = value if isinstance(value, (list, tuple)) else [value]
+    if not names or not all(isinstance(name, str) and name for name in names):
+        raise ValueError("must be a list of column names, or true for all columns.")
+    return tuple(map(str, names))
+
+
+def _certificates(value: object, info: ValidationInfo) -> tuple[x509.Certificate, ...]:
+    """The certificates in a PEM or DER file, or in PEM text."""
+    if not isinstance(value, (str, PathLike)):
+        raise ValueError("must be the path of a certificate file.")
+    try:
+        inline = isinstance(value, str) and "-----BEGIN" in value
+        data = str(value).encode() if inline else _beginning(Path(info.context or ".") / value)
+        if b"-----BEGIN" in data:
+            return tuple(x509.load_pem_x509_certificates(data))
+        return (x509.load_der_x509_certificate(data),)
+    except OSError as error:
+        raise ValueError(f"names {error.filename}, which cannot be read: {error.strerror}.") from None
+    except (ValueError, x509.InvalidVersion):
+        raise ValueError("is not an X.509 certificate in PEM or DER form.") from None
+
+
+_LIST: Final = BeforeValidator(_as_list)
+_FILLED: Final = Field(min_length=1)
+
+Name: TypeAlias = Annotated[str, _FILLED]
+Names: TypeAlias = Annotated[tuple[Name, ...], _FILLED, _LIST]
+Id: TypeAlias = Annotated[str, AfterValidator(_id)]
+Ids: TypeAlias = Annotated[tuple[Id, ...], _FILLED, _LIST]
+Signers: TypeAlias = Annotated[tuple[Annotated[str, _vkey("signer")], ...], _FILLED, _LIST]
+Moment: TypeAlias = Annotated[datetime, PlainValidator(_moment)]
+Limit: TypeAlias = Annotated[Decimal | date, PlainValidator(_limit)]
+Count: TypeAlias = Annotated[int, Field(ge=0)]
+Certificates: TypeAlias = Annotated[tuple[Any, ...], PlainValidator(_certificates)]
+
+
+class _Section(BaseModel):
+    model_config = ConfigDict(frozen=True, extra="forbid", strict=True, defer_build=True)
+
+
+class Trusted(_Section):
+    """`[trust]`: the setups, keys and tables that the reader accepts."""
+
+    setups: Annotated[tuple[Annotated[str, AfterValidator(_setup)], ...], _FILLED, _LIST] = ()
+    contributions: Ids = ()
+    logs: Annotated[tuple[Annotated[str, _vkey("log")], ...], _FILLED, _LIST] = ()
+    signers: Signers = ()
+    witnesses: Annotated[tuple[Annotated[str, _vkey("witness")], ...], _FILLED, _LIST] = ()
+    timestamp_authorities: Annotated[tuple[Certificates, ...], _FILLED, _LIST] = ()
+    sources: Ids = ()
+
+    @property
+    def witness_keys(self) -> list[WitnessKey]:
+        """The witnesses. A key that is listed twice, under whichever names, counts once."""
+        keys = [WitnessKey.parse(each) for each in self.witnesses]
+        return [*{each.key.public: each for each in keys}.values()]
+
+
+class ErrorLimits(_Section):
+    """Each value `v` of an approximate column must be proven to within `max_error + max_relative_error * abs(v)`."""
+
+    max_error: Annotated[Decimal, PlainValidator(_error)] | None = None
+    max_relative_error: Annotated[Decimal, PlainValidator(_error)] | None = None
+
+    @property
+    def limits_error(self) -> bool:
+        """Whether either key is set."""
+        return self.max_error is not None or self.max_relative_error is not None
+
+
+class Required(ErrorLimits):
+    """`[require]`: what every receipt must carry."""
+
+    witnesses: Count | None = None
+    timestamp: bool = False
+    logged_before: Moment | None = None
+
+
+class Allowed(_Section):
+    """`[allow]`: exceptions from the strict default."""
+
+    untrusted_setup: bool = False
+    assumed_types: bool = False
+    weak: bool = False
+    asserted: bool = False
+    chosen_splits: bool = False
+    label_dependence: bool = False
+    rewritten_labels: bool = False
+    repeated_rows: bool = False
+    rewritten_keys: bool = False
+
+    def accepts(self, freedoms: Iterable[Freedom]) -> bool:
+        """Whether a proven step may leave these choices to its prover."""
+        own = {Cause.SPLIT: self.weak or self.chosen_splits, Cause.ASSERTED: self.asserted}
+        return all(own.get(freedom.cause, self.weak) for freedom in freedoms)
+
+
+class TableRule(ErrorLimits):
+    """`[tables.NAME]`: a table that the receipts must have."""
+
+    id: Id | None = None
+    sources: Names = Field(default=(), alias="from")
+    signed_by: Signers = ()
+    committed_before: Moment | None = None
+    min_rows: Count | None = None
+    unchanged_columns: Annotated[tuple[str, ...] | bool, PlainValidator(_columns)] = False
+    all_rows: bool = False
+    query: Name | None = None
+
+    @model_validator(mode="after")
+    def _has_sources(self) -> Self:
+        for key in ("unchanged_columns", "all_rows", "query"):
+            if getattr(self, key) and not self.sources:
+                raise ValueError(f"has {key}, which needs the tables in from.")
+        return self
+
+
+class Threshold(_Section):
+    """Inclusive bounds on a result, or its exact value."""
+
+    min: Limit | None = None
+    max: Limit | None = None
+    equals: Annotated[Decimal | date | str | bool, PlainValidator(_expected)] | None = None
+
+    @model_validator(mode="before")
+    @classmethod
+    def _not_bare(cls, value: object) -> object:
+        if not isinstance(value, Mapping) or all(each is None for each in value.values()):
+            raise ValueError("must say how to compare, such as { min = 0.9 }, { max = 5 } or { equals = 0 }.")
+        return value
+
+
+class ClaimRule(_Section):
+    """`[[claims]]`: a statement that must be proven, and thresholds on its results."""
+
+    name: str = ""
+    kind: Annotated[str, AfterValidator(_kind)] | None = None
+    tables: Names
+    columns: Names = ()
+    condition: Name | None = None
+    group: dict[str, Any] = Field(default_factory=dict)
+    parameters: dict[str, Any] = Field(default_factory=dict)
+    results: dict[str, Threshold] = Field(default_factory=dict)
+    rounding: Annotated[Decimal, PlainValidator(_unit)] | None = None
+
+    @model_validator(mode="after")
+    def _says_something(self) -> Self:
+        if not self.kind and not self.results:
+            raise ValueError("needs a kind, or thresholds under results.")
+        if self.group and not self.results:
+            raise ValueError("has a group, but no thresholds under results.")
+        return self
+
+
+class AuditPolicy(_Section):
+    """What an audit demands. The empty policy is the strict default."""
+
+    name: str = ""
+    trust: Trusted = Field(default_factory=Trusted)
+    require: Required = Field(default_factory=Required)
+    allow: Allowed = Field(default_factory=Allowed)
+    tables: dict[str, TableRule] = Field(default_factory=dict)
+    claims: Annotated[tuple[ClaimRule, ...], _FILLED, _LIST] = ()
+
+    @property
+    def quorum(self) -> int:
+        """How many witnesses must have cosigned each receipt; by default all."""
+        return len(self.trust.witness_keys) if self.require.witnesses is None else self.require.witnesses
+
+    @model_validator(mode="after")
+    def _can_be_met(self) -> Self:
+        if self.quorum > len(self.trust.witness_keys):
+            raise ValueError("require.witnesses is more than the number of keys in trust.witnesses.")
+        if self.require.timestamp and not self.trust.timestamp_authorities:
+            raise ValueError("require.timestamp needs trust.timestamp_authorities.")
+        dated = self.require.logged_before or any(each.committed_before for each in self.tables.values())
+        if dated and not (self.trust.timestamp_authorities or self.trust.witnesses):
+            raise ValueError("A deadline needs trust.timestamp_authorities or trust.witnesses.")
+        return self
+
+    @classmethod
+    def read(cls, source: AnyPolicy) -> AuditPolicy:
+        """Returns the policy in a TOML file, or in a dict of the same shape.
+
+        Raises:
+            PolicyError: it is unreadable or invalid; the message says where.
+        """
+        if isinstance(source, AuditPolicy):
+            return source
+        if isinstance(source, Mapping):
+            called, folder, document = "The policy", None, dict(source)
+        elif isinstance(source, (str, PathLike)):
+            path = Path(source)
+            called, folder, document = f"The policy {path}", path.parent, _toml(path)
+            document.setdefault("name", path.name)
+        else:
+            raise PolicyError("A policy is the path of a TOML file, or a dict.")
+        try:
+            return cls.model_validate(document, context=folder)
+        except ValidationError as error:
+            raise PolicyError(f"{called} is invalid.", why=_complaint(error)) from None
+
+
+AnyPolicy: TypeAlias = str | PathLike[str] | Mapping[str, Any] | AuditPolicy
+
+_SECTIONS: Final[Mapping[str, type[_Section]]] = {
+    "trust": Trusted,
+    "require": Required,
+    "allow": Allowed,
+    "tables": TableRule,
+    "claims": ClaimRule,
+}
+
+
+def _beginning(path: Path) -> bytes:
+    with path.open("rb") as file:
+        return file.read(_MAX_BYTES + 1)
+
+
+def _toml(path: Path) -> dict[str, Any]:
+    try:
+        data = _beginning(path)
+        if len(data) > _MAX_BYTES:
+            raise PolicyError(f"The policy {path} is larger than 1 MiB.", todo="Check the path.")
+        text = re.sub("\r\n?", "\n", decode_text(data))
+        document = tomllib.loads(text, parse_float=Decimal)
+    except OSError as error:
+        raise PolicyError(
+            f"The policy {path} cannot be read.", why=f"{error.strerror}.", todo="Check the path."
+        ) from None
+    except UnicodeDecodeError:
+        raise PolicyError(f"The policy {path} is not UTF-8 text.", todo="Save it as UTF-8.") from None
+    except (ValueError, RecursionError) as error:
+        raise PolicyError(
+            f"The policy {path} is not valid TOML.", why=f"{error}.", todo=_syntax_hint(str(error), data)
+        ) from None
+    if not document:
+        raise PolicyError(f"The policy {path} is empty.", todo="For the strict default, give no policy.")
+    return document
+
+
+def _syntax_hint(error: str, data: bytes) -> str:
+    number = re.search(r"at line (\d+)", error)
+    lines = re.split("\r\n|\r|\n", decode_text(data)) if number else []
+    line = lines[int(number[1]) - 1] if number else ""
+    if any(each in line for each in _TYPOGRAPHIC):
+        return 'That line has typographic quotes or spaces: type plain ones, as in "text".'
+    if line.startswith("```"):
+        return "Remove the lines with ```."
+    if "\\" in line:
+        return "Write a path with / or in single quotes."
+    return "Write a number like 0.9." if re.search(r"\d[,%]\d|\d ?%", line) else ""
+
+
+def _complaint(error: ValidationError) -> str:
+    """The first fault and its place. A misspelt key goes before the key that is then missing."""
+    faults = error.errors(include_input=False, include_url=False)
+    first = next((each for each in faults if each["type"] == "extra_forbidden"), faults[0])
+    path = first["loc"]
+    where = "".join(f" #{each + 1}" if isinstance(each, int) else f".{each}" for each in path).lstrip(".")
+    if first["type"] == "extra_forbidden":
+        known = _keys(path[:-1])
+        hint = _suggestion(str(path[-1]), known) or f" The keys here are: {', '.join(known)}."
+        return f"{where} is an unknown key.{hint}"
+    if first["type"] == "value_error":
+        return f"{where} {first['ctx']['error']}".strip()
+    return (
+        f"{where} {_EXPECTED[first['type']]}." if first["type"] in _EXPECTED else f"{where}: {first['msg']}."
+    )
+
+
+def _keys(path: tuple[int | str, ...]) -> list[str]:
+    section = AuditPolicy if not path else Threshold if len(path) > 2 else _SECTIONS[str(path[0])]
+    return [field.alias or name for name, field in section.model_fields.items()]

@@ -1,0 +1,378 @@
+"""The rules of an audit. Each yields findings; one that the policy does not use yields none."""
+
+from __future__ import annotations
+
+import base64
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime
+from typing import Final
+
+from zkp_nb.circuits.freedom import Bound, Cause
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.wording import count_of, listed, name_of
+from zkp_nb.errors import ReceiptError, ZkpError
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetEntry
+from zkp_nb.verification.auditing.claims import check_claim
+from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements, time_text, witnessed
+from zkp_nb.verification.auditing.findings import Audit, Finding, Rule
+from zkp_nb.verification.auditing.flow.graph import FlowGraph
+from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence
+from zkp_nb.verification.auditing.policy import PUBLIC, AnyPolicy, AuditPolicy, ErrorLimits, TableRule
+from zkp_nb.verification.auditing.precision import check_precision, columns_named, worst_bounds
+from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance import Table, Trace, trace
+from zkp_nb.verification.provenance.words import complaint
+from zkp_nb.verification.trust import TRUSTED, trust_in
+from zkp_nb.verification.verdict import AnyReceipt, Verifier
+
+_SHOWN: Final = 4
+"""Names that a finding lists."""
+
+
+def audit(
+    receipts: AnyReceipt | Iterable[AnyReceipt] | Mapping[str, AnyReceipt],
+    policy: AnyPolicy | None = None,
+    *,
+    verifier: Verifier = "auto",
+) -> Audit:
+    """Returns whether you should believe a set of receipts. It works offline and without the data.
+
+    The audit passes only if every receipt verifies under a setup that you trust, no column type is assumed, and every
+    step is proven exactly. A policy can demand more, or allow less.
+
+    Args:
+        receipts: as in `zkp_nb.trace`.
+        policy: the path of a TOML file, or a dict of the same shape.
+        verifier: as in `zkp_nb.verify`.
+
+    Raises:
+        PolicyError: the policy is unreadable or invalid.
+        ReceiptError: there are no receipts.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 63]})
+        >>> receipt = loans.zkp.prove(zkp.mean("age"))
+        >>> zkp.audit(receipt).ok  # the maker of a development setup could forge
+        False
+        >>> claim = {"tables": ["loans"], "columns": ["age"], "results": {"mean": {"min": 18}}}
+        >>> zkp.audit(receipt, {"allow": {"untrusted_setup": True}, "claims": [claim]}).ok
+        True
+    """
+    read = AuditPolicy() if policy is None else AuditPolicy.read(policy)
+    found = trace(receipts, verifier=verifier)
+    if not found.receipts:
+        raise ReceiptError("There are no receipts to audit.")
+    return _Auditor(found, read, verifier).audit()
+
+
+class _Auditor:
+    def __init__(self, trace: Trace, policy: AuditPolicy, verifier: Verifier) -> None:
+        self._trace, self._policy, self._verifier = trace, policy, verifier
+        self._files = {each.name: each.file for each in trace.receipts if each.file}
+        self._graph = FlowGraph(trace)
+        self._approved: set[str] = set()
+        """The tables that are the result of a query in the policy."""
+        self._endorsements = Endorsements(policy)
+        self._of_receipt = {
+            name: self._endorsements.of(file, file.inclusion.index) for name, file in self._files.items()
+        }
+        self._of_table: dict[str, tuple[Endorsement, ...]] = {}
+        for file in self._files.values():
+            for index, entry in file.leaves().items() if file.signatures or file.stamps else ():
+                if isinstance(entry, DatasetEntry):
+                    found = (*self._of_table.get(entry.record.id, ()), *self._endorsements.of(file, index))
+                    self._of_table[entry.record.id] = tuple(dict.fromkeys(found))
+
+    def audit(self) -> Audit:
+        findings = [*self._receipts()]
+        if self._files:
+            for rule in (self._setups, self._types, self._lineage, self._who_and_when, self._sources):
+                findings += rule()
+        for name, table in self._policy.tables.items():
+            findings += self._table(name, table)
+        on_claims: list[Finding] = []
+        required: list[ProvenanceEdge] = []
+        for claim in self._policy.claims:
+            found, matched = check_claim(claim, self._trace, self._called, self._bounds, self._policy)
+            on_claims += found
+            required += matched
+        findings += [*self._independence(required), *self._precision(required), *on_claims]
+        return Audit(tuple(findings), self._trace, self._policy, self._of_receipt, self._of_table)
+
+    def _independence(self, required: Iterable[ProvenanceEdge]) -> Iterable[Finding]:
+        policy = self._policy
+        pinned = {*policy.trust.sources, *(rule.id for rule in policy.tables.values() if rule.id)}
+        checker = Independence(self._graph, policy.allow, pinned, self._approved)
+        facts = [fact for fact in self._trace.order.facts if fact.proven and fact.kind in ALWAYS_CHECKED]
+        return dict.fromkeys(finding for fact in (*facts, *required) for finding in checker.check(fact))
+
+    def _precision(self, required: Iterable[ProvenanceEdge]) -> Iterator[Finding]:
+        """The bounds of the columns of claims, and of the tables with a limit. `_derivation` states the others."""
+        graph, limits = self._graph, defaultdict[str, list[ErrorLimits]](list)
+        for name, rule in self._policy.tables.items():
+            with suppress(ZkpError):  # reported as a finding on the table
+                limits[self._called(name).id].append(rule)
+        require, tables = self._policy.require, (*limits, *(table.id for table in self._trace.results))
+        whole = (table for table in tables if any(it.limits_error for it in (require, *limits[table])))
+        columns = defaultdict(set, {table: {*graph.columns(table)} for table in whole})
+        for edge in required:
+            for table in edge.outputs or edge.inputs:
+                columns[table] |= {*graph.columns(table)} if edge.outputs else columns_named(edge)
+        for table in (it.id for it in self._trace.tables if it.id in columns):
+            bounds = {name: bound for name, bound in self._bounds(table).items() if name in columns[table]}
+            yield from check_precision(table, bounds, [require, *limits[table]], self._trace)
+
+    def _bounds(self, table: str) -> Mapping[str, Bound]:
+        rules = self._policy.tables
+        lists = [rule.sources for rule in rules.values() if rule.sources]
+        first = {name for names in lists for name in names if name not in rules or not rules[name].sources}
+        starts = []
+        for names in dict.fromkeys([*lists, tuple(sorted(first))] if first else lists):
+            with suppress(ZkpError):  # reported as a finding on the table
+                starts.append([self._called(name).id for name in names])
+        return worst_bounds(table, starts, self._trace)
+
+    def _receipts(self) -> Iterator[Finding]:
+        for each in self._trace.receipts:
+            if not each.verdict.ok:
+                yield Finding("receipt", False, f"{each.name}: {each.verdict.failure}")
+        if valid := len(self._files):
+            yield Finding(
+                "receipt", True, f"{count_of(valid, 'receipt')} {_verb(valid, 'verifies', 'verify')}."
+            )
+
+    def _setups(self) -> Iterator[Finding]:
+        keys: dict[str, str | None] = {}
+        for file in self._files.values():
+            for setup in file.setups:
+                keys[setup] = keys.get(setup) or file.verification_key
+        for setup, key in keys.items():
+            ok, why = self._trust_in(setup, key)
+            yield _waivable("setup", ok, f"{why} Its id is {setup}.", self._policy.allow.untrusted_setup)
+
+    def _trust_in(self, setup: str, key: str | None) -> tuple[bool, str]:
+        """A policy that names setups or contributions replaces the reader's own list, so all readers agree."""
+        named = self._policy.trust
+        if setup in named.setups:
+            return True, "The policy trusts this setup."
+        if key is None:
+            return False, "No receipt carries the setup's verification key, so its makers are unknown."
+        try:
+            trust = trust_in(base64.b64decode(key), self._verifier)
+        except ZkpError as error:
+            return False, f"The setup is invalid. {error}"
+        if any(each.id in named.contributions for each in trust.contributions):
+            return True, "The setup includes a contribution that the policy trusts."
+        if trust.origin == "dev":
+            return False, (
+                "This is a development setup: its maker could forge every proof. "
+                "Ask for receipts made after `zkp setup public`, or after a ceremony with you."
+            )
+        if (named.setups or named.contributions) and not (trust.origin == "ptau" and PUBLIC in named.setups):
+            return False, "The policy trusts neither this setup nor any contribution to it."
+        return trust.origin in TRUSTED, str(trust)
+
+    def _types(self) -> Iterator[Finding]:
+        assuming = [each for each in self._trace.receipts if each.verdict.assumptions]
+        for each in assuming:
+            first, *others = each.verdict.assumptions
+            more = f" It has {count_of(len(others), 'more assumption')}." if others else ""
+            detail = f"{each.name} assumes, and does not prove: {first}{more}"
+            yield _waivable("types", False, detail, self._policy.allow.assumed_types)
+        if not assuming:
+            yield Finding("types", True, "No column type is assumed.")
+
+    def _lineage(self) -> Iterator[Finding]:
+        results = self._trace.results
+        findings = [self._derivation("lineage", each.id) for each in results]
+        yield from findings
+        # A statement that is on no table's derivation can still be asserted, or in doubt.
+        edges = [*self._trace.order.changes, *self._trace.order.facts]
+        on_the_way = {id(step) for table in self._trace.tables for step in table.steps}
+        others = [each for each in edges if not each.proven and id(each) not in on_the_way]
+        for each in others:
+            allowed = self._policy.allow.asserted and not each.doubt
+            yield _waivable("lineage", False, f"{each.sentence} {each.doubt}".strip(), allowed)
+        # Also where the column is dropped later: a claim may be about the table that has it.
+        partial = [each for each in edges if each.proven and each.unproven]
+        reported = {
+            each.id
+            for each, finding in zip(results, findings, strict=True)
+            if not finding.ok or finding.waived
+        }
+        for each in partial:
+            if reported.isdisjoint(each.outputs):
+                yield _waivable("lineage", False, each.weakness, self._policy.allow.asserted)
+        if (
+            others
+            or partial
+            or not all(each.ok for each in findings)
+            or len(self._files) < len(self._trace.receipts)
+        ):
+            return
+        if trouble := complaint(self._trace, allow_asserted=self._policy.allow.asserted):
+            yield Finding("lineage", False, trouble)
+        elif not findings:
+            yield Finding("lineage", True, "No step is asserted. No receipt says where a table came from.")
+
+    def _derivation(self, rule: Rule, table: str, *sources: str) -> Finding:
+        strict, allow = self._trace.came_from(table, *sources), self._policy.allow
+        steps = tuple(dict.fromkeys(step.sentence for step in steps_of(strict)))
+        if strict.ok and strict.exact:
+            return Finding(rule, True, strict.sentence, steps=steps)
+        lenient = self._trace.came_from(table, *sources, allow_asserted=allow.asserted)
+        # Appended rows and unproven columns count as asserted, which `lenient` has judged.
+        proven = (step for step in steps_of(lenient) if step.proven and not step.grows)
+        freedoms = [it for step in proven for it in step.freedoms if it.cause is not Cause.ASSERTED]
+        allowed = lenient.ok and allow.accepts(freedoms)
+        only_splits = lenient.ok and not allowed and all(it.cause is Cause.SPLIT for it in freedoms)
+        hint = " To accept that, set allow.chosen_splits." if only_splits else ""
+        return Finding(rule, allowed, strict.sentence + hint, waived=allowed, steps=steps)
+
+    def _who_and_when(self) -> Iterator[Finding]:
+        trust, require, quorum = self._policy.trust, self._policy.require, self._policy.quorum
+        if trust.logs:
+            yield self._of_all(
+                "log", "in a log that the policy trusts", lambda _, it: it.ledger_key in trust.logs
+            )
+        if trust.signers:
+            yield self._of_all(
+                "signer",
+                f"signed by {_any_of(trust.signers)}",
+                lambda found, _: _is_signed(found, trust.signers),
+                _other_signers(
+                    [each for found in self._of_receipt.values() for each in found], trust.signers
+                ),
+            )
+        if quorum:
+            wanted = f"cosigned by {quorum} of the policy's witnesses"
+            yield self._of_all("witness", wanted, lambda found, _: len(witnessed(found)) >= quorum)
+        if require.timestamp:
+            yield self._of_all(
+                "timestamp",
+                "timestamped by an authority that the policy trusts",
+                lambda found, _: any(each.kind == "timestamp" and each.trusted for each in found),
+            )
+        if deadline := require.logged_before:
+            yield self._of_all(
+                "timestamp",
+                f"shown to be logged before {time_text(deadline)}",
+                lambda found, _: (self._endorsements.earliest(found) or deadline) < deadline,
+            )
+
+    def _of_all(
+        self,
+        rule: Rule,
+        quality: str,
+        has: Callable[[Sequence[Endorsement], ReceiptFile], bool],
+        hint: str = "",
+    ) -> Finding:
+        lacking = [name for name, file in self._files.items() if not has(self._of_receipt[name], file)]
+        if not lacking:
+            return Finding(rule, True, f"Every receipt is {quality}.")
+        return Finding(
+            rule, False, f"{_some(lacking)} {_verb(len(lacking), 'is', 'are')} not {quality}.{hint}"
+        )
+
+    def _sources(self) -> Iterator[Finding]:
+        if not (known := self._policy.trust.sources):
+            return
+        # Also those behind a trusted table: anyone can make up a parent for one, and prove claims about that.
+        unknown = [each.id for each in self._trace.sources if each.id not in known]
+        for each in unknown:
+            name = name_of(self._trace.names, each)
+            yield Finding(
+                "source", False, f"{name} is not a source that the policy trusts: its id is {each}."
+            )
+        if not unknown:
+            yield Finding("source", True, "Every table goes back to sources that the policy trusts.")
+
+    def _called(self, name: str) -> Table:
+        """The table of a name in the policy: the one with the id that the policy gives, else the only one so named."""
+        rule = self._policy.tables.get(name)
+        if rule is None or rule.id is None:
+            return self._trace.table(name)
+        found = next((each for each in self._trace.tables if each.id == rule.id), None)
+        if found is None:
+            others = [each.id for each in self._trace.tables if each.record.name == name]
+            raise ZkpError(
+                f"No valid receipt mentions the table with the id that the policy gives for {fenced(name)}.",
+                why=f"A table of that name has the id {others[0]}." if others else "",
+            )
+        return found
+
+    def _table(self, name: str, rule: TableRule) -> Iterator[Finding]:
+        try:
+            table, sources = self._called(name), [self._called(each).id for each in rule.sources]
+        except ZkpError as error:
+            yield Finding("table", False, str(error))
+            return
+        called, found = fenced(name), self._of_table.get(table.id, ())
+        ok = table.rows >= (rule.min_rows or 0)
+        pinned = "the id that the policy gives, and " if rule.id else ""
+        fewer = "" if ok else f", fewer than {rule.min_rows:,}"
+        yield Finding("table", ok, f"{called} has {pinned}{count_of(table.rows, 'row')}{fewer}.")
+        if sources:
+            yield self._derivation("table", table.id, *sources)
+            yield from check_unchanged(rule, table.id, sources[0], self._graph)
+        if rule.query:
+            named = dict(zip(rule.sources, sources, strict=True))
+            finding = check_query(rule.query, table.id, named, self._trace)
+            if finding.ok:
+                self._approved.add(table.id)
+            yield finding
+        if rule.signed_by:
+            ok = _is_signed(found, rule.signed_by)
+            detail = (
+                f"The commitment of {called} is {'' if ok else 'not '}signed by {_any_of(rule.signed_by)}."
+            )
+            yield Finding("signer", ok, detail + ("" if ok else _other_signers(found, rule.signed_by)))
+        if rule.committed_before:
+            yield self._committed_before(called, found, rule.committed_before)
+
+    def _committed_before(self, called: str, found: Collection[Endorsement], deadline: datetime) -> Finding:
+        time = self._endorsements.earliest(found)
+        if time is None:
+            return Finding("timestamp", False, f"No trusted timestamp or cosignature dates {called}.")
+        if time < deadline:
+            detail = f"{called} was committed by {time_text(time)}, which is before {time_text(deadline)}."
+        else:
+            detail = (
+                f"{called} was first seen at {time_text(time)}, which is not before {time_text(deadline)}."
+            )
+        return Finding("timestamp", time < deadline, detail)
+
+
+def _waivable(rule: Rule, ok: bool, detail: str, allowed: bool) -> Finding:
+    return Finding(rule, ok or allowed, detail, waived=allowed and not ok)
+
+
+def _is_signed(found: Iterable[Endorsement], signers: Collection[str]) -> bool:
+    return any(each.kind == "signature" and each.key in signers for each in found)
+
+
+def _other_signers(found: Iterable[Endorsement], signers: Collection[str]) -> str:
+    keys = dict.fromkeys(each.key for each in found if each.kind == "signature" and each.key not in signers)
+    return f" Other keys have signed: {_some([*map(_key_name, keys)])}." if keys else ""
+
+
+def _key_name(vkey: str) -> str:
+    """With the key id, because two keys can have one name."""
+    return fenced("+".join(vkey.split("+")[:2]))
+
+
+def _any_of(signers: Sequence[str]) -> str:
+    return listed(map(_key_name, signers), "or") if len(signers) <= _SHOWN else "a key that the policy trusts"
+
+
+def _some(names: Sequence[str]) -> str:
+    more = len(names) - _SHOWN
+    return listed([*names[:_SHOWN], f"{more:,} more"] if more > 0 else names)
+
+
+def _verb(count: int, one: str, many: str) -> str:
+    return one if count == 1 else many

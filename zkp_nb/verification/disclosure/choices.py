@@ -1,0 +1,133 @@
+"""Merges what the choices of one circuit reveal into a few clauses: one for each column."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from decimal import Context
+from fractions import Fraction
+from typing import NamedTuple
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.partitions.parts import Part
+from zkp_nb.circuits.plans.circuit import NARROW, SMALL, Circuit
+from zkp_nb.circuits.plans.leaks import Leak
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.circuits.wording import listed, quoted
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.records import DatasetRecord
+
+
+class _Range(NamedTuple):
+    low: Fraction | None
+    high: Fraction | None
+
+    def __str__(self) -> str:
+        low, high = _number(self.low, "ROUND_FLOOR"), _number(self.high, "ROUND_CEILING")
+        if low and high:
+            return low if low == high else f"between {low} and {high}"
+        return f"at least {low}" if low else f"at most {high}"
+
+
+def _number(number: Fraction | None, rounding: str) -> str:
+    """A whole number below a million in full, and any other rounded to two digits."""
+    if number is None:
+        return ""
+    if number.denominator == 1 and number < 10**6:
+        return f"{number.numerator:,}"
+    short = Context(prec=2, rounding=rounding).divide(number.numerator, number.denominator).normalize()
+    return f"{short:,f}" if -4 < short.adjusted() < 6 else f"{short:e}".replace("e+", "e")
+
+
+def circuit_clauses(
+    statement: Statement, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> list[str]:
+    """What `choices` and `narrow` reveal, of a plan or of one part of a partitioned statement."""
+    assert isinstance(statement, PlanStatement | Part)
+    tables = (*statement.inputs, *statement.outputs, *statement.witnesses)
+    if not statement.choices and all(records[table].n_rows <= SMALL for table in tables if table in records):
+        return []
+    try:
+        if isinstance(statement, PlanStatement):
+            circuit = statement.cached_circuit(Builder(records))
+            narrow = statement.narrow
+        else:
+            circuit = statement.empty_circuit()
+            statement.lower(circuit, Builder(records))
+            narrow = circuit.narrowable() if statement.narrow else ()
+    except ZkpError:
+        return [f"the choices {[*statement.choices]} cannot be explained, as they do not fit the plan"]
+    return [*_choice_clauses(circuit, records, names), *_narrow_clauses(circuit, narrow)]
+
+
+def _narrow_clauses(circuit: Circuit, narrow: Sequence[int]) -> Iterator[str]:
+    wide = [rows for rows in circuit.narrowable() if rows not in narrow]
+    for counts, clause in (
+        (narrow, f"all compared differences and gaps between keys are below 2^{NARROW}"),
+        (wide, f"some compared difference or gap between keys reaches 2^{NARROW}"),
+    ):
+        if counts:
+            yield f"in tables of {listed(f'{rows:,}' for rows in counts)} rows, {clause}"
+
+
+def _choice_clauses(
+    circuit: Circuit, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> Iterator[str]:
+    by_subject: dict[str, dict[str, list[_Range]]] = {}
+    columns = set[str]()
+    for choice in circuit.described_choices:
+        if (leak := choice.reveals(choice.chosen)) is None:
+            continue
+        if found := _column(leak, records, names):
+            subject, unit = found
+            columns.add(subject)
+        else:
+            # Front ends number the columns that the user did not name.
+            is_named = choice.column and "#" not in choice.column
+            subject = "an intermediate value" + (f" for {quoted(choice.column)}" if is_named else "")
+            unit = leak.unit
+        range_ = _Range(*(None if end is None else end * unit for end in (leak.low, leak.high)))
+        ranges = by_subject.setdefault(subject if "{subject}" in leak.text else "", {})
+        ranges.setdefault(leak.text, []).append(range_)
+
+    general = by_subject.pop("", {})
+    yield from (text.format(range=_merged(ranges)) for text, ranges in general.items())
+    by_clauses: dict[tuple[tuple[str, str], ...], list[str]] = {}
+    for subject, leaks in by_subject.items():
+        clauses = tuple((text, _merged(ranges)) for text, ranges in leaks.items())
+        by_clauses.setdefault(clauses, []).append(subject)
+    for ((first, range_text), *others), subjects in by_clauses.items():
+        subject = subjects[0] if len(subjects) == 1 else f"each of {listed(subjects)}"
+        pronoun = "it" if columns.issuperset(subjects) else "one"
+        rest = (text.replace(" of {subject}", "").format(subject=pronoun, range=it) for text, it in others)
+        yield "; ".join([first.format(subject=subject, range=range_text), *rest])
+
+
+def _column(
+    leak: Leak, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> tuple[str, Fraction] | None:
+    """The committed column that a leak is about, and the unit of its cells."""
+    wire = leak.term.wire if leak.term else None
+    is_committed = wire and wire.dataset and wire.part in ("value", "head")
+    dataset, number = leak.column or ((wire.dataset, wire.column) if wire and is_committed else ("", 0))
+    if not dataset:
+        return None
+    column = records[dataset].columns[number]
+    type_ = ColumnType.from_json(column.type)
+    if not leak.column and type_.kind not in ("int", "decimal", "float64", "text"):
+        return None
+    return f"{quoted(column.name)} in {fenced(names[dataset])}", Fraction(1, 10 ** (type_.scale or 0))
+
+
+def _merged(ranges: Sequence[_Range]) -> str:
+    """The distinct ranges. A mere lower bound is shown only where no range starts at it."""
+    starts = {range_.low for range_ in ranges if range_.high is not None}
+    floors = [low for low, high in ranges if high is None and low is not None and low not in starts]
+    shown = []
+    for low, high in (range_ for range_ in ranges if range_.high is not None):
+        if low is None and floors and high is not None and floors[0] <= high:
+            low = floors.pop(0)
+        shown.append(_Range(low, high))
+    return ", or ".join(map(str, dict.fromkeys([*shown, *(_Range(low, None) for low in floors)])))

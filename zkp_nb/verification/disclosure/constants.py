@@ -1,0 +1,86 @@
+"""The constants of a statement, and what each is used for. `fields` says which fields hold them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from pydantic import BaseModel
+
+from zkp_nb.circuits.statement import Statement
+from zkp_nb.verification.disclosure.fields import CONSTANTS, Role, key_of, role_of
+
+
+@dataclass(frozen=True)
+class Use:
+    """One constant in a statement.
+
+    Attributes:
+        value: as the statement's document writes it.
+        columns: the input columns that it is compared or combined with; empty if there are none.
+        key: the field that holds it, as `Class.field`.
+        holder: the model that has this field.
+    """
+
+    value: Any
+    role: Role
+    columns: tuple[str, ...]
+    key: str = field(default="", compare=False)
+    holder: Any = field(default=None, compare=False, repr=False)
+
+
+_NEUTRAL: Final = {
+    "Literal.value": "",
+    "Measure.fraction": "",
+    "Measure.frame": 0,
+    "Measure.offset": 0,
+    "Quotient.multiply": 1,
+    "Scaled.add": 0,
+    "Scaled.divide": 1,
+    "Scaled.multiply": 1,
+    "Sort.offset": 0,
+}
+"""Defaults that change nothing, and that sentences leave out."""
+
+
+def constants_of(statement: Statement) -> list[Use]:
+    """The constants among the parameters of a statement, without repeats. Its results are not among them."""
+    uses = (use for part in statement.parts for use in uses_in(part))
+    return [*{(repr(use.value), use.role, use.columns): use for use in uses}.values()]
+
+
+def uses_in(model: BaseModel, columns: tuple[str, ...] = ()) -> Iterator[Use]:
+    """Each use of a constant in a statement, a plan, or a part of either."""
+    columns = _columns(model) or columns
+    for name in type(model).model_fields:
+        key, role = key_of(type(model), name), role_of(type(model), name)
+        if role is None or role is Role.PART:
+            role = Role.LABEL
+        elif role not in CONSTANTS:
+            continue
+        if key == "Compare.value" and getattr(model, "op", "") not in ("==", "!="):
+            role = Role.NUMBER
+        held = getattr(model, name)
+        for value in held if isinstance(held, tuple) else (held,):
+            if isinstance(value, BaseModel):
+                yield from uses_in(value, columns)
+            elif value is not None and value != _NEUTRAL.get(key):
+                yield Use(value, role, columns, key, model)
+
+
+def _columns(model: BaseModel) -> tuple[str, ...]:
+    """The input columns that the constants of a part of a statement belong to."""
+    for name in ("across", "column"):
+        if isinstance(column := getattr(model, name, None), str):
+            return (column,)
+    sides = (getattr(model, name, None) for name in ("left", "right", "formula"))
+    return tuple(dict.fromkeys(name for side in sides for name in _references(side)))
+
+
+def _references(formula: object) -> Iterator[str]:
+    if getattr(formula, "op", None) == "column":
+        yield getattr(formula, "name", "")
+    for name in ("left", "right", "of"):
+        if isinstance(inner := getattr(formula, name, None), BaseModel):
+            yield from _references(inner)

@@ -1,0 +1,119 @@
+"""The classification of every field of every statement and plan node.
+
+A field that is not classified here is treated as a constant under the strictest rule, and fails a test.
+"""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+from functools import cache
+from types import NoneType
+from typing import Annotated, Any, Final, ForwardRef, Literal, get_args, get_origin
+
+from pydantic import BaseModel
+
+from zkp_nb.circuits.statement import ROLES
+
+
+class Role(Enum):
+    """What a field holds."""
+
+    PART = auto()
+    """Further models, whose own fields are classified."""
+    STRUCTURE = auto()
+    """The form of the operation, or something that follows from the public records."""
+    NAME = auto()
+    """Names of columns or tables, which `names` judges."""
+    RESULT = auto()
+    """What an explicit claim computed."""
+    CHOICE = auto()
+    """The prover's choice of how to prove. `properties` lists what it reveals."""
+
+    LABEL = auto()
+    """A constant that cells are tested for equality with."""
+    NUMBER = auto()
+    """A constant that is a bound, or a term of a formula."""
+    OUTPUT = auto()
+    """A constant that is written into the output."""
+    ARGUMENT = auto()
+    """A constant that the user passes to an operation: a quantile, a shift, a window, a limit or an offset."""
+    PARAMETER = auto()
+    """A constant that only an explicit claim or our own search supplies: a seed, a format, a round limit."""
+
+
+CONSTANTS: Final = frozenset({Role.LABEL, Role.NUMBER, Role.OUTPUT, Role.ARGUMENT, Role.PARAMETER})
+
+_FIELDS: Final = {
+    Role.STRUCTURE: """Aggregate.digits AsofJoin.exact AsofJoin.forward AsofJoin.ordered Call.function Cast.types
+        Codes.unknown Concat.ordered Conjunction.claims Covariances.ddof Cut.right ExtremeInGroups.greatest
+        FillAlong.forward Flagged.unknown Folds.count GroupTable.empty Join.reduced KeyFlagged.anti
+        KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
+        Part.version Part.max_proof Part.hides_magnitudes
+        PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
+        PlanStatement.version PlanStatement.max_proof PlanStatement.hides_magnitudes Parsing.packed
+        Proof.checksums Proof.claim Proof.sides Proof.totals Quotient.digits Rank.descending
+        Replace.keep_others Root.digits RowsChecksum.copied RowsChecksum.factors RowsChecksum.types Rule.nullable
+        Rule.type RunningExtreme.greatest RunningSum.whole Sample.size Scaled.digits SemiJoin.anti Shift.difference
+        SortKey.descending SortKey.nulls_first Sorted.descending Taken.input TotalsChecksum.extremes
+        TotalsChecksum.keys Variances.ddof _Shape.bias""",
+    Role.NAME: """Auc.score ColumnTypes.null_flags Dependency.dependents GroupExtremes.values Grouped.values
+        Melt.kept Melt.value Melt.variable PlaceLag.place PlanStatement.renamed Quotient.left Quotient.right
+        Regression.target Scan.position Scan.table Stratified.label Unstack.value WeightedMeans.weight""",
+    Role.RESULT: "TotalsChecksum.listed",
+    Role.CHOICE: """Filter.near FloatTerms.compact FloatTerms.floating FloatTerms.margins
+        FloatTerms.relative FloatTerms.tolerances Part.choices Part.narrow Part.width PlanStatement.choices
+        PlanStatement.narrow PlanStatement.ties PlanStatement.total_order PlanStatement.width Quotient.narrow
+        _Summed.floats""",
+    Role.LABEL: """Across.value Compare.value Flag.value IsIn.values OneHot.others Parsed.missing Replacement.old
+        Row.values Rule.allowed Rule.high Rule.low Within.high Within.low""",
+    Role.NUMBER: """AsofJoin.tolerance Between.high Between.low Clipped.high Clipped.low Constant.value Cut.edges
+        Histogram.edges Literal.value Moment.value Quotient.multiply Scaled.add Scaled.divide Scaled.multiply""",
+    Role.OUTPUT: "Cut.labels Filled.value Labelled.labels Melted.label Replacement.new",
+    Role.ARGUMENT: """Aggregate.share Measure.fraction Measure.frame Measure.offset PlaceLag.periods
+        RunningSum.window Shift.periods Slice.end Slice.start Sort.limit Sort.offset""",
+    Role.PARAMETER: "Parsed.formats Parsed.high Parsed.low Sample.seed Stratified.tolerance",
+}
+
+_ROLE_OF: Final = {field: role for role, fields in _FIELDS.items() for field in fields.split()}
+
+_NAMES: Final = frozenset(
+    {"across", "by", "column", "columns", "into", "key", "name", "on", "other_on", "right_on", "subset"}
+)
+"""Fields that hold column names in every model where they hold strings."""
+
+
+@cache
+def key_of(model: type[BaseModel], field: str) -> str:
+    """`Class.field`, with the class that first declares the field."""
+    declaring = (base for base in reversed(model.__mro__) if field in vars(base).get("__annotations__", ()))
+    return f"{next(declaring, model).__name__}.{field}"
+
+
+@cache
+def role_of(model: type[BaseModel], field: str) -> Role | None:
+    """The role of a field; None if it is not classified."""
+    if field in getattr(model, "result_fields", ()):
+        return Role.RESULT
+    if role := _ROLE_OF.get(key_of(model, field)):
+        return role
+    types = leaf_types(model.model_fields[field].annotation)
+    if types <= {Literal} or (field in ROLES and key_of(model, field).startswith("Statement.")):
+        return Role.STRUCTURE  # One of a few fixed words, or dataset ids.
+    if all(isinstance(leaf, ForwardRef) or is_model(leaf) for leaf in types):
+        return Role.PART
+    return Role.NAME if field in _NAMES and types == {str} else None
+
+
+def leaf_types(annotation: Any) -> set[Any]:
+    """The types that are left of an annotation without its tuples, unions and None."""
+    origin, args = get_origin(annotation), get_args(annotation)
+    if origin is Literal:
+        return {Literal}
+    if origin is None:
+        return {annotation} - {NoneType, Ellipsis}
+    return {leaf for arg in (args[:1] if origin is Annotated else args) for leaf in leaf_types(arg)}
+
+
+def is_model(leaf: object) -> bool:
+    """Whether a type has fields of its own."""
+    return isinstance(leaf, type) and issubclass(leaf, BaseModel)

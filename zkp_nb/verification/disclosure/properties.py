@@ -1,0 +1,163 @@
+"""The properties of the data that the prover's public choices reveal (docs/disclosure.md)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import Any, Final
+
+from pydantic import BaseModel
+
+from zkp_nb.circuits.naming import fenced
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.wording import listed, names_of, quoted
+from zkp_nb.formats.records import DatasetRecord, ProofEntry
+from zkp_nb.verification.disclosure.fields import Role, key_of, role_of
+
+
+def _width(width: int) -> list[str]:
+    return [f"a compared or calculated number needs more than {width - 64} bits"] if width > 64 else []
+
+
+def _tolerances(tolerances: Sequence[tuple[str, int]]) -> Iterator[str]:
+    columns: dict[int, list[str]] = {}
+    for name, exponent in tolerances:
+        columns.setdefault(exponent, []).append(quoted(name))
+    for exponent, names in columns.items():
+        yield f"the tolerance of {listed(names)} is 1e{exponent}, which follows from the largest magnitude"
+
+
+def _relative(tolerances: Sequence[tuple[str, int, int]]) -> Iterator[str]:
+    columns: dict[tuple[int, int], list[str]] = {}
+    for name, relative, worst in tolerances:
+        columns.setdefault((relative, worst), []).append(quoted(name))
+    for (relative, worst), names in columns.items():
+        yield (
+            f"the relative tolerance of {listed(names)} is 1e{relative}, and at most 1e{worst} in absolute terms, "
+            "which follows from the largest magnitude"
+        )
+
+
+def _ties(operators: Sequence[int]) -> Iterator[str]:
+    if operators:
+        numbers = listed(map(str, operators))
+        yield f"the keys that order the rows of operator {numbers} of the plan are distinct where that matters"
+
+
+def _margins(margins: Sequence[tuple[str, int]]) -> Iterator[str]:
+    for decision, exponent in margins:
+        yield f"the margin of a float {decision} is 1e{exponent}, which follows from the largest operand"
+
+
+def _float_sums(columns: Sequence[str]) -> Iterator[str]:
+    for name in columns:
+        yield (
+            f"the digits of the sum of {quoted(name)} follow from its largest magnitude, "
+            "and its values that are not 0 lie within 64 binary orders of magnitude"
+        )
+
+
+def _if_set(clause: str) -> Callable[[object], list[str]]:
+    return lambda value: [clause] if value else []
+
+
+DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
+    "Filter.near": None,  # among the results
+    "FloatTerms.compact": None,  # only allows further `choices`
+    "FloatTerms.floating": _if_set("some value in floating point differs from that in exact arithmetic"),
+    "FloatTerms.margins": _margins,
+    "FloatTerms.relative": _relative,
+    "FloatTerms.tolerances": _tolerances,
+    "Part.choices": None,
+    "Part.narrow": None,
+    "Part.width": _width,
+    "PlanStatement.choices": None,
+    "PlanStatement.narrow": None,
+    "PlanStatement.ties": _ties,
+    "PlanStatement.total_order": _if_set("the sort keys of the output are distinct"),
+    "PlanStatement.width": _width,
+    "Quotient.narrow": _if_set("all divisors and quotients fit 32 bits"),
+    "_Summed.floats": _float_sums,
+}
+"""The clauses for each field with the role `CHOICE`. Those for `choices` and `narrow` come from the circuit."""
+
+
+class Properties(Sequence[str]):
+    """One line for each property. They are computed on first use, since that lowers the plans."""
+
+    def __init__(self, entries: Sequence[ProofEntry], records: Mapping[str, DatasetRecord]) -> None:
+        self._entries, self._records = entries, records
+
+    @cached_property
+    def _lines(self) -> tuple[str, ...]:
+        names = names_of(self._records)
+        names |= {part.id: names[key] for key, record in self._records.items() for part in record.partitions}
+        lines = (
+            f"{fenced(names.get(table, table[:12]))}: {clause}"
+            for entry in self._entries
+            for table, statement, records in _statements(entry, self._records)
+            for clause in _clauses(statement, records, names)
+        )
+        return tuple(dict.fromkeys(lines))
+
+    def __getitem__(self, index: Any) -> Any:
+        return self._lines[index]
+
+    def __len__(self) -> int:
+        return len(self._lines)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Sequence) and self._lines == tuple(other)
+
+    def __hash__(self) -> int:
+        return hash(self._lines)
+
+    def __repr__(self) -> str:
+        return repr(self._lines)
+
+
+def _statements(
+    entry: ProofEntry, records: Mapping[str, DatasetRecord]
+) -> Iterator[tuple[str, Statement, Mapping[str, DatasetRecord]]]:
+    """Each statement that has a circuit of its own, with the id of the table that it is about and its records."""
+    statement = parse(entry.statement)
+    if not entry.parts:
+        yield from (((part.outputs or part.inputs)[0], part, records) for part in statement.parts)
+        return
+    known = {**records, **{part.id: part for record in records.values() for part in record.partitions}}
+    seen = set[str]()
+    for part in entry.parts:
+        # Partitions of one size with the same choices reveal the same.
+        parameters = {**part.statement["parameters"], "row": 0}  # type: ignore[dict-item]
+        own = parse(part.statement)
+        key = repr(
+            (parameters, [record.n_rows for record in (*map(known.__getitem__, own.inputs), *part.records)])
+        )
+        if key not in seen:
+            seen.add(key)
+            yield (
+                (statement.outputs or statement.inputs)[0],
+                own,
+                known | {record.id: record for record in part.records},
+            )
+
+
+def _clauses(
+    statement: Statement, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> Iterator[str]:
+    if hasattr(statement, "choices"):
+        from zkp_nb.verification.disclosure.choices import (
+            circuit_clauses,  # Building the classes of plans takes time.
+        )
+
+        yield from circuit_clauses(statement, records, names)
+    yield from _described(statement)
+
+
+def _described(model: BaseModel) -> Iterator[str]:
+    for name, value in model:
+        role = role_of(type(model), name)
+        if role is Role.PART and isinstance(value, BaseModel):
+            yield from _described(value)
+        elif role is Role.CHOICE and (describe := DESCRIPTIONS.get(key_of(type(model), name))):
+            yield from describe(value)

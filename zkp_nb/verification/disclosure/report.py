@@ -1,0 +1,236 @@
+"""What a receipt makes public. It is read from the receipt alone, so that owner and reader get the same list."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass, field, replace
+from itertools import groupby
+from typing import Any, Final, Literal
+
+from zkp_nb.circuits.naming import fenced, spelled
+from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.wording import count_of, listed, names_of, quoted
+from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry, without_witness_tables
+from zkp_nb.proving.disclosure.arguments import NOUNS
+from zkp_nb.verification.disclosure.constants import constants_of
+from zkp_nb.verification.disclosure.properties import Properties
+
+FEW_ROWS: Final = 10
+"""Below this number of rows, a table gets a warning."""
+
+Basis = Literal["claim", "literal", "label", "aggregate", "setting", ""]
+"""Why a constant may be public; empty where that is not known, as for the reader of a receipt."""
+
+_BASES: Final[Mapping[Basis, str]] = {
+    "claim": "from your claim",
+    "literal": "written in your code",
+    "label": "label that many rows share",
+    "aggregate": "computed from the data",
+    "setting": "private value, published by your setting",
+}
+
+
+@dataclass(frozen=True)
+class Notes:
+    """What only the owner knows about a receipt; kept in the vault.
+
+    Attributes:
+        bases: why each constant may be public, by `constant_key`.
+        withheld: what was kept out of the log and what was logged instead, one sentence each.
+    """
+
+    bases: Mapping[str, Basis] = field(default_factory=dict)
+    withheld: tuple[str, ...] = ()
+
+
+def constant_key(kind: str, columns: Iterable[str], value: object) -> str:
+    """Identifies a constant within a receipt."""
+    return repr((kind, *columns, value))
+
+
+@dataclass(frozen=True)
+class DisclosedTable:
+    """The public record of a table.
+
+    Attributes:
+        columns: name and type of each.
+        intermediate: it was made for the proof alone.
+        partitions: the row count of each; empty if it is one table.
+    """
+
+    name: str
+    rows: int
+    columns: tuple[tuple[str, str], ...]
+    intermediate: bool
+    partitions: tuple[int, ...] = ()
+
+    def __str__(self) -> str:
+        columns = ", ".join(f"{quoted(name)} ({type_})" for name, type_ in self.columns)
+        sizes = [f"{len([*same]):,} of {rows:,}" for rows, same in groupby(self.partitions)]
+        cut = f" in partitions ({', '.join(sizes)})" if sizes else ""
+        return f"{fenced(self.name)}, {count_of(self.rows, 'row')}{cut}: {columns}"
+
+
+@dataclass(frozen=True)
+class DisclosedConstant:
+    """A constant in a statement of that kind, used with these columns.
+
+    Attributes:
+        used_as: "quantile", "shift", "window", "window frame", "limit" or "offset"; empty for any other constant.
+    """
+
+    value: Any
+    kind: str
+    columns: tuple[str, ...]
+    basis: Basis = ""
+    used_as: str = ""
+
+
+@dataclass(frozen=True)
+class DisclosedResult:
+    """What a claim computed from the data: its sentence, and all its figures as the receipt holds them."""
+
+    kind: str
+    sentence: str
+    values: Mapping[str, Any]
+
+
+@dataclass(frozen=True, repr=False)
+class Disclosure:
+    """Everything that a receipt makes public, apart from times, commitments, proofs and its place in the log.
+
+    Attributes:
+        tables: names, row counts and schemas. Those of the witness tables of plans follow from the rest.
+        steps: the kind of each statement.
+        constants: the constants in the statements.
+        results: the results of claims such as means and histograms.
+        code: the logged code of an asserted step, normally with its literals masked.
+        reasons: why a step is only asserted.
+        withheld: what was kept private, and what was logged instead. Only the owner sees this.
+        properties: what the prover's choices and tolerances reveal about the data. Computed on first use.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> disclosure = loans.zkp.prove(zkp.between("age", 0, 120), dry_run=True)
+        >>> [constant.value for constant in disclosure.constants]
+        [0, 120]
+    """
+
+    tables: tuple[DisclosedTable, ...]
+    steps: tuple[str, ...] = ()
+    constants: tuple[DisclosedConstant, ...] = ()
+    results: tuple[DisclosedResult, ...] = ()
+    code: tuple[str, ...] = ()
+    reasons: tuple[str, ...] = ()
+    withheld: tuple[str, ...] = ()
+    properties: Sequence[str] = ()
+
+    @classmethod
+    def of(
+        cls, entries: Iterable[object], records: Mapping[str, DatasetRecord], notes: Notes = Notes()
+    ) -> Disclosure:
+        """What some entries disclose, together with the records of the tables that they name, by id."""
+        entries, names = [*entries], names_of(records)
+        proven = [entry for entry in entries if isinstance(entry, ProofEntry)]
+        parts = [part for entry in proven for part in parse(entry.statement).parts]
+        asserted = [each for each in entries if isinstance(each, AssertedEntry)]
+        constants = {
+            key: DisclosedConstant(
+                use.value, part.kind, use.columns, notes.bases.get(key, ""), NOUNS.get(use.key, "")
+            )
+            for part in parts
+            for use in constants_of(part)
+            for key in [constant_key(part.kind, use.columns, use.value)]
+        }
+        return cls(
+            tables=tuple(
+                _table(names[each], record)
+                for each, record in without_witness_tables(entries, records).items()
+            ),
+            steps=(*(part.kind for part in parts), *("asserted" for _ in asserted)),
+            constants=tuple(constants.values()),
+            results=(
+                *(_result(part, names) for part in parts if part.result_fields),
+                *(bound for part in parts for bound in _bounds(part, records, names)),
+            ),
+            code=tuple(each.code for each in asserted if each.code),
+            reasons=tuple(each.reason for each in asserted if each.reason),
+            withheld=notes.withheld,
+            properties=Properties(proven, records),
+        )
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """One sentence for each table with very few rows."""
+        return tuple(
+            f"{fenced(each.name)} has only {count_of(each.rows, 'row')}: its row count, and any result about it, "
+            "can identify individuals."
+            for each in self.tables
+            if each.rows < FEW_ROWS and not each.intermediate
+        )
+
+    def rows(self) -> list[tuple[str, str]]:
+        """Label and text of each line, for display. Warnings are not among them."""
+        return [
+            *(("intermediate table" if each.intermediate else "table", str(each)) for each in self.tables),
+            *([("steps", ", ".join(self.steps))] if self.steps else []),
+            *(("constants", line) for line in self._constant_lines()),
+            *(("result", each.sentence) for each in self.results),
+            *(("property", line) for line in self.properties),
+            *(("code", each) for each in self.code),
+            *(("reason", each) for each in self.reasons),
+            *(("withheld", each) for each in self.withheld),
+        ]
+
+    def to_json(self) -> dict[str, Any]:
+        """The fields and the warnings, as values that `json.dumps` takes."""
+        return asdict(replace(self, properties=tuple(self.properties))) | {"warnings": self.warnings}
+
+    def __str__(self) -> str:
+        rows = [*self.rows(), *(("warning", each) for each in self.warnings)]
+        width = max((len(label) for label, _ in rows), default=0) + 2
+        return "\n".join(label.ljust(width) + text.replace("\n", "\n" + " " * width) for label, text in rows)
+
+    __repr__ = __str__
+
+    def _constant_lines(self) -> Iterator[str]:
+        grouped: dict[tuple[str, tuple[str, ...], Basis], list[str]] = {}
+        for each in self.constants:
+            value = f"{each.used_as} {each.value}" if each.used_as else spelled(each.value)
+            grouped.setdefault((each.kind, each.columns, each.basis), []).append(value)
+        for (kind, columns, basis), values in grouped.items():
+            where = f"{kind} on {listed(map(quoted, columns))}" if columns else kind
+            yield f"{where}: {', '.join(values)}" + (f" ({_BASES[basis]})" if basis else "")
+
+
+def _table(name: str, record: DatasetRecord) -> DisclosedTable:
+    columns = tuple(
+        (each.name, ColumnType.from_json(each.type).describe() + (", nullable" if each.nullable else ""))
+        for each in record.columns
+    )
+    return DisclosedTable(
+        name,
+        record.n_rows,
+        columns,
+        record.made_for_a_proof,
+        tuple(each.n_rows for each in record.partitions),
+    )
+
+
+def _bounds(
+    statement: Statement, records: Mapping[str, DatasetRecord], names: Mapping[str, str]
+) -> Iterator[DisclosedResult]:
+    """What the near columns of a filter tell about their cells."""
+    for name in getattr(statement, "near", ()):
+        from zkp_nb.circuits.gadgets.near import width_of  # loaded with the filter already
+
+        (dataset,) = statement.inputs
+        types = (ColumnType.from_json(each.type) for each in records[dataset].columns if each.name == name)
+        for width in filter(None, map(width_of, types)):
+            sentence = f"No cell of {quoted(name)} in {fenced(names[dataset])} is beyond ±2^{width - 1}."
+            yield DisclosedResult(statement.kind, sentence, {"near": name, "bits": width - 1})
+
+
+def _result(statement: Statement, names: Mapping[str, str]) -> DisclosedResult:
+    return DisclosedResult(statement.kind, statement.sentence(names), statement.document()["results"])

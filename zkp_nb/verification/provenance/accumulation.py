@@ -1,0 +1,119 @@
+"""Error bounds accumulated over steps. docs/specification/exactness.md has the rules."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from zkp_nb.circuits.bound_arithmetic import EXACT, chained, hull
+from zkp_nb.circuits.exactness import order_read_by, order_taken_from
+from zkp_nb.circuits.freedom import UNLIMITED, Bound, Cause
+from zkp_nb.circuits.lineage import Cell
+from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance.copies import flow_of
+
+
+class Accumulation:
+    """Follows steps from the sources on, and bounds the distance of each column from its exact value.
+
+    Args:
+        steps: parents first.
+        facts: what is stated of the tables; only `sorted` matters.
+        tolerances: False takes the steps' own bounds as 0, which leaves the effect of their other freedoms.
+    """
+
+    def __init__(
+        self,
+        steps: Iterable[ProvenanceEdge],
+        facts: Sequence[ProvenanceEdge],
+        records: Records,
+        *,
+        tolerances: bool = True,
+    ) -> None:
+        self._records, self._tolerances = records, tolerances
+        self._sorted_by = [
+            (fact.inputs[0], name)
+            for fact in facts
+            if fact.kind == "sorted" and fact.statement
+            for name in dict(fact.statement)["columns"]
+        ]
+        self._bounds: dict[str, dict[str, Bound]] = {}
+        self._reordered: set[str] = set()
+        """The tables whose row order depends on values that are not exact."""
+        for step in steps:
+            self._add(step)
+
+    def of(self, table: str) -> dict[str, Bound]:
+        """The bounds of the columns that are not exact."""
+        return self._bounds.get(table, {})
+
+    def _add(self, step: ProvenanceEdge) -> None:
+        statement = step.statement
+        is_free = any(freedom.cause not in (Cause.TOLERANCE, Cause.ASSERTED) for freedom in step.freedoms)
+        if statement is None or is_free or not step.proven:
+            self._bounds |= {table: dict.fromkeys(self._names(table), UNLIMITED) for table in step.outputs}
+            self._reordered.update(step.outputs)
+            return
+        inherited: Mapping[Cell, Bound] = {}
+        same_order = True
+        if any(self.of(table) or table in self._reordered for table in step.inputs):
+            follow = self._through_plan if statement.kind == "plan" else self._through_other
+            inherited, same_order = follow(statement)
+        own = statement.bounds(self._records) if self._tolerances else {}
+        own = {**own, **dict.fromkeys(statement.unproven, UNLIMITED)}
+        for table in step.outputs:
+            found = {
+                name: chained(inherited.get((table, name), EXACT), own.get(name, EXACT))
+                for name in self._names(table)
+            }
+            self._bounds[table] = {name: bound for name, bound in found.items() if bound != EXACT}
+            # A `sorted` fact may be what fixes the order.
+            if not same_order or any((table, name) in self._sorted_by for name in self.of(table)):
+                self._reordered.add(table)
+
+    def _through_plan(self, step: Statement) -> tuple[Mapping[Cell, Bound], bool]:
+        """The bounds that the output inherits, and whether its order is that of the exact result."""
+        # Imported here: building the classes of plans takes time, and most receipts have none.
+        from zkp_nb.circuits.plans.sensitivity import Deviation, deviation_of
+        from zkp_nb.formats.plan.operators import tables_of
+
+        plan, output = dict(step)["plan"], step.outputs[0]
+        tables = {
+            scanned: Deviation(
+                {name: self._bound((table, name)) for name in self._names(table)},
+                self._records[table].n_rows,
+                same_order=table not in self._reordered,
+            )
+            for scanned, table in zip(tables_of(plan), step.inputs, strict=True)
+        }
+        result = deviation_of(plan, tables)
+        columns = zip(self._names(output), result.columns.values(), strict=True)
+        bounds = {(output, name): bound if result.same_rows else UNLIMITED for name, bound in columns}
+        return bounds, result.same_rows and result.same_order
+
+    def _through_other(self, step: Statement) -> tuple[Mapping[Cell, Bound], bool]:
+        """The same for the catalogue's statements, in which only copies keep a bound."""
+        is_moved = not self._reordered.isdisjoint(step.inputs)
+        if is_moved and step.kind in ("sample", "side-by-side", "slice"):
+            return {(table, name): UNLIMITED for table in step.outputs for name in self._names(table)}, False
+        # Ranks and codes may number equal values by position.
+        reads_order = step.kind in ("codes", "rank") or bool(order_read_by(step, self._records))
+        # A limited bound leaves the nulls where they are.
+        only_nulls = step.kind == "drop-nulls"
+        bounds = {}
+        for table in step.outputs:
+            for name in self._names(table):
+                copied, deciding = flow_of(step, name, self._records)
+                worst = hull(EXACT, *map(self._bound, deciding))
+                is_decided = worst != UNLIMITED if only_nulls else worst == EXACT
+                if not is_decided or (is_moved and reads_order and not copied):
+                    bounds[table, name] = UNLIMITED
+                else:
+                    bounds[table, name] = hull(EXACT, *map(self._bound, copied))
+        return bounds, not self._reordered.intersection(order_taken_from(step, self._records) or ())
+
+    def _bound(self, cell: Cell) -> Bound:
+        return self.of(cell[0]).get(cell[1], EXACT)
+
+    def _names(self, table: str) -> list[str]:
+        return [column.name for column in self._records[table].columns]

@@ -1,0 +1,80 @@
+"""Which columns the catalogue's statements only copy, and what decides the others."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from zkp_nb.circuits.expressions.formula import Reference, references
+from zkp_nb.circuits.lineage import Cell
+from zkp_nb.circuits.statement import Records, Statement
+
+_SELECTING: Final = frozenset(
+    """concat drop-nulls filter folds rows-of same-rows sample semi-join slice split
+    stratified-split""".split()  # noqa: SIM905
+)
+"""Kinds that copy some rows. Their parameter `columns` only says which columns are kept."""
+
+_JOINING: Final = ("inner-join", "left-join", "many-to-many-join", "outer-join", "right-join")
+
+_REWRITING: Final = ("cast", "clip", "fill-nulls", "replace")
+"""Kinds that rewrite the columns that they name."""
+
+_EXTENDING: Final = frozenset(
+    """choice codes cut extreme-in-groups fill-along flagged in-groups key-flagged magnitude one-hot parsed
+    place-lag quotient rank root running-extreme running-sum scaled shift time-floor
+    time-part""".split()  # noqa: SIM905
+)
+"""Kinds that write the columns named by `into`, and copy the others from their first input."""
+
+
+class Flow(NamedTuple):
+    """Where an output column comes from.
+
+    Attributes:
+        copied: each of its values is null, or one of these columns'. Empty if it is calculated.
+        deciding: the columns that its rows, or the calculation, depend on.
+    """
+
+    copied: Sequence[Cell]
+    deciding: Sequence[Cell]
+
+
+def flow_of(step: Statement, name: str, records: Records) -> Flow:
+    """The flow into one output column. For a kind that is not known here, everything decides."""
+    inputs = [(table, column.name) for table in step.inputs for column in records[table].columns]
+    fields, first = dict(step), step.inputs[0]
+
+    def named(*ignored: str) -> list[Cell]:
+        parameters = step.document()["parameters"].items()
+        text = json.dumps([value for key, value in parameters if key not in ignored])
+        return [cell for cell in inputs if json.dumps(cell[1]) in text]
+
+    if step.kind in _SELECTING:
+        tables = step.inputs if step.kind == "concat" else [first]
+        return Flow([(table, name) for table in tables], named("columns"))
+    if step.kind in _JOINING:
+        sides = zip(step.inputs, (fields["left"], fields["right"]), strict=True)
+        copied = [(table, taken.column) for table, side in sides for taken in side if taken.name == name]
+        return Flow(copied, named("left", "right"))
+    if step.kind == "side-by-side":
+        return Flow([(step.inputs[it.input], it.column) for it in fields["columns"] if it.into == name], ())
+    if step.kind == "derive":
+        return _derived(step, name)
+    if step.kind in _REWRITING:
+        is_written = (first, name) in named()
+    elif step.kind in _EXTENDING:
+        writers = (step, *fields.get("columns", ()), *fields.get("flags", ()))
+        is_written = any(dict(writer).get("into") == name for writer in writers)
+    else:
+        return Flow((), inputs)
+    if is_written or (first, name) not in inputs:
+        return Flow((), named())
+    return Flow([(first, name)], ())
+
+
+def _derived(step: Statement, name: str) -> Flow:
+    formula = next(column.formula for column in dict(step)["columns"] if column.name == name)
+    read = [(step.inputs[0], column) for column in references(formula)]
+    return Flow(read, ()) if isinstance(formula, Reference) else Flow((), read)

@@ -1,0 +1,107 @@
+"""Receipts read, verified together and linked."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from os import PathLike
+from pathlib import Path
+from typing import cast
+
+from zkp_nb.circuits.wording import names_of
+from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.embedded import embedded_receipts, is_html
+from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, SUFFIX, ReceiptFile
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.util.files import beginning
+from zkp_nb.verification.edges import ordered, read
+from zkp_nb.verification.provenance.tables import Checked, Trace
+from zkp_nb.verification.verdict import AnyReceipt, Verifier, read_receipt, verify_together
+
+
+def trace(
+    receipts: AnyReceipt | Iterable[AnyReceipt] | Mapping[str, AnyReceipt],
+    *,
+    verifier: Verifier = "auto",
+    ledger_keys: Collection[str] = (),
+) -> Trace:
+    """Verifies receipts, offline and without the data, and returns the provenance of their tables.
+
+    Args:
+        receipts: one or several receipt objects, paths of receipts, folders or HTML reports; or a mapping from
+            display names to receipts.
+        verifier, ledger_keys: as in `zkp_nb.verify`.
+
+    Raises:
+        ReceiptError: a folder contains no receipts.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> adults = loans[loans.age >= 18]
+        >>> path = adults.zkp.prove(zkp.filter("age >= 18"), parents=loans).save("adults.zkp")
+        >>> zkp.trace("adults.zkp").came_from("adults", "loans").ok
+        True
+    """
+    if isinstance(receipts, Mapping):
+        given = dict(receipts)
+    else:
+        one = isinstance(receipts, (str, bytes, ReceiptFile)) or not isinstance(receipts, Iterable)
+        given = dict(_named(cast(Iterable[AnyReceipt], [receipts] if one else receipts)))
+    verdicts = verify_together(given.values(), verifier=verifier, ledger_keys=ledger_keys)
+    checked = tuple(
+        Checked(name, verdict, read_receipt(receipt) if verdict.ok else None)
+        for (name, receipt), verdict in zip(given.items(), verdicts, strict=True)
+    )
+    files = [(each.name, each.file) for each in checked if each.file]
+    records: dict[str, DatasetRecord] = {}
+    for _, file in files:
+        spoken_of = file.spoken_of
+        records |= {table: record for table, record in file.records().items() if table in spoken_of}
+    names = names_of(records)
+    return Trace(checked, records, names, ordered(read(files, names), records, names))
+
+
+def _named(receipts: Iterable[AnyReceipt]) -> Iterator[tuple[str, AnyReceipt]]:
+    """Each receipt with its name. Files are read once, so that what is verified is what is told."""
+    for number, each in enumerate(receipts, 1):
+        if not isinstance(each, (str, PathLike)):
+            yield f"receipt {number}", each
+            continue
+        yield from receipts_at(Path(each)).items()
+
+
+def receipts_at(path: Path) -> dict[str, bytes | Path]:
+    """The receipts in a file, a folder or an HTML report, by name. A file that cannot be read stays a path.
+
+    Raises:
+        ReceiptError: a folder or a report holds none, or a report cannot be read.
+    """
+    found: dict[str, bytes | Path] = {}
+    if is_html(path):
+        for number, (given, data) in enumerate(embedded_receipts(path), 1):
+            name = given
+            while f"{path}#{name}" in found:
+                name = f"{number}-{name}"
+            found[f"{path}#{name}"] = data
+        return found
+    for file in receipt_files(path):
+        try:
+            found[str(file)] = beginning(file, MAX_RECEIPT_BYTES, "The receipt")
+        except ReceiptError:
+            found[str(file)] = file  # the verdict says why
+    return found
+
+
+def receipt_files(path: Path) -> list[Path]:
+    """The file itself, or all receipts in a folder and below it, except in Jupyter's checkpoints.
+
+    Raises:
+        ReceiptError: a folder holds none.
+    """
+    if not path.is_dir():
+        return [path]
+    found = (file for file in path.rglob(f"*{SUFFIX}") if file.is_file())
+    # Jupyter keeps stale copies there.
+    files = sorted(file for file in found if ".ipynb_checkpoints" not in file.relative_to(path).parts)
+    if not files:
+        raise ReceiptError(f"There are no receipts in {path}.", todo=f"Their names end with {SUFFIX}.")
+    return files

@@ -1,0 +1,408 @@
+"""Where tables came from, by all the receipts that somebody holds.
+
+A receipt speaks for itself: one table came from another. Here receipts are linked, by the ids of the tables that they
+name, and answer what an auditor asks: did this table really come from that data?
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Literal
+
+from zkp_nb.circuits.freedom import UNLIMITED, Bound
+from zkp_nb.circuits.lineage import Step, broken
+from zkp_nb.circuits.naming import poses
+from zkp_nb.circuits.wording import name_of
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.verification.edges import Order, ProvenanceEdge, ordered
+from zkp_nb.verification.provenance import words
+from zkp_nb.verification.provenance.accumulation import Accumulation
+from zkp_nb.verification.verdict import Verdict
+
+Origin = Callable[[str], ProvenanceEdge | None]
+"""How a table came to be, None of one with which everything begins."""
+
+
+@dataclass(frozen=True)
+class Checked:
+    """A receipt and its verdict.
+
+    Attributes:
+        name: its path, or its position among the given receipts.
+        file: its content; None if it does not verify.
+    """
+
+    name: str
+    verdict: Verdict
+    file: ReceiptFile | None = field(repr=False)
+
+
+@dataclass(frozen=True)
+class Table:
+    """A table that receipts name.
+
+    Attributes:
+        name: its owner's name for it, followed by digits of its id if several tables share the name.
+        parents: ids of the tables it was derived from; empty for a source.
+        steps: the derivation, in order. Tables between two steps are intermediate tables made for a proof.
+        facts: other statements about it.
+    """
+
+    id: str
+    name: str
+    record: DatasetRecord = field(repr=False)
+    parents: tuple[str, ...] = ()
+    steps: tuple[ProvenanceEdge, ...] = ()
+    facts: tuple[ProvenanceEdge, ...] = ()
+
+    @property
+    def rows(self) -> int:
+        """The number of rows."""
+        return self.record.n_rows
+
+    @property
+    def grade(self) -> Literal["committed", "asserted", "weak", "proven"]:
+        """How well its own steps are established; "proven" only if all are exact."""
+        if not self.steps:
+            return "committed"
+        if not all(each.proven for each in self.steps):
+            return "asserted"
+        return "proven" if all(each.exact for each in self.steps) else "weak"
+
+
+@dataclass(frozen=True)
+class Answer:
+    """The result of `Trace.came_from`. It is truthy if `ok` is.
+
+    Attributes:
+        ok: the table was derived from the sources alone, every step is proven, and no column of the
+            table depends on one that a step only asserts.
+        sentence: the answer in plain English.
+        tables: the tables along the derivation, parents first.
+        begins: ids of the sources that were named; their own origin is not examined.
+        exact: `ok`, and no step left the prover a choice of rows or values.
+        assumptions: column types that these steps rely on without proving them; see `Verdict`.
+        unbroken: the table's columns whose own chain from the sources is proven and exact.
+        bounds: for each column that the sources do not determine exactly, how far off it can be; see `Trace.bounds`.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> first = loans.head(2)
+        >>> answer = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans)).came_from("first", "loans")
+        >>> answer.ok, answer.exact
+        (True, True)
+    """
+
+    ok: bool
+    sentence: str
+    tables: tuple[Table, ...] = field(repr=False)
+    begins: tuple[str, ...] = field(default=(), repr=False)
+    exact: bool = False
+    assumptions: tuple[str, ...] = ()
+    unbroken: tuple[str, ...] = ()
+    bounds: Mapping[str, Bound] = field(default_factory=dict, hash=False)
+
+    def __bool__(self) -> bool:
+        return self.ok
+
+    def __str__(self) -> str:
+        return self.sentence
+
+
+@dataclass(frozen=True, eq=False)
+class Trace:
+    """The provenance graph that a set of verified receipts establishes.
+
+    Attributes:
+        receipts: all given receipts, including those that do not verify.
+        records: the record of each table that a valid receipt names, by id.
+        names: display names by id. Tables that share a name get digits of their ids.
+        order: the statements about the tables.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> first = loans.head(2)
+        >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+        >>> [each.name for each in trace.sources], [each.name for each in trace.results]
+        (['loans'], ['first'])
+    """
+
+    receipts: tuple[Checked, ...]
+    records: Mapping[str, DatasetRecord] = field(repr=False)
+    names: Mapping[str, str] = field(repr=False)
+    order: Order = field(repr=False)
+
+    def __bool__(self) -> bool:
+        return self.ok
+
+    def __str__(self) -> str:
+        return "\n".join(" " * line.indent + line.text for line in words.lines(self))
+
+    @property
+    def ok(self) -> bool:
+        """Whether every receipt verifies, and every step is proven and uncontested."""
+        return not words.complaint(self)
+
+    @cached_property
+    def tables(self) -> tuple[Table, ...]:
+        """All tables, parents first. Intermediate tables made for a proof are folded into steps."""
+        parents = {parent for change in self.order.origins.values() for parent in change.inputs}
+        return self._tables(self.order, [each for each in self.records if each not in parents])
+
+    @property
+    def sources(self) -> tuple[Table, ...]:
+        """The tables whose origin no receipt states."""
+        return tuple(each for each in self.tables if not each.steps)
+
+    @property
+    def results(self) -> tuple[Table, ...]:
+        """The derived tables from which nothing else was derived."""
+        parents = {parent for each in self.tables for parent in each.parents}
+        return tuple(each for each in self.tables if each.steps and each.id not in parents)
+
+    def table(self, name: str) -> Table:
+        """Returns the table with this name, id or id prefix.
+
+        A prefix needs at least 16 digits, because a table that matches 8 can be forged in minutes.
+
+        Raises:
+            ZkpError: no table matches, or several do.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> zkp.trace(loans.zkp.commit().receipt).table("loans").rows
+            3
+        """
+        whole = [each for each in self.tables if each.id == name]
+        digits = len(name) >= words.SHORT and re.fullmatch("[0-9a-f]+", name)
+        found = whole or [
+            each
+            for each in self.tables
+            if (name in (each.name, each.record.name) and not poses(name, each.id))
+            or (digits and each.id.startswith(name))
+        ]
+        if len(found) == 1:
+            return found[0]
+        called = name_of({"": name}, "")
+        if found:
+            ids = " and ".join(each.id for each in found)
+            raise ZkpError(
+                f"{called} is ambiguous: it matches {len(found)} tables: {ids}.",
+                why="Names are their owners' words, and say nothing of what is in a table.",
+                todo="Name one by its id.",
+            )
+        raise ZkpError(
+            f"No valid receipt mentions a table {called}.",
+            todo="Add the receipt that does, or name a table by its id.",
+        )
+
+    def came_from(self, table: str, *sources: str, allow_asserted: bool = False) -> Answer:
+        """Returns whether a table was derived from the given sources and nothing else.
+
+        Args:
+            table: its name or id.
+            sources: names or ids; by default the sources that the receipts lead back to.
+            allow_asserted: accept asserted steps and appended rows.
+
+        Raises:
+            ZkpError: a name is unknown or matches several tables.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> trace.came_from("first", "loans").ok, trace.came_from("loans", "first").ok
+            (True, False)
+        """
+        wanted, named = self.table(table).id, tuple(self.table(each).id for each in sources)
+        order = self._order_from(named)
+        tables = self._tables(order, [wanted])
+        if wanted in named:
+            return Answer(
+                True,
+                f"{name_of(self.names, wanted)} is that table itself.",
+                tables,
+                named,
+                True,
+                (),
+                self._intact(wanted, ()),
+            )
+        bounds = self._bounds(wanted, named, order)
+        if named and wanted not in order.origins:
+            sentence = words.no_answer(self, wanted, named)
+            return Answer(False, sentence, self._tables(self.order, [wanted]), bounds=bounds)
+        steps, began = _way(wanted, order.origins.get)
+        doubts = [fact for each in tables for fact in each.facts if fact.doubt]
+        grown = [each for step in steps if step.grows for each in step.outputs]
+        ok = all(each.proven or (allow_asserted and not each.doubt) for each in steps)
+        ok = ok and (allow_asserted or not grown)
+        asserted = self._broken(wanted, (Step(each.statement, each.outputs) for each in steps)) if ok else ()
+        ok = ok and bool(steps) and not doubts and (allow_asserted or not asserted)
+        sentence = words.answer(self, wanted, began, steps) + words.weak(steps)
+        sentence += words.asserted_columns(
+            self, wanted, asserted if any(each.unproven for each in steps) else ()
+        )
+        sentence += words.further(self, grown) + words.but(doubts)
+        exact = ok and not asserted and all(each.proven and not each.open_rows for each in steps)
+        if bounds:
+            # The sentence already tells of the columns that are open for another reason.
+            free = Accumulation(steps, order.facts, self.records, tolerances=False).of(wanted)
+            sentence += words.accumulated({name: bound for name, bound in bounds.items() if name not in free})
+        intact = self._intact(wanted, steps)
+        return Answer(ok, sentence, tables, named, exact, self._assumed(steps), intact, bounds)
+
+    def bounds(self, table: str, *sources: str) -> Mapping[str, Bound]:
+        """Returns how far each column of a table can be from the result of running all its steps exactly.
+
+        Columns that the sources determine exactly are absent. Where no limit follows, as for a comparison of
+        approximate values or an asserted step, the bound is infinite.
+
+        Args:
+            table: its id.
+            sources: ids of the tables to start from; by default the sources that the receipts lead back to.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> trace.bounds(trace.table("first").id)
+            {}
+        """
+        return self._bounds(table, sources, self._order_from(sources))
+
+    def _bounds(self, table: str, sources: tuple[str, ...], order: Order) -> Mapping[str, Bound]:
+        if sources and table not in (*sources, *order.origins):
+            return {column.name: UNLIMITED for column in self.records[table].columns}
+        return Accumulation(_way(table, order.origins.get)[0], order.facts, self.records).of(table)
+
+    def _order_from(self, sources: tuple[str, ...]) -> Order:
+        """What derives from these tables alone; without any, everything."""
+        if not sources:
+            return self.order
+        return ordered([*self.order.changes, *self.order.facts], self.records, self.names, sources)
+
+    def unbroken(self, table: str) -> tuple[str, ...]:
+        """Returns the columns of a table whose chain from its sources is proven and exact.
+
+        A column that a step only asserts breaks the chain of the columns that depend on it, and of no other.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans)).unbroken("first")
+            ('age',)
+        """
+        wanted = self.table(table).id
+        return self._intact(wanted, _way(wanted, self.order.origins.get)[0])
+
+    def _intact(self, table: str, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:
+        exact = (Step(it.statement if it.proven and not it.open_rows else None, it.outputs) for it in steps)
+        lost = self._broken(table, exact)
+        return tuple(each.name for each in self.records[table].columns if each.name not in lost)
+
+    def _broken(self, table: str, steps: Iterable[Step]) -> tuple[str, ...]:
+        lost = broken(steps, self.records)
+        return tuple(each.name for each in self.records[table].columns if (table, each.name) in lost)
+
+    def _assumed(self, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:
+        """What the receipts of some steps assume; of several receipts of one step, that which assumes least."""
+        least = (min((self._assumptions[name] for name in each.receipts), key=len) for each in steps)
+        return tuple(dict.fromkeys(each for assumptions in least for each in assumptions))
+
+    @cached_property
+    def _assumptions(self) -> Mapping[str, tuple[str, ...]]:
+        return {each.name: each.verdict.assumptions for each in self.receipts}
+
+    def above(self, table: str) -> tuple[str, ...]:
+        """Returns the ids of a table's ancestors and its own, parents first. `table` is an id.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> [trace.names[each] for each in trace.above(trace.table("first").id)]
+            ['loans', 'first']
+        """
+        return tuple(_upward([table], self.order.origins.get))
+
+    def roots(self, table: str, *cut: str) -> tuple[str, ...]:
+        """Returns the ids of the sources of a table, going no further back than those in `cut`. Arguments are ids.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> trace = zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans))
+            >>> [trace.names[each] for each in trace.roots(trace.table("first").id)]
+            ['loans']
+        """
+        return _way(table, lambda each: None if each in cut else self.order.origins.get(each))[1]
+
+    @property
+    def apart(self) -> tuple[Checked, ...]:
+        """The receipts that share no table with any other receipt."""
+        held = [(each, {*each.file.records()}) for each in self.receipts if each.file]
+        spoken = Counter(table for _, tables in held for table in tables)
+        return tuple(
+            each for each, tables in held if len(held) > 1 and all(spoken[table] == 1 for table in tables)
+        )
+
+    def _tables(self, order: Order, last: Iterable[str]) -> tuple[Table, ...]:
+        """Some tables, and all that they came from."""
+        facts: dict[str, list[ProvenanceEdge]] = {}
+        for change in order.changes:
+            for each in change.outputs:
+                if order.origins.get(each) is not change:  # it came to be in another way, too
+                    facts.setdefault(each, []).append(change)
+        for fact in order.facts:
+            facts.setdefault(fact.inputs[0], []).append(fact)
+        parents = {parent for change in order.origins.values() for parent in change.inputs}
+        between = {
+            each: change
+            for each, change in order.origins.items()
+            if self.records[each].made_for_a_proof and each in parents and each not in facts
+        }
+        found = []
+        for each in _upward(last, order.origins.get):
+            if each not in between:
+                origin = {each: order.origins.get(each)} | between
+                steps, began = _way(each, origin.get)
+                said = tuple(facts.get(each, ()))
+                came = began if steps else ()
+                found.append(Table(each, self.names[each], self.records[each], came, steps, said))
+        return tuple(found)
+
+
+def _way(table: str, origin: Origin) -> tuple[tuple[ProvenanceEdge, ...], tuple[str, ...]]:
+    """The changes that lead to a table, the first one first, and the tables with which they begin."""
+    changes: dict[int, ProvenanceEdge] = {}
+    began = []
+    for each in _upward([table], origin):
+        change = origin(each)
+        if change is None:
+            began.append(each)
+        else:
+            changes[id(change)] = change
+    return tuple(changes.values()), tuple(began)
+
+
+def _upward(tables: Iterable[str], origin: Origin) -> list[str]:
+    """These tables and all that they came from, each after its own parents."""
+    found: dict[str, None] = {}
+    seen = set()
+    waiting = [(each, False) for each in tables][::-1]
+    while waiting:
+        table, told = waiting.pop()
+        if told:
+            found[table] = None
+        elif table not in seen:
+            seen.add(table)
+            change = origin(table)
+            waiting.append((table, True))
+            waiting += [(each, False) for each in (change.inputs if change else ())][::-1]
+    return list(found)

@@ -1,0 +1,253 @@
+"""What a trace says in words: table by table, then what came from what, then what a reader should know."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import asdict
+from math import inf
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from zkp_nb.circuits.freedom import UNLIMITED, Bound
+from zkp_nb.circuits.naming import printable
+from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.verification.edges import ProvenanceEdge
+
+if TYPE_CHECKING:
+    from zkp_nb.verification.provenance.tables import Answer, Table, Trace
+
+SHORT: Final = 16
+"""Digits of an id that people compare. To make a table with the same ones takes 2^64 trials."""
+
+SHAPES: Final = {"committed": "●", "asserted": "~", "weak": "◐", "proven": "✓"}
+
+_INDENT: Final = 4
+
+_SHOWN: Final = 8
+"""Names, or sentences, that another sentence lists."""
+
+
+class Line(NamedTuple):
+    """A line of text, which may be broken where there is less room."""
+
+    indent: int
+    text: str
+
+
+def lines(trace: Trace, about: Answer | None = None) -> Iterator[Line]:
+    """All that there is to say; or an answer, with the tables on the way."""
+    shown = trace.tables if about is None else about.tables
+    for each in shown:
+        yield from table_lines(trace, each, begins=about is not None and each.id in about.begins)
+    if shown:
+        yield Line(0, "")
+    for each_answer in answers(trace) if about is None else [about]:
+        yield Line(0, each_answer.sentence)
+        for assumption in each_answer.assumptions:
+            yield Line(_INDENT, printable(f"Assumed, not proven: {assumption}"))
+    for remark in remarks(trace):
+        yield Line(0, remark)
+
+
+def answers(trace: Trace) -> list[Answer]:
+    """Of each table from which nothing came, where it came from."""
+    return [trace.came_from(each.id) for each in trace.results]
+
+
+def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator[Line]:
+    """A table, where it came from, and the facts about it.
+
+    Args:
+        begins: nobody asks where it came from.
+    """
+    shape = SHAPES["committed" if begins else table.grade]
+    yield Line(
+        0, f"{shape} {_called(trace, [table.id])}, {count_of(table.rows, 'row')}, id {table.id[:SHORT]}"
+    )
+    if begins:
+        pass
+    elif not table.steps:
+        yield Line(_INDENT, "A source. Nothing is said of where it came from.")
+    elif len(table.steps) == 1:
+        yield Line(_INDENT, f"From {_called(trace, table.parents)}, {told(table.steps[0])}")
+    else:
+        yield Line(_INDENT, f"From {_called(trace, table.parents)}, by {len(table.steps)} steps:")
+        for number, step in enumerate(table.steps, 1):
+            yield Line(_INDENT, f"{number}. {told(step)}")
+    for fact in table.facts:
+        # That nothing is proven of where a source came from was said.
+        if fact.outputs or fact.status == "proven":
+            yield Line(_INDENT, f"Also {told(fact)}")
+
+
+def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[ProvenanceEdge]) -> str:
+    """Where a table came from, and how far that is shown."""
+    if not steps:
+        return f"Nothing is said of where {_called(trace, [table])} came from."
+    unproven = [each for each in steps if not each.proven]
+    if len(steps) == len(unproven) == 1:
+        return " ".join(filter(None, (steps[0].sentence, steps[0].doubt)))
+    who, whence = _called(trace, [table]), _called(trace, sources)
+    if not unproven:
+        return f"{who} came from {whence} by {count_of(len(steps), 'proven step')}."
+    asserted = [each.sentence for each in unproven if each.status == "asserted"]
+    doubts = [f"{each.sentence} {each.doubt}" for each in unproven if each.doubt]
+    parts = [
+        f"{_number(len(found))} {what}: {_some(found)}"
+        for found, what in ((asserted, "only asserted"), (doubts, "in doubt"))
+        if found
+    ]
+    return f"{who} is said to have come from {whence} by {len(steps)} steps, of which {' And '.join(parts)}"
+
+
+def weak(steps: Sequence[ProvenanceEdge]) -> str:
+    """What is to be added where proven steps are weak; `further` speaks of those that add rows."""
+    found = [each.weakness for each in steps if each.proven and each.open_rows and not each.grows]
+    if not found:
+        return ""
+    return f" {'One step is' if len(found) == 1 else f'{len(found)} steps are'} weak. {_some(found)}"
+
+
+def asserted_columns(trace: Trace, table: str, columns: Sequence[str]) -> str:
+    """What is to be added where columns of the table depend on values that a step only asserts."""
+    if not columns:
+        return ""
+    return f" But {listed(map(quoted, columns))} of {_called(trace, [table])} {_is(columns)} only asserted."
+
+
+def accumulated(bounds: Mapping[str, Bound]) -> str:
+    """What is to be added where the tolerances of the steps reach columns of the table."""
+    groups: dict[str, list[str]] = {}
+    for name, bound in bounds.items():
+        groups.setdefault(str(bound), []).append(quoted(name))
+    unlimited = groups.pop(str(UNLIMITED), [])
+    clauses = [f"{_few(names)} {_is(names)} accurate to within {bound}" for bound, names in groups.items()]
+    text = f" Over all steps, {_few(clauses)}." if clauses else ""
+    if unlimited:
+        text += (
+            f" No bound covers {_few(unlimited)}: {'it depends' if len(unlimited) == 1 else 'they depend'} on "
+            "approximate values in a way that can magnify their error, as a comparison does near its boundary."
+        )
+    return text
+
+
+def bounds_document(bounds: Mapping[str, Bound]) -> dict[str, dict[str, float | None]]:
+    """Bounds for JSON, which has no infinity: null means that there is no limit."""
+    return {
+        name: {part: None if number == inf else number for part, number in asdict(bound).items()}
+        for name, bound in bounds.items()
+    }
+
+
+def further(trace: Trace, grown: Sequence[str]) -> str:
+    """What is to be added where tables on the way have rows that did not come from those before."""
+    if not grown:
+        return ""
+    have = "has" if len(grown) == 1 else "have"
+    return f" But {_called(trace, grown)} {have} further rows, and nothing is said of where these came from."
+
+
+def but(doubts: Sequence[ProvenanceEdge]) -> str:
+    """What is to be added where facts about the tables on the way are in doubt."""
+    if not doubts:
+        return ""
+    sentences = _some([f"{each.sentence} {each.doubt}" for each in doubts])
+    return f" But of what else is said of these tables {_number(len(doubts))} in doubt: {sentences}"
+
+
+def no_answer(trace: Trace, table: str, sources: Sequence[str]) -> str:
+    """Why nothing says that a table came from others alone."""
+    who, whence = _called(trace, [table]), _called(trace, sources)
+    if all(table in trace.above(each) for each in sources):
+        return f"It is the other way round: {whence} {_is(sources)} said to have come from {who}."
+    roots = trace.roots(table, *sources)
+    others = [each for each in roots if each not in sources]
+    if others == [table]:
+        return f"Nothing is said of where {who} came from."
+    rest = _called(trace, others)
+    if len(others) < len(roots):
+        return f"{who} did not come from {whence} alone, but also from {rest}, of which nothing is said."
+    return f"No receipt links {who} to {whence}: it goes back to {rest}."
+
+
+def remarks(trace: Trace) -> Iterator[str]:
+    """What is not seen by looking at one table: equal names, receipts apart from the others, whom one has to trust."""
+    named = Counter(each.record.name for each in trace.tables)
+    for name, number in named.items():
+        if number > 1:
+            same = [each.id for each in trace.tables if each.record.name == name]
+            called = name_of({"": name}, "")
+            yield f"{number} different tables are called {called}: {_called(trace, same, len(same))}."
+    alone = [each.name for each in trace.apart]
+    if alone:
+        verb = "speaks" if len(alone) == 1 else "speak"
+        yield printable(f"{listed(alone)} {verb} of no table that another receipt names.")
+    for each in trace.receipts:
+        if each.verdict.unsupported:
+            yield printable(f"? {each.name} is not checked, and links nothing: {each.verdict.failure}")
+        elif not each.verdict.ok:
+            yield printable(f"✗ {each.name} does not verify, and links nothing: {each.verdict.failure}")
+    held = [each for each in trace.receipts if each.file]
+    if assuming := [each.name for each in held if each.verdict.assumptions]:
+        which = listed(assuming) if len(assuming) <= _SHOWN else f"{len(assuming)} receipts"
+        yield printable(f"Column types are assumed, not proven, in {which}: zkp verify lists them.")
+    origins = {each.verdict.origin for each in held if each.verdict.status == "proven"}
+    if "dev" in origins:
+        yield "Proofs are of a development setup: whoever made it could forge them."
+    if "strangers" in origins:
+        yield "Proofs are of a setup made by people whom you do not know: together they could forge them."
+    logs = dict.fromkeys(each.file.ledger_id for each in held if each.file and not each.verdict.log_known)
+    if logs:
+        yield printable(f"You do not know the key of {listed(logs)}: ask its owner whether it is theirs.")
+
+
+def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
+    """Why not all of it is proven; empty where it is."""
+    said = [*trace.order.changes, *trace.order.facts]
+    newer = sum(each.verdict.unsupported for each in trace.receipts)
+    refused = sum(not each.verdict.ok for each in trace.receipts) - newer
+    asserted = 0 if allow_asserted else sum(each.status == "asserted" for each in said)
+    partial = 0 if allow_asserted else sum(bool(each.unproven) for each in said)
+    doubtful = sum(bool(each.doubt) for each in said)
+    found = [
+        f"{count_of(number, noun)} {one if number == 1 else many}"
+        for number, noun, one, many in (
+            (refused, "receipt", "does not verify", "do not verify"),
+            (newer, "receipt", "is of a newer format", "are of a newer format"),
+            (asserted, "statement", "is only asserted", "are only asserted"),
+            (partial, "statement", "only asserts some columns", "only assert some columns"),
+            (doubtful, "statement", "is in doubt", "are in doubt"),
+        )
+        if number
+    ]
+    return f"Not all of this is proven: {listed(found)}." if found else ""
+
+
+def told(each: ProvenanceEdge) -> str:
+    """A sentence, after how far it is shown."""
+    if each.doubt:
+        return f"in doubt: {each.sentence} {each.doubt}"
+    if each.weakness:
+        return f"proven, weak: {each.sentence} {each.weakness}"
+    return f"{each.status}: {each.sentence}"
+
+
+def _is(tables: Sequence[str]) -> str:
+    return "is" if len(tables) == 1 else "are"
+
+
+def _number(count: int) -> str:
+    return "one is" if count == 1 else f"{count} are"
+
+
+def _some(sentences: Sequence[str]) -> str:
+    more = len(sentences) - _SHOWN
+    return " ".join(sentences[:_SHOWN]) + (f" And {more} more." if more > 0 else "")
+
+
+def _called(trace: Trace, tables: Iterable[str], most: int = _SHOWN) -> str:
+    return _few([name_of(trace.names, each) for each in tables], most)
+
+
+def _few(names: Sequence[str], most: int = _SHOWN) -> str:
+    return listed([*names[:most], *([f"{len(names) - most} more"] if len(names) > most else [])])

@@ -1,0 +1,181 @@
+"""Checks the ceremony record in the verification key of a trusted setup (ceremonies.md), in plain Python."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import lru_cache
+from typing import Final, Literal
+
+from zkp_nb.errors import ProofRejected
+from zkp_nb.verification.verifiers.reference.encodings import decode_key, decode_point, decode_scalar, shapes
+from zkp_nb.verification.verifiers.reference.field import ORDER, axis_points, inverse
+from zkp_nb.verification.verifiers.reference.group import Bn254, G1Point
+from zkp_nb.verification.verifiers.reference.transcript import Transcript
+
+Start = Literal["nothing", "perpetual", "elsewhere"]
+"""A secret that everybody knew, the Perpetual Powers of Tau, or a ceremony of which nothing is known here."""
+
+_MAGIC: Final = b"zkp-grid-tau/1\0\0"
+_MOST: Final = 250
+_LONGEST_NAME: Final = 100
+_BLINDING: Final = 3
+
+PERPETUAL: Final = b"".join(
+    coordinate.to_bytes(32, "big")
+    for coordinate in (
+        17231025384763736816414546592865244497437017442647097510447326538965263639101,
+        21831381940315734285607113342023901060522397560371972897001948545212302161822,
+        11507326595632554467052522095592665270651932854513688777769618397986436103170,
+        2388026358213174446665280700919698872609886601280537296205114254867301080648,
+    )
+)
+"""`[tau]2` of the Perpetual Powers of Tau as they were closed for Hermez."""
+
+
+@dataclass(frozen=True)
+class _Contribution:
+    name: bytes
+    sent: tuple[bytes, bytes, bytes]
+    point: G1Point
+    nonce: G1Point
+    response: int
+
+
+@lru_cache(maxsize=16)
+def ceremony_members(verification_key: bytes) -> tuple[Start, list[tuple[str, bytes]]] | None:
+    """The starting point of a ceremony, and the name and id of each contribution.
+
+    Takes some seconds for a key that is new to this process.
+
+    Returns:
+        None for a development setup, which has no ceremony record.
+
+    Raises:
+        ProofRejected: the key's ceremony record is invalid.
+    """
+    group, key = Bn254(), decode_key(verification_key)
+    if not key.ceremony:
+        return None
+    start, contributions, length = _parse(group, key.ceremony)
+    record, proof = key.ceremony[:length], key.ceremony[length:]
+    if len(proof) != 64:
+        raise _malformed()
+    commitment, opening = (
+        decode_point(group, each, "one about its key") for each in (proof[:32], proof[32:])
+    )
+    point, ids = _chain(group, start, record[16:48], contributions)
+
+    def equal(left: G1Point, tau: bool) -> bool:
+        """Whether `left` is the generator times the secret, or a commitment times it the opening."""
+        return group.product_is_one([(left, group.generator2), (negated if tau else minus, key.tau)])
+
+    minus = group.combine([(-1, group.generator)])
+    negated = group.combine([(-1, opening)])
+    if not equal(point, tau=False):
+        raise ProofRejected("The set-up's secret is not that of its ceremony.")
+
+    transcript = Transcript()
+    transcript.absorb("purpose", b"zkp-grid/1/ceremony-key")
+    transcript.absorb("points", key.points)
+    transcript.absorb("record", record)
+    weight = transcript.challenge("weight")
+    transcript.absorb("commitment", proof[:32])
+    z = transcript.challenge("point")
+    along = pow(z, key.lanes, ORDER)
+    value, power, pairs = along, 1, [(commitment, group.generator2), (minus, key.tau_lanes)]
+    for depth, lanes in shapes(key.lanes, key.depths):
+        power = power * weight % ORDER
+        value += power * _fold(depth, lanes, key.lanes, z)
+        pairs.append((group.combine([(-power, group.generator)]), key.fold(depth, lanes)))
+    rest = group.combine([(1, commitment), (-value, group.generator), (z, opening)])
+    if not equal(rest, tau=True) or not group.product_is_one(pairs):
+        raise ProofRejected("The verification key is not that of its ceremony.")
+    known = group.decode2(PERPETUAL)
+    built_on: Start = "elsewhere"
+    if record[16:48] == _GENERATOR:
+        built_on = "nothing"
+    elif known and group.product_is_one([(start, group.generator2), (minus, known)]):
+        built_on = "perpetual"
+    names = (each.name.decode() for each in contributions)
+    return built_on, list(zip(names, ids, strict=True))
+
+
+_GENERATOR: Final = bytes([0x80, *[0] * 30, 1])
+"""The encoding of G1's generator."""
+
+
+def _malformed() -> ProofRejected:
+    return ProofRejected("What is said of the set-up's ceremony is malformed.")
+
+
+def _parse(group: Bn254, data: bytes) -> tuple[G1Point, list[_Contribution], int]:
+    """The start, the contributions, and how many bytes they take."""
+    if len(data) < 52 or data[:16] != _MAGIC or int.from_bytes(data[48:52], "big") > _MOST:
+        raise _malformed()
+    start, at, found = decode_point(group, data[16:48], "the ceremony's start"), 52, []
+    for _ in range(int.from_bytes(data[48:52], "big")):
+        end = at + 1 + (data[at] if at < len(data) else 0)
+        name = data[at + 1 : end]
+        point, nonce, response = (data[end + 32 * i : end + 32 * (i + 1)] for i in range(3))
+        at = end + 96
+        if at > len(data) or not _is_name(name):
+            raise _malformed()
+        found.append(
+            _Contribution(
+                name,
+                (point, nonce, response),
+                decode_point(group, point, "a contribution"),
+                decode_point(group, nonce, "a contribution's proof"),
+                decode_scalar(response, "a contribution's proof"),
+            )
+        )
+    return start, found, at
+
+
+def _is_name(name: bytes) -> bool:
+    """One line of text that is not blank."""
+    try:
+        text = name.decode()
+    except UnicodeDecodeError:
+        return False
+    control = any(ord(each) < 32 or 127 <= ord(each) < 160 for each in text)
+    return bool(text.strip()) and len(name) <= _LONGEST_NAME and not control
+
+
+def _chain(
+    group: Bn254, start: G1Point, encoded: bytes, contributions: list[_Contribution]
+) -> tuple[G1Point, list[bytes]]:
+    """`[tau]1` after all contributions, and their ids. Checks that each contributor knew their factor."""
+    state = Transcript()
+    state.absorb("purpose", _MAGIC)
+    state.absorb("start", encoded)
+    before, last, ids = start, state.digest(), []
+    for number, each in enumerate(contributions, 1):
+        state = Transcript()
+        state.absorb("purpose", b"zkp-grid/1/contribution")
+        state.absorb("before", last)
+        state.absorb("name", each.name)
+        state.absorb("point", each.sent[0])
+        state.absorb("nonce", each.sent[1])
+        challenge = state.challenge("challenge")
+        state.absorb("response", each.sent[2])
+        left = group.combine([(each.response, before), (-challenge, each.point), (-1, each.nonce)])
+        if not _is_identity(left) or _is_identity(each.point):
+            raise ProofRejected(f"Contribution {number} of the ceremony does not hold.")
+        before, last = each.point, state.digest()
+        ids.append(last)
+    return before, ids
+
+
+def _is_identity(point: G1Point) -> bool:
+    return point[2].n == 0
+
+
+def _fold(depth: int, lanes: int, all_lanes: int, x: int) -> int:
+    """`I_B'(x) Z_data,A(x^B)`."""
+    along = pow(x, all_lanes, ORDER)
+    data = pow(along, depth, ORDER) - 1
+    for point in axis_points(depth)[depth - _BLINDING :]:
+        data = data * inverse(along - point) % ORDER
+    share = lanes * inverse(all_lanes) * (along - 1) * inverse(pow(x, lanes, ORDER) - 1)
+    return data * share % ORDER

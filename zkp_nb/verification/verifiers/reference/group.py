@@ -1,0 +1,155 @@
+"""The pairing group interface that the argument needs, and its BN254 implementation on py_ecc.
+
+The verifier uses only this small interface. The tests run the same checks on a second group, whose elements
+are discrete logarithms, so that an attack runs in milliseconds.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from functools import reduce
+from itertools import accumulate
+from typing import Final, Protocol, TypeAlias, TypeVar
+
+from py_ecc.fields import optimized_bn128_FQ as FQ
+from py_ecc.fields import optimized_bn128_FQ2 as FQ2
+from py_ecc.optimized_bn128.optimized_curve import (
+    G1,
+    G2,
+    Z1,
+    add,
+    b2,
+    double,
+    eq,
+    field_modulus,
+    is_inf,
+    is_on_curve,
+    multiply,
+    normalize,
+)
+
+from zkp_nb.verification.verifiers.reference.field import ORDER
+from zkp_nb.verification.verifiers.reference.pairing import U, frobenius, product_is_one
+
+Left = TypeVar("Left")
+Right = TypeVar("Right")
+
+
+class Group(Protocol[Left, Right]):
+    """G1 (`Left`), G2 (`Right`) and the pairing between them."""
+
+    generator: Left
+    generator2: Right
+
+    def decode(self, data: bytes) -> Left | None:
+        """The element with this canonical 32-byte encoding; None where it encodes none."""
+
+    def combine(self, terms: Iterable[tuple[int, Left]]) -> Left:
+        """The sum of `scalar * element`."""
+
+    def product_is_one(self, pairs: Sequence[tuple[Left, Right]]) -> bool:
+        """Whether the product of the pairings is 1."""
+
+
+Projective: TypeAlias = tuple[int, int, int]
+"""x / z and y / z of a point of G1."""
+
+_WINDOW: Final = 4
+"""Bits of a scalar that one addition takes care of."""
+
+G1Point: TypeAlias = tuple[FQ, FQ, FQ]
+G2Point: TypeAlias = tuple[FQ2, FQ2, FQ2]
+
+
+class Bn254:
+    """BN254, in the projective coordinates of py_ecc."""
+
+    generator: G1Point = G1
+    generator2: G2Point = G2
+
+    def decode(self, data: bytes) -> G1Point | None:
+        """Encodings.md, "Scalars and points": x, with the choice of y in the two top bits."""
+        flags, x = data[0] >> 6, int.from_bytes(bytes([data[0] & 0x3F]) + data[1:], "big")
+        if flags == 0b01:
+            return Z1 if x == 0 else None
+        if flags == 0b00 or x >= field_modulus:
+            return None
+        square = (x * x * x + 3) % field_modulus
+        y = pow(square, (field_modulus + 1) // 4, field_modulus)
+        if y * y % field_modulus != square:
+            return None
+        larger = max(y, field_modulus - y)
+        return FQ(x), FQ(larger if flags == 0b11 else field_modulus - larger), FQ(1)
+
+    def decode2(self, data: bytes) -> G2Point | None:
+        """A G2 point from 128 bytes, on the curve, of order `r`, not the identity; None otherwise."""
+        parts = [int.from_bytes(data[i : i + 32], "big") for i in range(0, 128, 32)]
+        if max(parts) >= field_modulus:
+            return None
+        point = FQ2([parts[1], parts[0]]), FQ2([parts[3], parts[2]]), FQ2.one()
+        return point if is_on_curve(point, b2) and _of_order_r(point) else None
+
+    def combine(self, terms: Iterable[tuple[int, G1Point]]) -> G1Point:
+        """Straus: all terms share the doublings. On plain integers, as objects would take most of the time."""
+        addends: defaultdict[int, list[Projective]] = defaultdict(list)
+        for scalar, point in terms:
+            if not is_inf(point):
+                for bit, multiple in _windows(scalar % ORDER, (point[0].n, point[1].n, point[2].n)):
+                    addends[bit].append(multiple)
+        total = (0, 1, 0)
+        for bit in range(max(addends, default=-1), -1, -1):
+            total = reduce(_added, addends[bit], _added(total, total))
+        x, y, z = map(FQ, total)
+        return x, y, z
+
+    def product_is_one(self, pairs: Sequence[tuple[G1Point, G2Point]]) -> bool:
+        """Pairings with the identity are 1."""
+        return product_is_one(
+            [
+                ((x.n, y.n), normalize(right))
+                for left, right in pairs
+                if not is_inf(left) and not is_inf(right)
+                for x, y in [normalize(left)]
+            ]
+        )
+
+
+def _of_order_r(point: G2Point) -> bool:
+    """Whether a curve point is in G2, in a quarter of the time of multiplying it by `r`.
+
+    `(u+1) Q + f(u Q) + f^2(u Q) = f^3(2u Q)`, `f` the Frobenius: El Housni, Guillevic and Piellard, Co-factor clearing
+    and subgroup membership testing on pairing-friendly curves, 2022, section 5.
+    """
+    part = multiply(point, U)
+    once = frobenius(part)
+    twice = frobenius(once)
+    return eq(add(add(part, point), add(once, twice)), frobenius(double(twice)))
+
+
+def _windows(scalar: int, point: Projective) -> Iterator[tuple[int, Projective]]:
+    """Bit positions `k` and small odd multiples of a point which, each times `2^k`, sum to `scalar` times the point."""
+    odd = [*accumulate([_added(point, point)] * (2 ** (_WINDOW - 1) - 1), _added, initial=point)]
+    while scalar:
+        bit = (scalar & -scalar).bit_length() - 1
+        digit = (scalar >> bit) % 2**_WINDOW
+        yield bit, odd[digit // 2]
+        scalar -= digit << bit
+
+
+def _added(a: Projective, b: Projective) -> Projective:
+    """The sum of two points, which may be equal, or (0, 1, 0), the identity.
+
+    Renes, Costello and Batina, Complete addition formulas for prime order elliptic curves, 2016, algorithm 7.
+    """
+    (x, y, z), (x_, y_, z_) = a, b
+    xx, yy, zz = x * x_, y * y_, 9 * z * z_
+    xy = (x + y) * (x_ + y_) - xx - yy
+    yz = (y * z_ + z * y_) % field_modulus
+    xz = 9 * (x * z_ + z * x_) % field_modulus
+    less, more = (yy - zz) % field_modulus, (yy + zz) % field_modulus
+    return (
+        (xy * less - yz * xz) % field_modulus,
+        (less * more + 3 * xx * xz) % field_modulus,
+        (more * yz + 3 * xx * xy) % field_modulus,
+    )
