@@ -31,7 +31,6 @@ from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.decoding import codes, floats_of
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
-from zkp_nb.circuits.plans.statement import state_plan
 from zkp_nb.circuits.plans.strings.encodings import memory_of
 from zkp_nb.circuits.plans.terms import ONE, TooLarge
 from zkp_nb.circuits.programs.builder import Builder
@@ -39,6 +38,7 @@ from zkp_nb.formats.plan.expressions import columns_of
 from zkp_nb.formats.plan.operators import expressions_of, names_of, operators_of, tables_of
 from zkp_nb.formats.records import ColumnRecord, DatasetRecord
 from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.srs import table_depth
 from zkp_nb.table import Table, from_frame
 

@@ -17,12 +17,12 @@ import pandas as pd
 
 from zkp_nb import _core
 from zkp_nb.circuits.expressions.formula import predicate_text
-from zkp_nb.circuits.expressions.parser import read_formula, read_predicate
 from zkp_nb.circuits.expressions.resolved import holds, literals, resolve
 from zkp_nb.errors import ProofRejected, ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import ProofEntry, canonical_json, sha256_hex
 from zkp_nb.proving.bound_table import uncommitted
+from zkp_nb.proving.statements.expressions.parser import read_formula, read_predicate
 from zkp_nb.proving.wire import read_table, table_chunks
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import LANES

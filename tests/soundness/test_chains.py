@@ -14,7 +14,6 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.circuits.columns.derive import Derive, Derived
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.expressions.polynomials import constants_as_literals
 from zkp_nb.circuits.facts.sums import Sums, Total
 from zkp_nb.circuits.groups.aggregates import Aggregate
@@ -27,6 +26,7 @@ from zkp_nb.proving.claims import conforms
 from zkp_nb.proving.claims.arguments import col
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.committed_tables import Content
+from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import Column, ColumnType, Part, Table

@@ -36,6 +36,7 @@ from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, signed
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, call
+from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Column, ColumnType, Table, from_frame
 from zkp_nb.verification.disclosure.choices import circuit_clauses
@@ -67,9 +68,7 @@ class Stated:
         self.inputs = {name: committed(each, name) for name, each in inputs.items()}
         self.output = committed(output, "result")
         self.subjects = [*self.inputs.values(), self.output]
-        self.statement = plan_statement.state_plan(
-            plan, self.inputs, replace(self.output, commit=self._commit)
-        )
+        self.statement = state_plan(plan, self.inputs, replace(self.output, commit=self._commit))
         self.records = {each.dataset_id: each.record for each in self.subjects}
         self.tables = {each.dataset_id: each.table for each in self.subjects}
         self.programs = self.statement.programs(self.records)
@@ -101,7 +100,7 @@ def forged(monkeypatch, plan, forger):
 
 def honest_choices(plan, inputs, output):
     tables = {name: committed(each, name) for name, each in inputs.items()}
-    return plan_statement.evaluated(plan, tables, committed(output, "result"))[0].choices
+    return evaluated(plan, tables, committed(output, "result"))[0].choices
 
 
 def changed(honest, name, cell, part="value"):

@@ -9,10 +9,11 @@ import pytest
 from tests.compatibility.examples import EXAMPLES, VARIANTS
 from tests.soundness.search.target import Target
 from zkp_nb.circuits.programs.ranges import has_multiplicities
-from zkp_nb.circuits.type_safety import relied_on, type_statements
+from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
 from zkp_nb.proving.distributed.worker import LocalRows, with_rows, witness_of_rows
 from zkp_nb.proving.row_local import ROW_LOCAL, is_row_local, of_all_rows
+from zkp_nb.proving.statements.type_safety import type_statements
 from zkp_nb.table import Table
 
 NAMES = """sum mean-several variance nulls between not_null conforms filter filter-string filter-columns

@@ -9,7 +9,6 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from zkp_nb.circuits.conjunctions import conjunction
     from zkp_nb.circuits.programs.program import Program, ProgramTooLarge
     from zkp_nb.circuits.statement import Statement, parse
     from zkp_nb.proving import claims
@@ -19,6 +18,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.inference.direct import infer
     from zkp_nb.proving.inference.origin import strongest
     from zkp_nb.proving.inference.paths import path
+    from zkp_nb.proving.statements.conjunctions import conjunction
 
 _HOMES = {
     "Claim": "claim",

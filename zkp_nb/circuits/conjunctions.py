@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from itertools import chain
-from typing import Annotated, Any, ClassVar, Final
+from typing import Annotated, ClassVar, Final
 
 from pydantic import Field, JsonValue
 
@@ -45,7 +45,7 @@ class Conjunction(Statement):
         parts = tuple(parse(document) for document in self.claims)
         if any(isinstance(part, Conjunction) for part in parts):
             raise StatementError("A statement of several claims cannot hold another one.")
-        if _roles(parts) != {role: getattr(self, role) for role in ROLES}:
+        if roles(parts) != {role: getattr(self, role) for role in ROLES}:
             raise StatementError("A statement of several claims does not name the datasets of its claims.")
         return parts
 
@@ -56,28 +56,7 @@ class Conjunction(Statement):
         return list(chain.from_iterable(part.tasks(builder) for part in self.parts))
 
 
-def conjunction(statements: Sequence[Statement]) -> Statement:
-    """Combines statements into one. A single statement is returned unchanged, and conjunctions are flattened.
-
-    Raises:
-        StatementError: there is none, or more than 32.
-    """
-    flat = chain.from_iterable(each.parts for each in statements)
-    distinct = list({statement.canonical(): statement for statement in flat}.values())
-    if not distinct:
-        raise StatementError("There is nothing to claim.")
-    if len(distinct) == 1:
-        return distinct[0]
-    if len(distinct) > MAX_CLAIMS:
-        raise StatementError(
-            f"{len(distinct)} claims are too many for one receipt.",
-            todo=f"Prove at most {MAX_CLAIMS} at a time.",
-        )
-    documents: list[dict[str, Any]] = [statement.document() for statement in distinct]
-    return Conjunction(**_roles(distinct), claims=tuple(documents))
-
-
-def _roles(statements: Sequence[Statement]) -> dict[str, tuple[str, ...]]:
+def roles(statements: Sequence[Statement]) -> dict[str, tuple[str, ...]]:
     return {
         role: tuple(dict.fromkeys(chain.from_iterable(getattr(each, role) for each in statements)))
         for role in ROLES

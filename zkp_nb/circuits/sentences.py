@@ -6,22 +6,18 @@ The minimum of a rounded column need not be that of the frame, and `not (age < 1
 
 from __future__ import annotations
 
-import re
 from collections.abc import Container, Iterator, Mapping, Sequence, Set
 from itertools import groupby
 from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.circuits.expressions.number_format import unit_text
-from zkp_nb.circuits.programs.sources import FloatColumn
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.wording import listed, name_of, names_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import DatasetRecord
 
 if TYPE_CHECKING:
-    from zkp_nb.proving.bound_table import BoundTable
-    from zkp_nb.proving.claim import Claim
+    pass
 
 _OF_NULLS: Final = ("null-count", "not-null", "drop-nulls")
 """Statements that no value has a part in."""
@@ -113,33 +109,6 @@ def _terms(document: object) -> Iterator[Mapping[str, Any]]:
     if isinstance(document, (list, tuple)):
         for each in document:
             yield from _terms(each)
-
-
-def stated(claim: Claim, subject: BoundTable) -> Statement:
-    """The statement of a claim. If the claim is false only for the numbers as committed, the error says so."""
-    # Imported on first use: verifiers do not need it.
-    from zkp_nb.circuits.plans.fixed_point import with_floats
-
-    try:
-        return with_floats(subject, claim.state)
-    except StatementFalse as error:
-        for each in (subject, *subject.parents):
-            columns = {
-                name: digits
-                for name, digits in _digits(each.record).items()
-                if digits is not None and re.search(rf"(?<!\w){re.escape(name)}(?!\w)", claim.text)
-            }
-            if columns:
-                note = f"`{each.name}` was committed with {_listed(columns)}, and claims are about those numbers."
-                error.why = f"{error.why} {note}".strip()
-                break
-        raise
-    except StatementError as error:
-        changed = (each for each in subject.table.columns if each.name in claim.changes)
-        has_floats = isinstance(error, FloatColumn) or any(each.type.kind == "float64" for each in changed)
-        if claim.of_floats and has_floats:
-            return claim.of_floats(subject)
-        raise
 
 
 def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple[str, int]]:

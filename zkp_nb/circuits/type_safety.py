@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import groupby, product
+from itertools import product
 from math import prod
 from typing import NamedTuple
 
-from zkp_nb.circuits.facts.types import MAX_COLUMNS, ColumnTypes
+from zkp_nb.circuits.facts.types import ColumnTypes
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.usage import ColumnUse, Properties, Property, required
 from zkp_nb.circuits.statement import ColumnSum, Records, Statement, parse
@@ -36,19 +36,6 @@ def relied_on(statement: Statement, records: Records, layouts: Sequence[Layout] 
     """
     usage, named = statement.type_usage(records, layouts), {*statement.inputs, *statement.outputs}
     return Properties(use for use in usage.relied - usage.proven if use.dataset in named)
-
-
-def type_statements(needed: Properties) -> list[ColumnTypes]:
-    """Statements that together prove these properties."""
-    statements = []
-    for dataset, found in groupby(sorted(needed, key=lambda use: use.dataset), lambda use: use.dataset):
-        uses = list(found)
-        for at in range(0, len(uses), MAX_COLUMNS):
-            some = uses[at : at + MAX_COLUMNS]
-            flags = tuple(use.column for use in some if use.properties == Property.BOOLEAN_NULLS)
-            columns = tuple(use.column for use in some if use.column not in flags)
-            statements.append(ColumnTypes(inputs=(dataset,), columns=columns, null_flags=flags))
-    return statements
 
 
 def type_statement(proof: TypeProof, about: Statement | None = None) -> ColumnTypes:

@@ -9,11 +9,12 @@ from dataclasses import replace
 from zkp_nb.circuits.overflow import check_no_overflow
 from zkp_nb.circuits.programs.usage import Properties
 from zkp_nb.circuits.statement import Records
-from zkp_nb.circuits.type_safety import relied_on, type_statement, type_statements
+from zkp_nb.circuits.type_safety import relied_on, type_statement
 from zkp_nb.formats.records import ProofEntry, TypeProof
 from zkp_nb.ledger.log import LoggedEntry
 from zkp_nb.progress import Progress
 from zkp_nb.proving.protocol import Prover, Task
+from zkp_nb.proving.statements.type_safety import type_statements
 
 
 class TypeProver:

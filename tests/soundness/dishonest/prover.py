@@ -21,6 +21,7 @@ from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import records_of
+from zkp_nb.proving.statements.plans.statement import _EVALUATED, evaluation_of
 
 _NO_WITNESS = (StatementError, IndexError, OverflowError, ValueError, ZeroDivisionError)
 """What computing a cell or a choice can raise after a lie."""
@@ -136,9 +137,9 @@ def attempt(plan, table, result, strategy):
             return circuit, None
     else:
         return circuit, None
-    statement._EVALUATED.pop(result.table, None)
+    _EVALUATED.pop(result.table, None)
     with patch.object(statement, "evaluated", lambda *_: (circuit, ordered_by)):
-        fields = statement.evaluation_of(plan, {"t": table}, result).fields
+        fields = evaluation_of(plan, {"t": table}, result).fields
     fields |= statement.stated_of_tables(plan, sources, result.source)
     stated = statement.PlanStatement(
         inputs=(table.dataset_id,), outputs=(result.dataset_id,), plan=plan, **fields

@@ -14,9 +14,10 @@ from functools import cached_property
 from typing import NamedTuple
 
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.circuits.type_safety import relied_on, type_statements
+from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import signed
+from zkp_nb.proving.statements.type_safety import type_statements
 
 from .circuit import Circuit, Edits, Weaken
 from .declarations import redeclared

@@ -18,12 +18,12 @@ import numpy as np
 
 from tests.compatibility.examples import Frames
 from tests.statements.frames import committed
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.facts.types import ColumnTypes
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import float_codes, float_values, signed, wide_from_ints
 from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.table import Column, ColumnType, Table, to_ints
 
 from .sentences import WEAKER_THAN_CLAIMED

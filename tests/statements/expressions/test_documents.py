@@ -13,7 +13,6 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.expressions.literals import literal, value_of
 from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.circuits.wording import name_of, quoted, value_text
@@ -22,6 +21,7 @@ from zkp_nb.formats.records import canonical_json
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.direct import infer
+from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.table import ColumnType
 
 from ..frames import Case, committed

@@ -7,9 +7,9 @@ from fractions import Fraction
 
 import pytest
 
-from zkp_nb.circuits.columns.format_inference import Value, bounds_of, formats_of
 from zkp_nb.circuits.expressions.formats import MAX_LISTED, Rule, listing, read_format
 from zkp_nb.errors import StatementError
+from zkp_nb.proving.statements.columns.format_inference import Value, bounds_of, formats_of
 from zkp_nb.table import ColumnType
 
 CENTS, TIMES, DATES = ColumnType.decimal(2), ColumnType("timestamp", unit="us"), ColumnType("date")

@@ -12,7 +12,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import zkp_nb as zkp
-from zkp_nb.circuits.facts import float_sums
 from zkp_nb.circuits.partitions.facts import Aggregated
 from zkp_nb.circuits.plans import fixed_point
 from zkp_nb.circuits.statement import parse
@@ -22,6 +21,7 @@ from zkp_nb.formats.cells.encoding import float_codes
 from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.proving import claims
 from zkp_nb.proving.row_local import is_row_local
+from zkp_nb.proving.statements.facts.float_sums import rounded_sum
 from zkp_nb.table import Column, ColumnType
 
 from ..forging import claimed, forged
@@ -82,7 +82,7 @@ def test_exact_columns_stand_beside_floats(table):
 def test_the_sum_is_the_nearest_of_its_unit(values, scale):
     floats = np.array(values) * 10.0 ** (12 - scale) * 0.999 + 0.0
     column = Column.of("x", ColumnType("float64"), [float_codes(floats)], None)
-    assert abs(float_sums.rounded_sum(column, scale) - exact_sum(floats) * 10**scale) < 0.5 + 1e-9
+    assert abs(rounded_sum(column, scale) - exact_sum(floats) * 10**scale) < 0.5 + 1e-9
 
 
 @pytest.mark.parametrize("step", [1, -1])

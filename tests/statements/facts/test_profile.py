@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pandas as pd
 
-from zkp_nb.circuits.conjunctions import Conjunction, conjunction
+from zkp_nb.circuits.conjunctions import Conjunction
 from zkp_nb.proving import claims
+from zkp_nb.proving.statements.conjunctions import conjunction
 
 from ..frames import Case, committed
 

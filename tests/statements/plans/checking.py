@@ -9,9 +9,9 @@ import pandas as pd
 
 from tests.statements.frames import committed
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
-from zkp_nb.circuits.plans.statement import evaluated
 from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.table import from_frame
 
 

@@ -17,17 +17,18 @@ from tests.statements.plans.test_float_forgeries import LIES, Liar, is_within_bo
 from tests.statements.plans.test_floats import INF, NAN, X, Y, check, f, project
 from zkp_nb.circuits.plans import column_types, integers
 from zkp_nb.circuits.plans.circuit import Circuit
-from zkp_nb.circuits.plans.fixed_point import as_decimals, row_by_row
+from zkp_nb.circuits.plans.fixed_point import row_by_row
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.lowering import Lowering
-from zkp_nb.circuits.plans.statement import evaluated, state_plan
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import float_codes
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.proving.bound_table import records_of, uncommitted
+from zkp_nb.proving.statements.plans.fixed_point import as_decimals
+from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 from zkp_nb.table import Column, Table, from_frame
 
 pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")

@@ -21,7 +21,6 @@ from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.relation import Relation
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.statement import evaluated, state_plan
 from zkp_nb.circuits.plans.values import of_column
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import StatementError
@@ -29,6 +28,7 @@ from zkp_nb.formats.cells.encoding import FIELD_MODULUS, signed
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.proving.bound_table import records_of, uncommitted
+from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 
 HALF = (FIELD_MODULUS + 1) // 2
 

@@ -18,12 +18,12 @@ from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.floats.tolerances import Imprecise
 from zkp_nb.circuits.plans.lowering import Lowering
-from zkp_nb.circuits.plans.statement import evaluated
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported, call
 from zkp_nb.proving.bound_table import records_of
+from zkp_nb.proving.statements.plans.statement import evaluated
 
 X, Y = Column(name="x"), Column(name="y")
 SCAN = op.Scan(table="t")

@@ -18,6 +18,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.protocol import CommittedTable, Task
+from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import Column as TableColumn
 from zkp_nb.table import ColumnType, Table, to_ints
 from zkp_nb.verification.verifiers import Claim, verify_all
@@ -291,7 +292,7 @@ def proven(plan, forger, monkeypatch):
         return subjects[-1]
 
     monkeypatch.setattr(plan_statement, "evaluated", lambda *_: (forger, forger.ordered_by))
-    statement = plan_statement.state_plan(plan, forger.inputs, replace(forger.output, commit=commit))
+    statement = state_plan(plan, forger.inputs, replace(forger.output, commit=commit))
     held = {each.dataset_id: CommittedTable(each.record, each.table, os.urandom(32)) for each in subjects}
     points = {name: prover.commit(each.table, each.record.depth, each.seed) for name, each in held.items()}
     task = Task(statement, "ledger", held)

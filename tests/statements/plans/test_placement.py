@@ -29,12 +29,12 @@ from tests.statements.plans.building import (
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import cases, check, proven
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.circuits.plans.statement import evaluated, state_plan
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import ProofRejected, StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Opaque, call
 from zkp_nb.proving.bound_table import records_of
+from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 from zkp_nb.table import Column as TableColumn
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.verification.verifiers import verify_all

@@ -13,10 +13,10 @@ from tests.statements.plans.test_float_forgeries import Liar, forged
 from tests.statements.plans.test_floats import X, check, f, project
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.lowering import Lowering
-from zkp_nb.circuits.plans.statement import evaluated, state_plan
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import records_of, uncommitted
+from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.table.natural import cast
 

@@ -24,13 +24,13 @@ from tests.statements.plans.building import (
     where,
 )
 from tests.statements.plans.forger import table
-from zkp_nb.circuits.plans.statement import state_plan
 from zkp_nb.circuits.programs.size_classes import size_class
 from zkp_nb.errors import ProofRejected, StatementError, ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.protocol import CommittedTable, Task
+from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import from_frame
 from zkp_nb.verification.verifiers import Claim, verify_all
 

@@ -27,9 +27,9 @@ from tests.statements.plans.test_forgeries import cases, check, proven
 from zkp_nb.circuits.plans import lowering
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.circuits.plans.joins import Strategy
-from zkp_nb.circuits.plans.statement import evaluated
 from zkp_nb.errors import ProofRejected, StatementFalse
 from zkp_nb.formats.plan.expressions import NULL, Unsupported, call
+from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.verification.verifiers import verify_all
 
 ON = call("=", K, J)

@@ -15,7 +15,6 @@ from tests.statements.plans.checking import holds, run
 from tests.statements.plans.test_float_forgeries import Liar
 from zkp_nb.circuits.freedom import Cause
 from zkp_nb.circuits.plans.lowering import Lowering
-from zkp_nb.circuits.plans.statement import evaluated, state_plan
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.errors import StatementError
@@ -24,6 +23,7 @@ from zkp_nb.formats.plan.expressions import call
 from zkp_nb.formats.plan.ties import open_ties
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.proving.bound_table import records_of, uncommitted
+from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 
 T = pd.DataFrame(
     {

@@ -27,8 +27,8 @@ from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import cases, check, proven
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.plans.numbering import Numbering
-from zkp_nb.circuits.plans.statement import evaluated
 from zkp_nb.formats.plan.expressions import TRUE, Unsupported
+from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.table import to_ints
 from zkp_nb.verification.verifiers import verify_all
 

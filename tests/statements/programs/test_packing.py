@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.circuits.conjunctions import Conjunction, conjunction
+from zkp_nb.circuits.conjunctions import Conjunction
 from zkp_nb.circuits.facts.extremes import Extreme, Minimum
 from zkp_nb.circuits.facts.sums import Sums, Total
 from zkp_nb.circuits.programs import helpers, packing
@@ -25,6 +25,7 @@ from zkp_nb.formats.records import Layout
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.statements.conjunctions import conjunction
 
 from ..frames import Case, committed, edited
 from ..model import check

@@ -7,10 +7,10 @@ import pytest
 
 from tests.statements.forging import claimed, forged
 from tests.statements.frames import Case, committed
-from zkp_nb.circuits.expressions.parser import read_predicate
 from zkp_nb.circuits.rows.subsets import RowsOf
 from zkp_nb.errors import StatementError
 from zkp_nb.proving import claims
+from zkp_nb.proving.statements.expressions.parser import read_predicate
 
 FRAME = pd.DataFrame({"n": [1, 5, 9], "s": ["a", "b", "a"]})
 

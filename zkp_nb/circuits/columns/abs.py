@@ -10,7 +10,7 @@ from typing import ClassVar
 
 import numpy as np
 
-from zkp_nb.circuits.columns.one_column import OneColumn, checked, keep_nulls
+from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import numbers, present_of
@@ -20,7 +20,6 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable
 
 _KINDS = ("int", "decimal", "duration")
 
@@ -60,9 +59,3 @@ class Abs(OneColumn):
         differs = (np.abs(numbers(theirs, front)) != numbers(ours, back)).astype(np.bool_)
         wrong: Mask = differs | (present_of(theirs) != present_of(ours))
         return wrong
-
-
-def state_magnitude(parent: BoundTable, child: BoundTable, column: str, into: str) -> OneColumn:
-    """States that a column of the child is the parent's without its sign. Raises as `checked`."""
-    statement = Abs(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into)
-    return checked(statement, parent, child)

@@ -5,32 +5,29 @@ In each row exactly one case has weight 1, and only that case's equations must h
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, ClassVar, Final
 
-import numpy as np
 from pydantic import Field
 
-from zkp_nb.circuits.columns.derive import differing, equations_of, written
+from zkp_nb.circuits.columns.derive import equations_of, written
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.formula import Constant, Formula, Predicate, formula_text, predicate_text
-from zkp_nb.circuits.expressions.polynomials import apart, constants_as_literals, reached
+from zkp_nb.circuits.expressions.polynomials import apart, reached
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, of_any
-from zkp_nb.circuits.expressions.resolved import Tree, holds, literals, parts_of, resolve
-from zkp_nb.circuits.expressions.values import document_of, holding, member_of
+from zkp_nb.circuits.expressions.resolved import Tree, parts_of
+from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.gadgets.bits import Bits
-from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
-from zkp_nb.circuits.gadgets.predicate_witness import answered, with_bits
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.gadgets.predicate_witness import answered
 from zkp_nb.circuits.naming import spelled
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
 from zkp_nb.circuits.wording import name_of, quoted
-from zkp_nb.errors import StatementError, TableError
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 MAX_CASES: Final = 12
 
@@ -125,65 +122,3 @@ def value_text(value: Formula) -> str:
     if not isinstance(value, Constant):
         return formula_text(value)
     return "null" if value.value is None else spelled(value.value)
-
-
-def state_choice(
-    parent: BoundTable,
-    child: BoundTable,
-    into: str,
-    cases: Sequence[tuple[Predicate, Formula]],
-    otherwise: Formula,
-) -> Choice:
-    """States that a column of the child has the value of the first predicate that holds of the parent's row.
-
-    Raises:
-        StatementFalse: it has another one.
-        StatementError: the tables cannot be compared, or a value cannot stand in the column.
-    """
-    source, output = source_of(parent), source_of(child)
-    aligned(source, output)
-    ours = output.column(into)
-    chosen = [Chosen(where=literals(test, source), value=_literal(value, ours)) for test, value in cases]
-    otherwise = _literal(otherwise, ours)
-    rows = _rows(source, [each.where for each in chosen])
-    wrong: Mask = np.zeros(source.extent.rows, np.bool_)
-    for where, value in zip(rows, [*(each.value for each in chosen), otherwise], strict=True):
-        wrong |= where & _differs(source, ours, value)
-    check_follows(parent, child, {into: wrong})
-    statement = Choice(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        into=into,
-        cases=tuple(chosen),
-        otherwise=otherwise,
-    )
-    return with_bits(statement, [each.where for each in chosen], parent, child)
-
-
-def _rows(source: Source, predicates: Sequence[Predicate]) -> Iterator[Mask]:
-    """The rows of each case, and those that are left."""
-    left: Mask = np.ones(source.extent.rows, np.bool_)
-    for predicate in predicates:
-        found = holds(resolve(predicate, source), len(left))
-        yield left & found
-        left = left & ~found
-    yield left
-
-
-def _literal(value: Formula, column: SourceColumn) -> Formula:
-    """The value with its constants in their one form."""
-    try:
-        if not isinstance(value, Constant):
-            return constants_as_literals(value)
-        if value.value is None:
-            return value
-        return value.model_copy(update={"value": document_of(value.value, column)})
-    except TableError as error:
-        raise StatementError(error.what, why=error.why, todo=error.todo) from None
-
-
-def _differs(source: Source, ours: SourceColumn, value: Formula) -> Mask:
-    """In which rows the column holds something else; needs the data."""
-    if not isinstance(value, Constant):
-        return differing(source, ours, value)
-    return ~holding(ours, None if value.value is None else member_of(value.value, ours))

@@ -9,28 +9,22 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, ClassVar, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
-from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
-from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
-from zkp_nb.circuits.gadgets.matching import active, keyed, occurrences, present
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.gadgets.matching import keyed, occurrences, present
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.formats.cells.vectors import groups, places, taken
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 
 @register
@@ -124,42 +118,3 @@ def _numbers(output: Source, name: str, *, nulls: bool) -> SourceColumn:
     if nulls and not column.nullable:
         raise StatementError(f"Column {name!r} is not nullable, but a key can be null.")
     return column
-
-
-def state_codes(parent: BoundTable, child: BoundTable, by: Sequence[str], into: str) -> Codes:
-    """States that a column of the child numbers the different keys of the parent, from 0 on and each by itself.
-
-    Raises:
-        StatementFalse: it does not.
-        StatementError: the tables cannot be compared, a number is left out, the key is too wide, or nothing can commit
-            the keys.
-    """
-    source, output = source_of(parent), source_of(child)
-    aligned(source, output)
-    keys, ours = distinct(source, by), _numbers(output, into, nulls=False)
-    there, codes = active(keys), cells_of(ours).astype(np.int64)
-    if not there.any():
-        raise StatementError(f"Every row of `{parent.name}` has a null in {listed(map(quoted, by))}.")
-    (hashes,) = hash_rows([keys])
-    first = groups(taken(hashes, there)).first
-    rows = np.flatnonzero(there)[first]
-    rows = rows[np.argsort(codes[rows], kind="stable")]
-    unknown = not present_of(ours).all()
-    # Each key by the number of its first row; a number that two keys have, or none, leaves the others behind.
-    numbers = places(hashes[rows], hashes)
-    wrong: Mask = np.where(
-        there, (codes != numbers) | ~present_of(ours), present_of(ours) if unknown else codes != -1
-    )
-    check_follows(parent, child, {into: wrong})
-    known = Table(len(rows), tuple(data_of(key).take(rows).never_null() for key in keys))
-    hidden = WitnessTables(child)
-    hidden.add(known, f"{child.name}: keys")
-    statement = Codes(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        witnesses=hidden.ids,
-        by=tuple(by),
-        into=into,
-        unknown=unknown,
-    )
-    return hidden.committed(statement, parent)

@@ -5,25 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.formula import Predicate, columns_of, predicate_text
 from zkp_nb.circuits.expressions.polynomials import apart
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.resolved import Tree, holds, literals, resolve
-from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.expressions.resolved import Tree
 from zkp_nb.circuits.gadgets.bits import Bits, any_null
-from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
-from zkp_nb.circuits.gadgets.predicate_witness import answered, with_bits
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.gadgets.predicate_witness import answered
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 
 @register
@@ -67,7 +62,7 @@ class Flagged(Statement):
         equations.carried({self.into})
         bit = bits.of(tree)
         if self.unknown:
-            missing = any_null(builder, _asked(source, self.predicate))
+            missing = any_null(builder, asked(source, self.predicate))
             builder.require(output, builder.column(ours, "null") - missing)
             bit = builder.both(bit, builder.negated(missing))
         else:
@@ -89,40 +84,6 @@ def flag_column(output: Source, name: str, *, nulls: bool) -> SourceColumn:
     return column
 
 
-def state_flagged(parent: BoundTable, child: BoundTable, into: str, predicate: Predicate) -> Flagged:
-    """States that a column of the child says whether the predicate holds of the parent's row.
-
-    Raises:
-        StatementFalse: it says something else.
-        StatementError: the tables cannot be compared, or the predicate cannot be asked of the parent.
-    """
-    source, output = source_of(parent), source_of(child)
-    aligned(source, output)
-    predicate = literals(predicate, source)
-    ours = flag_column(output, into, nulls=False)
-    unknown = not present_of(ours).all()
-    check_follows(parent, child, {into: _wrong(source, predicate, ours, unknown=unknown)})
-    statement = Flagged(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        into=into,
-        predicate=predicate,
-        unknown=unknown,
-    )
-    return with_bits(statement, [predicate], parent, child)
-
-
-def _wrong(source: Source, predicate: Predicate, ours: SourceColumn, *, unknown: bool) -> Mask:
-    """In which rows the column says something else."""
-    there = present_of(ours)
-    known: Mask = np.ones(len(there), np.bool_)
-    for column in _asked(source, predicate) if unknown else ():
-        known &= present_of(column)
-    wrong: Mask = known & (cells_of(ours) != holds(resolve(predicate, source), len(there)))
-    wrong |= there != known
-    return wrong
-
-
-def _asked(source: Source, predicate: Predicate) -> list[SourceColumn]:
+def asked(source: Source, predicate: Predicate) -> list[SourceColumn]:
     """The columns that a predicate names, once each."""
     return [source.column(name) for name in dict.fromkeys(columns_of(predicate))]

@@ -6,13 +6,12 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from zkp_nb.circuits.expressions.columns import Name
-from zkp_nb.circuits.gadgets.equations import Equations, check_follows
+from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import name_of, quoted
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 
 class OneColumn(Statement):
@@ -68,16 +67,3 @@ def keep_nulls(builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> No
         null = builder.null(theirs)
         builder.require(theirs.source, builder.null(ours) - null)
         builder.require(theirs.source, null * builder.column(ours))
-
-
-def checked(statement: OneColumn, parent: BoundTable, child: BoundTable, *witnesses: BoundTable) -> OneColumn:
-    """The statement, if it holds.
-
-    Raises:
-        StatementFalse: it does not.
-        StatementError: it does not fit the tables.
-    """
-    statement.programs(records_of(parent, child, *witnesses))
-    source, output = source_of(parent), source_of(child)
-    check_follows(parent, child, {statement.into: statement.wrong(*statement.sides(source, output))})
-    return statement

@@ -13,20 +13,18 @@ from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.columns.scaling import MAX_DIGITS, check_exact, half_unit, rounding
 from zkp_nb.circuits.expressions.columns import Name
-from zkp_nb.circuits.expressions.literals import exact_number, number_literal
+from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.gadgets.bits import any_null
-from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
+from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
@@ -35,11 +33,10 @@ from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import FIELD_MODULUS, blocks, to_ints
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 
-_NARROW: Final = 32
-_HALF: Final = 1 << _NARROW - 1
+NARROW: Final = 32
+HALF: Final = 1 << NARROW - 1
 
 
 class Rounding(NamedTuple):
@@ -66,7 +63,7 @@ class Rounding(NamedTuple):
         return cls(front, back, over)
 
 
-class _Ratio(NamedTuple):
+class Ratio(NamedTuple):
     """The columns, and what their cells are multiplied by, as in `Rounding`.
 
     Attributes:
@@ -152,7 +149,7 @@ class Quotient(Statement):
         builder.require(output, missing * builder.column(ratio.ours))
         present, y = builder.negated(missing), builder.column(ratio.right)
         if self.narrow:
-            builder.nonnegative(source, y - 1, _NARROW, present)
+            builder.nonnegative(source, y - 1, NARROW, present)
             return
         inverse = builder.aux(
             source, "inverse/divisor", lambda: inverses(words(cells_of(ratio.right)), True, [0])
@@ -171,20 +168,20 @@ class Quotient(Statement):
         z, width = builder.column(ratio.ours), (ratio.high - ratio.low).bit_length()
         builder.nonnegative(ratio.ours.source, z - ratio.low, width, builder.negated(missing))
 
-    def _told(self, builder: Builder) -> tuple[_Ratio, Expr]:
+    def _told(self, builder: Builder) -> tuple[Ratio, Expr]:
         """The columns, and the bit of the rows that have no quotient."""
         source, output = (builder.table(each) for each in (*self.inputs, *self.outputs))
         ratio = self.ratio(source, output)
         return ratio, any_null(builder, [ratio.left, ratio.right])
 
     @staticmethod
-    def _distance(builder: Builder, ratio: _Ratio, missing: Expr, sign: int) -> None:
+    def _distance(builder: Builder, ratio: Ratio, missing: Expr, sign: int) -> None:
         x, y, z = (builder.column(each) for each in (ratio.left, ratio.right, ratio.ours))
         between = x * ratio.front - z * y * ratio.back
         distance = y * ratio.over + between * sign
         builder.nonnegative(ratio.left.source, distance, ratio.width, builder.negated(missing))
 
-    def ratio(self, source: Source, output: Source) -> _Ratio:
+    def ratio(self, source: Source, output: Source) -> Ratio:
         """What is claimed, in cells.
 
         Raises:
@@ -202,67 +199,7 @@ class Quotient(Statement):
         factor = exact_number(self.multiply) * Fraction(10) ** self.digits * right.unit / left.unit
         front, back, over = Rounding.of(factor, self.digits, ours)
         if self.narrow:
-            return _Ratio(left, right, ours, front, back, over, _NARROW, -_HALF, _HALF - 1)
+            return Ratio(left, right, ours, front, back, over, NARROW, -HALF, HALF - 1)
         # As far as the divisor's type lets them go and proofs have them.
         width = min(MAX_WIDTH, (2 * over * interval(right)[1]).bit_length())
-        return _Ratio(left, right, ours, front, back, over, width, *interval(ours))
-
-
-def state_quotient(
-    parent: BoundTable, child: BoundTable, left: str, right: str, into: str, multiply: object, digits: int
-) -> Quotient:
-    """States that a column of the child is the rounded quotient of two of the parent's.
-
-    Raises:
-        StatementFalse: it is something else, or another column is not the parent's.
-        StatementError: the tables cannot be compared, the columns are no exact numbers, or a divisor is not above 0, or
-            too large.
-    """
-    if type(digits) is not int or not 0 <= digits <= MAX_DIGITS:
-        raise StatementError(f"`digits` must be an integer from 0 to {MAX_DIGITS}.")
-    statement = Quotient(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        left=left,
-        right=right,
-        into=into,
-        multiply=number_literal(multiply),
-        digits=digits,
-        narrow=False,
-    )
-    source, output = source_of(parent), source_of(child)
-    aligned(source, output)
-    ratio = statement.ratio(source, output)
-    check_follows(parent, child, {into: _wrong(ratio)})
-    divisors, quotients = cells_of(ratio.right), cells_of(ratio.ours)
-    narrow = (
-        2 * ratio.over * int(divisors.max(initial=0)) < 1 << _NARROW
-        and -_HALF <= int(quotients.min(initial=0)) <= int(quotients.max(initial=0)) < _HALF
-    )
-    statement = statement.model_copy(update={"narrow": narrow})
-    statement.programs(records_of(parent, child))
-    return statement
-
-
-def _wrong(ratio: _Ratio) -> Mask:
-    """In which rows the column holds another value."""
-    there = present_of(ratio.left) & present_of(ratio.right)
-    cells = [cells_of(each) for each in ratio[:3]]
-    a, b, c = (max(-int(each.min(initial=0)), int(each.max(initial=0))) for each in cells)
-    # Above that 64-bit arithmetic is not exact.
-    largest = max(a, 1) * abs(ratio.front) + max(b, 1) * (max(c, 1) * ratio.back + ratio.over)
-    exact = largest.bit_length() < 63
-    x, y, z = (each.astype(np.int64) if exact else np.array(to_ints(each), object) for each in cells)
-    least, greatest = int(y[there].min(initial=1)), int(y[there].max(initial=1))
-    if least <= 0 or (2 * ratio.over * greatest).bit_length() > ratio.width:
-        why, todo = (
-            ("divisors that are not above 0", "Leave out these rows before, or set them to null.")
-            if least <= 0
-            else ("too large divisors for these constants", "Give the factor fewer digits.")
-        )
-        raise StatementError(f"Column {ratio.right.name!r} holds {why}.", todo=todo)
-    wrong: Mask = there != present_of(ratio.ours)
-    for block in blocks(len(x)):
-        between = x[block] * ratio.front - z[block] * y[block] * ratio.back
-        wrong[block] |= there[block] & (np.abs(between) > y[block] * ratio.over).astype(np.bool_)
-    return wrong
+        return Ratio(left, right, ours, front, back, over, width, *interval(ours))

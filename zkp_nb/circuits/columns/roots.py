@@ -15,7 +15,7 @@ from typing import Annotated, ClassVar, NamedTuple
 import numpy as np
 from pydantic import Field
 
-from zkp_nb.circuits.columns.one_column import OneColumn, checked, keep_nulls
+from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.circuits.columns.scaling import MAX_DIGITS, check_exact, half_unit, rounding
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
@@ -31,7 +31,6 @@ from zkp_nb.circuits.statement import Records, register
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
-from zkp_nb.proving.bound_table import BoundTable
 
 
 class _Factors(NamedTuple):
@@ -159,13 +158,3 @@ class Root(OneColumn):
             raise StatementError(f"The roots of {quoted(theirs.name)} are too large for a proof.")
         wrong: Mask = (there != present_of(ours)) | (there & ~right)
         return wrong
-
-
-def state_root(parent: BoundTable, child: BoundTable, column: str, into: str, digits: int) -> OneColumn:
-    """States that a column of the child is the square root of the parent's, rounded. Raises as `checked`."""
-    if type(digits) is not int or not 0 <= digits <= MAX_DIGITS:
-        raise StatementError(f"`digits` must be an integer from 0 to {MAX_DIGITS}.")
-    statement = Root(
-        inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into, digits=digits
-    )
-    return checked(statement, parent, child)

@@ -20,13 +20,13 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
-from zkp_nb.circuits.expressions.literals import exact_number, number_literal
+from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.number_format import unit_text
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range, ranged
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.freedom import Bound
-from zkp_nb.circuits.gadgets.equations import Equations, check_follows
+from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.expr import Expr
@@ -38,13 +38,12 @@ from zkp_nb.circuits.statement import DocumentModel, Records, Statement, registe
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 Rule = OneOf["nearest", "down", "up", "remainder"]
 
 MAX_DIGITS: Final = 18
 
-_WORDS: Final[Mapping[Rule, str]] = {
+WORDS: Final[Mapping[Rule, str]] = {
     "nearest": "rounded to the nearest multiple of {} (ties either way)",
     "down": "rounded down to a multiple of {}",
     "up": "rounded up to a multiple of {}",
@@ -106,7 +105,7 @@ class Scaled(DocumentModel):
 
 def rounding(rule: Rule, digits: int) -> str:
     """How a sentence says that something is rounded."""
-    return _WORDS[rule].format(unit_text(digits))
+    return WORDS[rule].format(unit_text(digits))
 
 
 def half_unit(digits: int) -> Bound:
@@ -351,70 +350,3 @@ def check_exact(column: SourceColumn, digits: int | None = None) -> None:
 
 def _quotient(builder: Builder, division: Division, y: Expr) -> Expr:
     return y if division.step == 1 else y * builder.inverse(builder.constant(division.step))
-
-
-def state_scaled(parent: BoundTable, child: BoundTable, columns: Sequence[Scaled]) -> Scaling:
-    """States that columns of the child are scaled and rounded ones of the parent.
-
-    Raises:
-        StatementFalse: they are not, or another column is not the parent's.
-        StatementError: the tables or constants do not fit, or not into proofs of 1,024 bytes.
-    """
-    statement = Scaling(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=tuple(columns))
-    statement.programs(records_of(parent, child))
-    source, output = source_of(parent), source_of(child)
-    masks = {
-        each.into: statement.division(source, output, at).wrong() for at, each in enumerate(statement.columns)
-    }
-    check_follows(parent, child, masks)
-    return statement
-
-
-def state_rounded(
-    parent: BoundTable, child: BoundTable, names: Sequence[str], digits: int, rule: Rule
-) -> Scaling:
-    """States that columns of the child are the parent's, rounded; all that have more digits where none is named.
-
-    Raises as `state_scaled`.
-    """
-    columns = source_of(parent).columns
-    finer = [each.name for each in columns if each.type.kind == "decimal" and (each.type.scale or 0) > digits]
-    # Floats without a last digit are refused, with advice.
-    chosen = names or finer or [each.name for each in columns if each.type.kind == "float64"]
-    if not chosen:
-        raise StatementError(
-            f"No column of `{parent.name}` has more than {digits} digits.", todo="Name columns."
-        )
-    return state_scaled(
-        parent, child, [scaled_column(name, None, digits=digits, rule=rule) for name in chosen]
-    )
-
-
-def scaled_column(
-    column: str,
-    into: str | None,
-    multiply: object = 1,
-    add: object = 0,
-    divide: object = 1,
-    *,
-    digits: int = 0,
-    rule: Rule,
-) -> Scaled:
-    """The part of a document for constants that a user gave.
-
-    Raises:
-        StatementError: a constant is no finite number, or the rule is none.
-    """
-    if rule not in (*_WORDS, "remainder"):
-        raise StatementError(f"There is no rule {rule!r}.", todo=f"Known are {', '.join(_WORDS)}.")
-    if type(digits) is not int or not -MAX_DIGITS <= digits <= MAX_DIGITS:
-        raise StatementError(f"`digits` must be an integer from -{MAX_DIGITS} to {MAX_DIGITS}.")
-    return Scaled(
-        column=column,
-        into=into or column,
-        multiply=number_literal(multiply),
-        add=number_literal(add),
-        divide=number_literal(divide),
-        digits=digits,
-        rule=rule,
-    )

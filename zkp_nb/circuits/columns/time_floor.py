@@ -13,8 +13,8 @@ from typing import Literal as OneOf
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.circuits.columns.one_column import OneColumn, checked, keep_nulls
-from zkp_nb.circuits.columns.time_part import column_with, parts, state_time_part
+from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
+from zkp_nb.circuits.columns.time_part import column_with
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cells_of, present_of
@@ -26,7 +26,6 @@ from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 TimeUnit = OneOf["week", "day", "hour", "minute", "second"]
 Month = OneOf["month"]
@@ -39,14 +38,14 @@ _SINCE_MONDAY: Final = 3 * _DAY
 """Weeks begin on Monday, and 1970-01-01 was a Thursday."""
 
 
-class _Unit(NamedTuple):
+class Unit(NamedTuple):
     """A unit of time in cells of a column, and how much of one had passed at 1970-01-01T00:00."""
 
     length: int
     offset: int
 
     @classmethod
-    def of(cls, unit: TimeUnit, column: SourceColumn) -> _Unit:
+    def of(cls, unit: TimeUnit, column: SourceColumn) -> Unit:
         seconds = _SECONDS[unit], _SINCE_MONDAY if unit == "week" else 0
         return cls(*(each // _DAY if column.type.kind == "date" else each * column.unit for each in seconds))
 
@@ -78,7 +77,7 @@ class TimeFloor(OneColumn):
         return f"the start of the {unit} of {quoted(self.column)}"
 
     def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
-        theirs, ours = _times(self.unit, source, self.column), output.column(self.into)
+        theirs, ours = times(self.unit, source, self.column), output.column(self.into)
         if ours.family != theirs.family and not (ours.type.kind == "date" and self.unit in ("week", "day")):
             raise StatementError(
                 f"Column {ours.name!r} is {ours.type.describe()}, which holds no {self.unit}s."
@@ -86,7 +85,7 @@ class TimeFloor(OneColumn):
         return theirs, ours
 
     def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:
-        source, before, after = theirs.source, _Unit.of(self.unit, theirs), _Unit.of(self.unit, ours)
+        source, before, after = theirs.source, Unit.of(self.unit, theirs), Unit.of(self.unit, ours)
         x, null = builder.value(theirs)
         keep_nulls(builder, theirs, ours)
         y, present = builder.column(ours), builder.negated(null)
@@ -113,7 +112,7 @@ class TimeFloor(OneColumn):
         return wrong
 
 
-def _times(unit: TimeUnit | Month, source: Source, name: str) -> SourceColumn:
+def times(unit: TimeUnit | Month, source: Source, name: str) -> SourceColumn:
     """The column of that name, if it holds times; a date has a week and a month, too."""
     return column_with(
         "month" if unit == "month" else "weekday" if unit == "week" else "second", source, name
@@ -124,30 +123,9 @@ def starts(
     column: SourceColumn, unit: TimeUnit, into: SourceColumn | None = None, *, dates: bool = False
 ) -> npt.NDArray[np.int64]:
     """The start of the unit of each time, in cells of another column, or as dates; any number where it is null."""
-    length, offset = _Unit.of(unit, column)
+    length, offset = Unit.of(unit, column)
     units: npt.NDArray[np.int64] = (cells_of(column).astype(np.int64) + offset) // length
     if dates:
         return units * (_SECONDS[unit] // _DAY) - (offset and _SINCE_MONDAY // _DAY)
-    length, offset = _Unit.of(unit, into or column)
+    length, offset = Unit.of(unit, into or column)
     return units * length - offset
-
-
-def started(source: Source, name: str, unit: TimeUnit | Month, *, dates: bool) -> npt.NDArray[np.int64]:
-    """Each time cut off at the start of a unit, as a time, or as a date; any number where it is null."""
-    column = _times(unit, source, name)
-    if unit == "month":
-        return parts(column, "month-start") * (1 if dates else _Unit.of("day", column).length)
-    return starts(column, unit, dates=dates)
-
-
-def state_time_floor(
-    parent: BoundTable, child: BoundTable, column: str, into: str, unit: TimeUnit | Month
-) -> OneColumn:
-    """States that a column of the child is the parent's, cut off at the start of a unit. Raises as `checked`."""
-    if unit == "month":
-        return state_time_part(parent, child, column, into, "month-start")
-    _times(unit, source_of(parent), column)
-    statement = TimeFloor(
-        inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into, unit=unit
-    )
-    return checked(statement, parent, child)

@@ -19,12 +19,11 @@ from zkp_nb.circuits.columns.calendar import (
     FIRST,
     DatePart,
     MonthStart,
-    check,
     of_calendar,
     of_days,
     part_of_days,
 )
-from zkp_nb.circuits.columns.one_column import OneColumn, checked, keep_nulls
+from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ranged
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cells_of, present_of
@@ -35,12 +34,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
+from zkp_nb.errors import StatementError
 
 TimePart = OneOf["year", "quarter", "month", "day", "yearday", "weekday", "hour", "minute", "second"]
 
@@ -200,38 +194,3 @@ def parts(column: SourceColumn, part: TimePart | MonthStart) -> npt.NDArray[np.i
     if of_calendar(part):
         return of_days(units(column, part), part)
     return units(column, part) % _CYCLES[part].length
-
-
-def state_time_part(
-    parent: BoundTable, child: BoundTable, column: str, into: str, part: TimePart | MonthStart
-) -> OneColumn:
-    """States that a column of the child is a part of a time of the parent's.
-
-    pandas counts days of the week from 0, polars from 1: the data say which. Raises as `checked`.
-    """
-    times = column_with(part, source_of(parent), column)
-    if of_calendar(part):
-        check(units(times, part)[present_of(times)], part)
-    passed = Column.of("units", ColumnType.integer(), (units(times, part),), None)
-    hidden = WitnessTables(child)
-    tried = hidden.add(Table(parent.table.n_rows, (passed,)), f"{child.name}: {part}s")
-
-    def counted_from(first: int) -> OneColumn:
-        statement = PartOfTime(
-            inputs=(parent.dataset_id,),
-            outputs=(child.dataset_id,),
-            witnesses=hidden.ids,
-            column=column,
-            into=into,
-            part=part,
-            first=first,
-        )
-        return checked(statement, parent, child, tried)
-
-    try:
-        found = counted_from(0)
-    except StatementFalse:
-        if part != "weekday":
-            raise
-        found = counted_from(1)
-    return hidden.committed(found, parent)

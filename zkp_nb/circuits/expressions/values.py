@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, Final
+from typing import Any
 
 import numpy as np
 import numpy.typing as npt
@@ -13,13 +13,9 @@ from zkp_nb.circuits.expressions.resolved import Member, interval, parts_of
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.programs.witness import words
-from zkp_nb.errors import StatementError, StatementFalse, TableError
+from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import Cells, to_ints, wide_from_ints
-from zkp_nb.formats.cells.vectors import taken
-
-COMMON: Final = 10
-"""Rows that hold a value, at least, for a statement to name it where neither the user nor the code does."""
 
 
 def cell_of(document: object, column: SourceColumn) -> int:
@@ -111,37 +107,6 @@ def holding(column: SourceColumn, member: Member | None) -> Mask:
     for vector, cell in zip(data_of(column).data, parts_of(member), strict=True):
         found = found & equal_to(vector, cell)
     return found
-
-
-def value_at(column: SourceColumn, row: int) -> object:
-    """The value in a row that is not null.
-
-    Raises:
-        StatementError: it is text or bytes that nobody has seen.
-    """
-    data = data_of(column)
-    cells = tuple(to_ints(vector[row : row + 1])[0] for vector in data.data)
-    if not column.type.is_hashed:
-        return column.type.decode(cells[0])
-    for text in data.fitting_texts():
-        if column.type.encode_scalar(text) == cells:
-            return text
-    raise StatementError(f"Column {column.name!r} has too many different values to name one.")
-
-
-def some_values(column: SourceColumn) -> Cells:
-    """The cells that are not null, at least one.
-
-    Raises:
-        StatementFalse: all are null.
-    """
-    cells = taken(cells_of(column), present_of(column))
-    if not len(cells):
-        raise StatementFalse(
-            f"Column {column.name!r} of `{column.source.record.name}` has no values.",
-            why="All of it is null.",
-        )
-    return cells
 
 
 def marked(rows: int, places: npt.NDArray[Any] | slice) -> Mask:

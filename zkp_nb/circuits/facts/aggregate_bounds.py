@@ -7,35 +7,26 @@ the value lies within the bounds.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from fractions import Fraction
 from typing import Any, ClassVar
 from typing import Literal as OneOf
 
-import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.circuits.decimals import RESULT_LIMIT
 from zkp_nb.circuits.expressions.columns import Name, check_numeric
-from zkp_nb.circuits.expressions.literals import exact_number, number_literal
+from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import integer_sum
 from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.wording import name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.encoding import wide_from_ints
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 Measure = OneOf["sum", "mean"]
 
-_HIDDEN = ColumnType.decimal(0, 128)
+HIDDEN = ColumnType.decimal(0, 128)
 
 
 @register
@@ -75,7 +66,7 @@ class Within(Statement):
         Raises:
             StatementError: the column has no exact sum, or the bounds hold none or are too far apart.
         """
-        column = _summable(source, self.column, self.measure)
+        column = summable(source, self.column, self.measure)
         rows = source.extent.rows if self.measure == "mean" else 1
         least, greatest = (exact_number(each) * column.unit * rows for each in (self.low, self.high))
         low, high = -(-least.numerator // least.denominator), greatest.numerator // greatest.denominator
@@ -94,7 +85,7 @@ class Within(Statement):
         if hidden.extent.rows != 1 or len(hidden.columns) != 1 or hidden.columns[0].nullable:
             raise StatementError("The witness table must hold exactly one value.")
         (total,) = hidden.columns
-        if total.type != _HIDDEN:
+        if total.type != HIDDEN:
             raise StatementError("The value that was committed for the statement is of another type.")
         value = builder.column(total)
         x, _ = builder.value(column)
@@ -108,7 +99,7 @@ class Within(Statement):
             builder.range(hidden, builder.constant(high) - value, width)
 
 
-def _summable(source: Source, name: str, measure: Measure) -> SourceColumn:
+def summable(source: Source, name: str, measure: Measure) -> SourceColumn:
     column = source.column(name)
     check_numeric(column)
     if column.type.kind == "duration":
@@ -119,33 +110,3 @@ def _summable(source: Source, name: str, measure: Measure) -> SourceColumn:
             todo="Drop the rows without a value in a step before.",
         )
     return column
-
-
-def state_within(subject: BoundTable, measure: Measure, name: str, low: object, high: object) -> Within:
-    """States that a sum or mean lies between two bounds.
-
-    Raises:
-        StatementFalse: it does not.
-        StatementError: the column has no exact sum, or nothing can commit the sum.
-    """
-    source = source_of(subject)
-    column = _summable(source, name, measure)
-    total = integer_sum(cells_of(column))
-    least, greatest = number_literal(low), number_literal(high)
-    exact = Fraction(total, column.unit * (source.extent.rows if measure == "mean" else 1))
-    if not exact_number(least) <= exact <= exact_number(greatest):
-        raise StatementFalse(
-            f"The {measure} of {name!r} in `{subject.name}` is not between {low} and {high}."
-        )
-    held = Column.of("total", _HIDDEN, (np.ascontiguousarray(wide_from_ints([total])),), None)
-    hidden = WitnessTables(subject)
-    hidden.add(Table(1, (held,)), f"{subject.name}: {measure}")
-    statement = Within(
-        inputs=(subject.dataset_id,),
-        witnesses=hidden.ids,
-        measure=measure,
-        column=name,
-        low=least,
-        high=greatest,
-    )
-    return hidden.committed(statement)

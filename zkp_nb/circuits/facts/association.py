@@ -7,30 +7,24 @@ them.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from decimal import Context, Decimal, localcontext
 from fractions import Fraction
 from itertools import combinations
 from typing import Annotated, ClassVar, Final
 
-import numpy as np
 from pydantic import Field
 
-from zkp_nb.circuits.decimals import Digits, decimal_number, decimal_text
-from zkp_nb.circuits.expressions.columns import Fact, Name, check_squares, distinct
+from zkp_nb.circuits.decimals import Digits, decimal_number
+from zkp_nb.circuits.expressions.columns import Fact, Name, check_squares
 from zkp_nb.circuits.expressions.number_format import SHOWN_DIGITS, plain, shown
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
-from zkp_nb.circuits.expressions.values import data_of, present_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
-from zkp_nb.circuits.programs.program import MAX_COLUMNS
 from zkp_nb.circuits.programs.sources import SourceColumn
-from zkp_nb.circuits.programs.witness import integer_dot, power_sums
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.vectors import taken
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 _MOMENTS: Final = ((1, 0), (0, 1), (2, 0), (0, 2), (1, 1))
 """Powers of x and y in the sums, in the order in which a program weights them; the count comes last."""
@@ -126,7 +120,7 @@ class Association(Fact):
                 for factor in [a] * i + [b] * j + [1 - no_b] * (not j) + [1 - no_a] * (not i):
                     moment = moment * factor
                 expr = expr + power * moment
-                value = value + power * decimal_number(text, i * _scale(x) + j * _scale(y))
+                value = value + power * decimal_number(text, i * scale(x) + j * scale(y))
             power = next(powers)
             expr = expr + power * (builder.both(builder.negated(no_a), builder.negated(no_b)))
             value = value + power * each.count
@@ -197,68 +191,5 @@ def _powers(challenge: Expr, one: Expr) -> Iterator[Expr]:
         power = power * challenge
 
 
-def _scale(column: SourceColumn) -> int:
+def scale(column: SourceColumn) -> int:
     return column.type.scale or 0
-
-
-def state_covariances(subject: BoundTable, names: Sequence[str], ddof: int) -> Covariances:
-    """Computes and states covariances of every pair of the columns.
-
-    Raises:
-        StatementFalse: too few rows have values in both columns of a pair.
-        StatementError: a column is no number, or there are too many.
-    """
-    if ddof not in (0, 1):
-        raise StatementError("ddof must be 1 for a sample or 0 for a population.")
-    pairs = pairs_of(subject, names, least=1 + ddof)
-    return Covariances(inputs=(subject.dataset_id,), columns=tuple(names), pairs=pairs, ddof=ddof)
-
-
-def state_correlations(subject: BoundTable, names: Sequence[str]) -> Correlations:
-    """Computes and states Pearson correlations of every pair; raises as `state_covariances`."""
-    pairs = pairs_of(subject, names, least=2)
-    for pair in pairs:
-        pair.correlation()
-    return Correlations(inputs=(subject.dataset_id,), columns=tuple(names), pairs=pairs)
-
-
-def pairs_of(subject: BoundTable, names: Sequence[str], least: int) -> tuple[Pair, ...]:
-    """The sums of every pair of the columns; raises as `state_covariances`.
-
-    Args:
-        least: how many rows have values in both.
-    """
-    columns = distinct(source_of(subject), names)
-    if len(columns) < 2:
-        raise StatementError("Fewer than two columns are given.", todo='Name them: correlation("x", "y").')
-    for column in columns:
-        check_squares(column)
-    if len(columns) + sum(column.nullable for column in columns) > MAX_COLUMNS:
-        raise StatementError(
-            f"There are too many columns. One proof holds {MAX_COLUMNS} columns; nullable ones count twice.",
-            todo="Claim fewer columns at a time.",
-        )
-    return tuple(_pair(x, y, least) for x, y in combinations(columns, 2))
-
-
-def _pair(x: SourceColumn, y: SourceColumn, least: int) -> Pair:
-    both = present_of(x) & present_of(y)
-    count = int(np.count_nonzero(both))
-    if count < least:
-        raise StatementFalse(
-            f"In {count_of(count, 'row')} of `{x.source.record.name}` both {x.name!r} and {y.name!r} have values.",
-            why=f"The claim needs at least {least}.",
-        )
-    a, b = (taken(data_of(column).data[0], both) for column in (x, y))
-    s, t = _scale(x), _scale(y)
-    (sum_x, sum_xx), (sum_y, sum_yy) = power_sums(a, 2), power_sums(b, 2)
-    return Pair(
-        x=x.name,
-        y=y.name,
-        sum_x=decimal_text(sum_x, s),
-        sum_y=decimal_text(sum_y, t),
-        sum_xx=decimal_text(sum_xx, 2 * s),
-        sum_yy=decimal_text(sum_yy, 2 * t),
-        sum_xy=decimal_text(integer_dot(a, b), s + t),
-        count=count,
-    )

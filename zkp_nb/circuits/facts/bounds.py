@@ -7,15 +7,14 @@ from typing import Any, ClassVar
 
 from pydantic import model_validator
 
-from zkp_nb.circuits.expressions.literals import literal, value_of
+from zkp_nb.circuits.expressions.literals import value_of
 from zkp_nb.circuits.expressions.range_analysis import TableBounds, ValueBound, of_cells
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import Statement, register
-from zkp_nb.circuits.wording import count_of, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse, TableError
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.circuits.wording import name_of, quoted
+from zkp_nb.errors import StatementError, TableError
 
 
 @register
@@ -82,35 +81,3 @@ def bounds_of(column: SourceColumn, low: object, high: object) -> tuple[int, int
     if least > greatest:
         raise StatementError(f"No value of column {column.name!r} can lie between these bounds.")
     return least, greatest
-
-
-def state_between(subject: BoundTable, name: str, low: object, high: object) -> Between:
-    """States bounds of a column.
-
-    Raises:
-        StatementFalse: a value lies outside.
-        StatementError: the column has no such bounds.
-    """
-    column = source_of(subject).column(name)
-    interval(column)
-    try:
-        sides = [None if side is None else literal(side, column.type) for side in (low, high)]
-    except TableError as error:
-        raise StatementError(error.what, why=error.why, todo=error.todo) from None
-    statement = Between(inputs=(subject.dataset_id,), column=name, low=sides[0], high=sides[1])
-    least, greatest = bounds_of(column, *sides)
-    data = subject.table.columns[column.number]
-    outside = (data.data[0] < least) | (data.data[0] > greatest)
-    if data.null is not None:
-        outside &= ~data.null
-    count = int(outside.sum())
-    if count:
-        bounds = [
-            f"{word} {side}" for word, side in zip(("below", "above"), sides, strict=True) if side is not None
-        ]
-        raise StatementFalse(
-            f"{count_of(count, 'value')} of column {name!r} of `{subject.name}` "
-            f"{'is' if count == 1 else 'are'} {' or '.join(bounds)}.",
-            todo="Claim wider bounds, or leave these rows out first.",
-        )
-    return statement

@@ -14,7 +14,7 @@ import numpy as np
 
 from zkp_nb.circuits.expressions.columns import Fact, Name, distinct
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cell_of, cells_of, marked, present_of, published, some_values
+from zkp_nb.circuits.expressions.values import cell_of, cells_of, marked, present_of
 from zkp_nb.circuits.gadgets.selector_encoding import Places, marks, placed, pointed, sides
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
@@ -25,7 +25,6 @@ from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 
 class Extreme(DocumentModel):
@@ -35,7 +34,7 @@ class Extreme(DocumentModel):
     value: Any
 
 
-class _Extremes(Fact):
+class Extremes(Fact):
     columns: tuple[Extreme, ...]
 
     word: ClassVar[str]
@@ -65,7 +64,7 @@ class _Extremes(Fact):
 
 
 @register
-class Minimum(_Extremes):
+class Minimum(Extremes):
     """Least values of columns, nulls aside."""
 
     kind: ClassVar[str] = "minimum"
@@ -73,7 +72,7 @@ class Minimum(_Extremes):
 
 
 @register
-class Maximum(_Extremes):
+class Maximum(Extremes):
     """Greatest values of columns, nulls aside."""
 
     kind: ClassVar[str] = "maximum"
@@ -155,32 +154,3 @@ def _one_at(column: SourceColumn, cell: int) -> Mask:
     """The first row that holds the cell."""
     found = np.flatnonzero((cells_of(column) == cell) & present_of(column))
     return marked(column.source.extent.rows, found[:1])
-
-
-def state_extremes(
-    subject: BoundTable, names: Sequence[str], kind: type[Minimum] | type[Maximum]
-) -> _Extremes:
-    """Computes and states least or greatest values.
-
-    Raises:
-        StatementFalse: a column has no values.
-        StatementError: a column has no order.
-    """
-    found = []
-    for column in distinct(source_of(subject), names):
-        interval(column)
-        cells = some_values(column)
-        cell = int(cells.min() if kind is Minimum else cells.max())
-        found.append(Extreme(column=column.name, value=published(cell, column)))
-    return kind(inputs=(subject.dataset_id,), columns=tuple(found))
-
-
-def state_min_max(subject: BoundTable, names: Sequence[str]) -> MinMax:
-    """Computes and states least and greatest values; raises as `state_extremes`."""
-    found = []
-    for column in distinct(source_of(subject), names):
-        interval(column)
-        cells = some_values(column)
-        low, high = (published(int(each), column) for each in (cells.min(), cells.max()))
-        found.append(Ends(column=column.name, minimum=low, maximum=high))
-    return MinMax(inputs=(subject.dataset_id,), columns=tuple(found))

@@ -92,18 +92,11 @@ def _totals(codes: Words, scale: int) -> _Totals:
     return _Totals(np.bincount(tops, minlength=1 << 16)[wanted].tolist(), [*map(sum, lows)])
 
 
-def _rounded(totals: _Totals, scale: int) -> tuple[int, int]:
+def rounded(totals: _Totals, scale: int) -> tuple[int, int]:
     """The sum in its unit, rounded half up, and the remainder."""
     rows = zip(_segments(scale), *totals, strict=True)
     total = sum(segment.start * count + segment.slope * low for segment, count, low in rows)
     return divmod(total + (1 << _GUARD_BITS - 1), 1 << _GUARD_BITS)
-
-
-def rounded_sum(column: Column, scale: int) -> int | None:
-    """The sum in units of 10^-scale; None if some float is too large or too small for that scale."""
-    codes = _codes(column)
-    totals = _totals(codes, scale)
-    return _rounded(totals, scale)[0] if sum(totals.counts) == len(codes) else None
 
 
 def scale_of(text: str) -> int:
@@ -133,7 +126,7 @@ def require_sum(builder: Builder, column: SourceColumn, text: str) -> None:
     totals = cache(lambda: _totals(codes(), scale))
 
     def limbs() -> Cells:
-        remainder = _rounded(totals(), scale)[1]
+        remainder = rounded(totals(), scale)[1]
         return np.array(
             [remainder // it.place % 2**_LIMB_BITS if it.place else 0 for it in segments], np.uint16
         )

@@ -5,23 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Annotated, ClassVar
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Name, Names, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, distance
-from zkp_nb.circuits.gadgets.distinct import SMALLER_KEY, Key, compile_distinct
+from zkp_nb.circuits.gadgets.distinct import compile_distinct
 from zkp_nb.circuits.gadgets.matching import keyed, present
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement, register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 
 @register
@@ -47,43 +44,6 @@ class Unique(Fact):
     def compile(self, builder: Builder) -> None:
         source, columns = self.columns_of(builder, self.columns)
         compile_distinct(builder, source, columns)
-
-
-def state_unique(subject: BoundTable, names: Sequence[str]) -> Unique:
-    """States that no key occurs twice.
-
-    Raises:
-        StatementFalse: some do.
-        StatementError: the columns are too wide for one proof, or two texts have hashes with the same start.
-    """
-    columns = distinct(source_of(subject), names)
-    statement = Unique(inputs=(subject.dataset_id,), columns=tuple(names))
-    try:
-        statement.programs(records_of(subject))
-    except ProgramTooLarge as error:
-        raise StatementError(
-            f"The key {listed(names)} is too wide for one proof of 1,024 bytes.",
-            why=error.what,
-            todo=error.todo or SMALLER_KEY,
-        ) from None
-    key = Key(columns)
-    repeated = key.repeated
-    if not repeated:
-        return statement
-    (hashes,) = hash_rows([columns])
-    whole = hashes[key.active]
-    really = vectors.repeated(whole)
-    if not really:
-        raise StatementError(
-            "Two different texts have hashes that start with the same 64 bits.",
-            why="The proof tells texts apart by these bits. Of tables of a million texts, one in 30 million has such.",
-            todo="Name one more column.",
-        )
-    raise StatementFalse(
-        f"{count_of(really, 'row')} of `{subject.name}` {'repeats' if really == 1 else 'repeat'} the "
-        f"{listed(names)} of another row.",
-        why="A key occurs once.",
-    )
 
 
 @register
@@ -143,22 +103,3 @@ def _occurrences(columns: Sequence[SourceColumn], key: Sequence[SourceColumn]) -
     hashes, keys = hash_rows([columns, key])
     hashes = keyed(hashes, columns)
     return vectors.occurrences(keys, hashes)
-
-
-def state_in_key(subject: BoundTable, names: Sequence[str], other: BoundTable, key: Sequence[str]) -> InKey:
-    """States that every value occurs in another table's columns.
-
-    Raises:
-        StatementFalse: some do not.
-        StatementError: the columns cannot be compared.
-    """
-    columns, keys = matched(source_of(subject), names, source_of(other), key)
-    hashes, there = hash_rows([columns, keys])
-    absent = int(np.count_nonzero(~vectors.known(there, keyed(hashes, columns))))
-    if absent:
-        raise StatementFalse(
-            f"{count_of(absent, 'value')} of {listed(names)} in `{subject.name}` "
-            f"{'is' if absent == 1 else 'are'} not among {listed(key)} of `{other.name}`.",
-            why="Every value that is not null must occur.",
-        )
-    return InKey(inputs=(subject.dataset_id, other.dataset_id), columns=tuple(names), key=tuple(key))

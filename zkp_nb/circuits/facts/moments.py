@@ -7,28 +7,24 @@ central moments, corrected for bias as G1 and G2 (Joanes and Gill, The Statistic
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from fractions import Fraction
 from functools import cached_property
 from math import comb
-from typing import Annotated, ClassVar, TypeVar
+from typing import Annotated, ClassVar
 
 from pydantic import Field
 
-from zkp_nb.circuits.decimals import RESULT_LIMIT, Digits, decimal_number, decimal_text
-from zkp_nb.circuits.expressions.columns import SUM_BITS, Fact, Name, check_numeric, distinct
+from zkp_nb.circuits.decimals import RESULT_LIMIT, Digits, decimal_number
+from zkp_nb.circuits.expressions.columns import SUM_BITS, Fact, Name, check_numeric
 from zkp_nb.circuits.expressions.number_format import grouped, root, shown
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, decimal_digits
-from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_COLUMNS
 from zkp_nb.circuits.programs.sources import SourceColumn
-from zkp_nb.circuits.programs.witness import power_sums
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.vectors import taken
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 
 class Moments(DocumentModel):
@@ -65,7 +61,7 @@ class Moments(DocumentModel):
         return self.central[2] * self.count / self.central[0] ** 2
 
 
-class _Shape(Fact):
+class Shape(Fact):
     """What skewness and kurtosis have in common.
 
     Attributes:
@@ -145,7 +141,7 @@ class _Shape(Fact):
 
 
 @register
-class Skewness(_Shape):
+class Skewness(Shape):
     """The skewness of columns."""
 
     kind: ClassVar[str] = "skewness"
@@ -160,7 +156,7 @@ class Skewness(_Shape):
 
 
 @register
-class Kurtosis(_Shape):
+class Kurtosis(Shape):
     """The excess kurtosis of columns: 0 for a normal distribution."""
 
     kind: ClassVar[str] = "kurtosis"
@@ -193,43 +189,3 @@ def check_fourths(column: SourceColumn, squares: int) -> None:
             why="Such a sum is proven where the square of the sum of squares has at most 252 bits.",
             todo="Convert them to a larger unit.",
         )
-
-
-S = TypeVar("S", Skewness, Kurtosis)
-
-
-def state_shape(cls: type[S], subject: BoundTable, names: Sequence[str], bias: bool) -> S:
-    """Computes and states skewness or kurtosis.
-
-    Raises:
-        StatementFalse: a column has too few values, or is constant.
-        StatementError: a column is no number, or too wide, or there are too many.
-    """
-    columns = distinct(source_of(subject), names)
-    for column in columns:
-        check_cubes(column)
-    if len(columns) + sum(column.nullable for column in columns) > MAX_COLUMNS:
-        raise StatementError(
-            f"There are too many columns. One proof holds {MAX_COLUMNS} columns; nullable ones count twice.",
-            todo="Claim fewer columns at a time.",
-        )
-    return cls(
-        inputs=(subject.dataset_id,),
-        columns=tuple(_moments(cls, column, bias) for column in columns),
-        bias=bias,
-    )
-
-
-def _moments(cls: type[_Shape], column: SourceColumn, bias: bool) -> Moments:
-    cells, scale = taken(cells_of(column), present_of(column)), column.type.scale or 0
-    least = 2 if bias else cls.order
-    if len(cells) < least or cells.min() == cells.max():
-        raise StatementFalse(
-            f"Column {column.name!r} of `{column.source.record.name}` has no {cls.kind}.",
-            why=f"It takes at least {least} values that are not null, and not all of them the same.",
-        )
-    sums = power_sums(cells, cls.order)
-    if cls.order == 4:
-        check_fourths(column, sums[1])
-    texts = tuple(decimal_text(total, at * scale) for at, total in enumerate(sums, 1))
-    return Moments(column=column.name, count=len(cells), sums=texts)

@@ -8,7 +8,6 @@ compared with the next row's, keyed by row number; the rest is unconstrained.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from functools import cached_property, reduce
 from math import prod
 from operator import mul
@@ -25,10 +24,9 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.programs.witness import Words, words
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.circuits.wording import name_of, quoted
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 
 @register
@@ -62,7 +60,7 @@ class Sorted(Fact):
         source = builder.table(self.inputs[0])
         columns = distinct(source, self.columns)
         width = max((high - low).bit_length() for low, high in map(interval, columns))
-        order = _Order(columns, self.descending)
+        order = Order(columns, self.descending)
         rows = source.extent.rows
         # All rows but the last, and but the first.
         before, after = builder.first(source, rows - 1), builder.negated(builder.first(source, 1))
@@ -98,7 +96,7 @@ class Sorted(Fact):
         family.right(source, right, after)
 
 
-class _Order:
+class Order:
     """How each row differs from the next one; needs the data."""
 
     def __init__(self, columns: Sequence[SourceColumn], descending: Sequence[bool]) -> None:
@@ -138,40 +136,3 @@ class _Order:
             wrong += int(np.count_nonzero(here & (high < low)))
             same = same & (low == high)
         return levels, gaps, wrong
-
-
-def longest_order(subject: BoundTable, names: Sequence[str], descending: Sequence[bool]) -> Sorted:
-    """The order of all columns; or of the first ones, where the others have none or a proof has no room for them.
-
-    Raises as `state_sorted` does of the first column.
-    """
-    for size in range(len(names), 1, -1):
-        with suppress(StatementError):
-            found = state_sorted(subject, names[:size], descending[:size])
-            found.programs(records_of(subject))
-            return found
-    return state_sorted(subject, names[:1], descending[:1])
-
-
-def state_sorted(subject: BoundTable, names: Sequence[str], descending: bool | Sequence[bool]) -> Sorted:
-    """States that the rows are in the order of some columns.
-
-    Args:
-        descending: for all of them, or for each.
-
-    Raises:
-        StatementFalse: they are not.
-        StatementError: a column has no order.
-    """
-    columns = distinct(source_of(subject), names)
-    ways = (descending,) * len(names) if isinstance(descending, bool) else tuple(descending)
-    statement = Sorted(inputs=(subject.dataset_id,), columns=tuple(names), descending=ways)
-    for column in columns:
-        interval(column)
-    if wrong := _Order(columns, ways).inversions:
-        raise StatementFalse(
-            f"`{subject.name}` is out of the order of {listed(map(repr, names))} in {count_of(wrong, 'place')}.",
-            why="Nulls come last.",
-            todo="Sort the frame first.",
-        )
-    return statement

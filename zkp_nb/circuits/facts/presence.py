@@ -8,17 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import partial
-from typing import Annotated, Any, ClassVar, Final, Self, TypeVar
+from typing import Annotated, Any, ClassVar, Final, Self
 
 import numpy as np
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.expressions.columns import Fact, Name, distinct
+from zkp_nb.circuits.expressions.columns import Fact, Name
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
 from zkp_nb.circuits.expressions.values import (
     Members,
     data_of,
-    document_of,
     equal_to,
     key_members,
     marked,
@@ -32,11 +31,9 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Cell, SourceColumn
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import DocumentModel, register
-from zkp_nb.circuits.wording import count_of, name_of, quoted, value_text
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.circuits.wording import name_of, quoted, value_text
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, to_ints, wide_from_ints
-from zkp_nb.formats.cells.scalars import is_null
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 MAX_ABSENT: Final = 100
 """Rows in one statement of absence."""
@@ -264,48 +261,3 @@ def _places(columns: Sequence[SourceColumn], members: Sequence[Members]) -> Cell
     """A row for each."""
     rows = [row for row in _found(columns, members) if row is not None]
     return marked(columns[0].source.extent.rows, np.array(rows, np.int64))
-
-
-R = TypeVar("R", Contains, Lacks)
-
-
-def state_rows(cls: type[R], subject: BoundTable, given: Sequence[Mapping[str, object]]) -> R:
-    """States that rows are in a table, or that they are not.
-
-    Args:
-        given: for each row its values by column, all of the same columns; None for null.
-
-    Raises:
-        StatementFalse: it is otherwise.
-        StatementError: a value cannot be one of its column.
-    """
-    source = source_of(subject)
-    if not given or any(set(row) != set(given[0]) for row in given):
-        raise StatementError(
-            "No row is given, or the rows do not all name the same columns.", todo='Write {"id": 17}.'
-        )
-    most = MAX_LISTED if cls is Contains else MAX_ABSENT
-    if len(given) > most:
-        raise StatementError(
-            f"There are too many rows: one statement names at most {most:,} rows.",
-            todo="Claim them in steps.",
-        )
-    columns = distinct(source, tuple(given[0]))
-    rows = tuple(
-        Row(values=tuple(_document(row[column.name], column) for column in columns)) for row in given
-    )
-    rows = tuple(dict.fromkeys(rows))
-    statement = cls(inputs=(subject.dataset_id,), columns=tuple(column.name for column in columns), rows=rows)
-    statement.programs(records_of(subject))
-    wrong = sum((row is None) == (cls is Contains) for row in _found(columns, statement.members(columns)))
-    if wrong:
-        raise StatementFalse(
-            f"{count_of(wrong, 'row')} of those named {'is' if wrong == 1 else 'are'} "
-            f"{'' if cls is Lacks else 'not '}in `{subject.name}`.",
-            why=f"The claim needs {'none' if cls is Lacks else 'each'} of them to be there.",
-        )
-    return statement
-
-
-def _document(value: object, column: SourceColumn) -> Any:
-    return None if is_null(value) else document_of(value, column)

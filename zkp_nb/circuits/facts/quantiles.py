@@ -7,9 +7,7 @@ on each side are bounded by these values.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
-from decimal import Decimal, InvalidOperation
 from fractions import Fraction
 from functools import partial
 from math import ceil, floor
@@ -20,16 +18,9 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Name
-from zkp_nb.circuits.expressions.number_format import plain, shown
+from zkp_nb.circuits.expressions.number_format import shown
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import (
-    cell_of,
-    cells_of,
-    data_of,
-    present_of,
-    published,
-    some_values,
-)
+from zkp_nb.circuits.expressions.values import cell_of, cells_of, present_of
 from zkp_nb.circuits.gadgets.selector_encoding import Places, placed, sides
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
@@ -37,13 +28,9 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 SHARE: Final = r"^(0|1|0\.[0-9]{0,30}[1-9])$"
 """A number between 0 and 1 as text."""
-
-_LONGEST: Final = 30
-"""Digits after the point of a share."""
 
 Method = OneOf["linear", "nearest-rank"]
 
@@ -172,48 +159,6 @@ def _places(column: SourceColumn, values: tuple[int, int], ranks: tuple[int, int
     equal = np.flatnonzero((cells == low) & present)
     lowest[equal[: max(0, rank - int(lowest.sum()))]] = True
     return placed(lowest, cells == low, (cells == high) & present & (rank < next_rank))
-
-
-def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], method: Method) -> Quantiles:
-    """Computes and states quantiles.
-
-    Raises:
-        StatementFalse: the column has no values.
-        StatementError: it has no order, or a share is not between 0 and 1.
-    """
-    column = source_of(subject).column(name)
-    interval(column)
-    if not shares or method not in ("linear", "nearest-rank"):
-        raise StatementError(
-            'Quantiles need at least one share between 0 and 1, and method "linear" or "nearest-rank".'
-        )
-    cells = some_values(column)
-    cells = cells.astype(np.uint8) if data_of(column).type.kind == "bool" else cells
-    points = [Point(p=share_text(share), lower=None, upper=None) for share in dict.fromkeys(shares)]
-    wanted = {point.p: point.position(method, len(cells)) for point in points}
-    ranks = sorted({rank for at in wanted.values() for rank in (floor(at), ceil(at))})
-    ordered = np.partition(cells, [rank - 1 for rank in ranks])
-    values = {rank: published(int(ordered[rank - 1]), column) for rank in ranks}
-    return Quantiles(
-        inputs=(subject.dataset_id,),
-        column=name,
-        method=method,
-        count=len(cells),
-        points=tuple(Point(p=p, lower=values[floor(at)], upper=values[ceil(at)]) for p, at in wanted.items()),
-    )
-
-
-def share_text(share: object) -> str:
-    """A share as decimal text; a StatementError where it is none."""
-    try:
-        number = Decimal(str(share))
-        # Bounded first: the plain form of a tiny number is as long as its exponent is large.
-        text = plain(number) if 0 <= number <= 1 and number.adjusted() > -_LONGEST else ""
-    except InvalidOperation:
-        text = ""
-    if not re.fullmatch(SHARE, text):
-        raise StatementError("A share must be a decimal number between 0 and 1.", todo="Write 0.25.")
-    return text
 
 
 def _called(p: str) -> str:

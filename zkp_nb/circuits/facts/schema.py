@@ -10,28 +10,25 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Annotated, Any, ClassVar, Final
 
-import numpy as np
 from pydantic import Field, JsonValue
 
 from zkp_nb.circuits.expressions.columns import Fact, Name, distinct
 from zkp_nb.circuits.expressions.range_analysis import TableBounds, ValueBound, of_cells
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS, Member, OneOf, holds
-from zkp_nb.circuits.expressions.values import cells_of, data_of, document_of, member_of, present_of
+from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.facts.bounds import bounds_of
 from zkp_nb.circuits.facts.distribution import MAX_SHOWN
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
-from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.circuits.programs.words import folded
 from zkp_nb.circuits.statement import DocumentModel, register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 _CHALLENGE: Final = "schema/alpha"
 
@@ -189,7 +186,7 @@ class Conforms(Fact):
         rest = builder.negated(null)
         for at, group in enumerate(groups):
             if at < len(groups) - 1:
-                bit = builder.bit(source, f"group/{column.number}/{at}", partial(_is_one, column, group))
+                bit = builder.bit(source, f"group/{column.number}/{at}", partial(is_one, column, group))
                 rest = rest - bit
             else:
                 bit = rest
@@ -221,101 +218,9 @@ def _groups(column: SourceColumn, allowed: Sequence[object]) -> list[tuple[Membe
     return [tuple(members[at : at + MAX_MEMBERS]) for at in range(0, len(members), MAX_MEMBERS)]
 
 
-def _is_one(column: SourceColumn, group: tuple[Member, ...]) -> Mask:
+def is_one(column: SourceColumn, group: tuple[Member, ...]) -> Mask:
     return holds(OneOf(column, group), column.source.extent.rows)
 
 
 def _have(number: int) -> str:
     return "has" if number == 1 else "have"
-
-
-# -- from the data --------------------------------------------------------------------------------
-
-
-def state_not_null(subject: BoundTable, names: Sequence[str]) -> NotNull:
-    """States that columns have no nulls; all columns where none is named.
-
-    Raises:
-        StatementFalse: one has some.
-    """
-    source = source_of(subject)
-    columns = distinct(source, names or source.names)
-    for column in columns:
-        _check_nulls(column)
-    return NotNull(inputs=(subject.dataset_id,), columns=tuple(column.name for column in columns))
-
-
-def state_conforms(subject: BoundTable, schema: Mapping[str, object] | None) -> Conforms:
-    """States that columns hold what their types and a schema allow.
-
-    Args:
-        schema: by column, None for what the type allows, a pair of bounds, a list or set of allowed values,
-            or a mapping with some of `low`, `high`, `allowed`, `nullable`. By default every column by its type.
-
-    Raises:
-        StatementFalse: a value is not allowed.
-        StatementError: the schema is malformed or does not fit into proofs of 1,024 bytes.
-    """
-    source = source_of(subject)
-    given = schema if schema is not None else dict.fromkeys(source.names)
-    rules = tuple(_rule(column, given[column.name]) for column in distinct(source, list(given)))
-    statement = Conforms(inputs=(subject.dataset_id,), rules=rules)
-    try:
-        statement.programs(records_of(subject))
-    except ProgramTooLarge as error:
-        raise StatementError(
-            "The list of allowed values is too long for one proof of 1,024 bytes.",
-            why=error.what,
-            todo="Commit the allowed values as a table of one column, and claim in_key.",
-        ) from None
-    for rule in rules:
-        _check(source.column(rule.column), rule)
-    return statement
-
-
-def _rule(column: SourceColumn, given: object) -> Rule:
-    fields: dict[str, Any] = {"low": None, "high": None, "allowed": None, "nullable": column.nullable}
-    if isinstance(given, Mapping) and set(given) <= set(fields):
-        fields |= given
-    elif isinstance(given, tuple) and len(given) == 2:
-        fields |= {"low": given[0], "high": given[1]}
-    elif isinstance(given, (list, set, frozenset)):
-        fields["allowed"] = sorted(given, key=repr) if not isinstance(given, list) else given
-    elif given is not None:
-        raise StatementError(
-            f"The schema of column {column.name!r} is not understood.",
-            todo='Write (low, high), a list of allowed values, or {"low": 0, "nullable": False}.',
-        )
-    for side in ("low", "high"):
-        fields[side] = None if fields[side] is None else document_of(fields[side], column)
-    if fields["allowed"] is not None:
-        fields["allowed"] = tuple(document_of(each, column) for each in dict.fromkeys(fields["allowed"]))
-    return Rule(column=column.name, type=column.type.to_json(), **fields)
-
-
-def _check(column: SourceColumn, rule: Rule) -> None:
-    if not rule.nullable:
-        _check_nulls(column)
-    wrong = np.zeros(column.source.extent.rows, np.bool_)
-    if not (column.type.is_hashed or column.type.wide):
-        low, high = bounds_of(column, rule.low, rule.high)
-        wrong |= (cells_of(column) < low) | (cells_of(column) > high)
-    if rule.allowed is not None:
-        among = np.zeros(len(wrong), np.bool_)
-        for group in _groups(column, rule.allowed):
-            among |= _is_one(column, group)
-        wrong |= ~among
-    _refuse(column, int(np.count_nonzero(wrong & present_of(column))), "not what the schema allows")
-
-
-def _check_nulls(column: SourceColumn) -> None:
-    null = data_of(column).null
-    _refuse(column, 0 if null is None else int(null.sum()), "null")
-
-
-def _refuse(column: SourceColumn, count: int, what: str) -> None:
-    if count:
-        raise StatementFalse(
-            f"{count_of(count, 'value')} of column {column.name!r} of `{column.source.record.name}` "
-            f"{'is' if count == 1 else 'are'} {what}."
-        )

@@ -10,8 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from fractions import Fraction
 from functools import partial
-from types import MappingProxyType
-from typing import Annotated, ClassVar, Final, Self
+from typing import Annotated, ClassVar, Self
 from typing import Literal as OneOf
 
 from pydantic import Field, model_validator
@@ -20,13 +19,10 @@ from zkp_nb.circuits.decimals import decimal_text
 from zkp_nb.circuits.expressions.columns import (
     Fact,
     Name,
-    check_numeric,
     check_squares,
-    distinct,
     square_cell,
-    square_text,
 )
-from zkp_nb.circuits.expressions.literals import number_cell, number_text
+from zkp_nb.circuits.expressions.literals import number_cell
 from zkp_nb.circuits.expressions.number_format import grouped, root, shown, unit_of
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.facts.float_sums import require_sum, scale_of
@@ -35,16 +31,12 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF
 from zkp_nb.circuits.programs.size_classes import SizedTask
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn
-from zkp_nb.circuits.programs.witness import integer_sum, power_sums
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, FormatVersion, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 Number = Annotated[str, Field(pattern=r"^-?[0-9]{1,120}(\.[0-9]{1,80})?( s)?$")]
 """A decimal number as text, durations with their unit."""
-
-_NO_FLOATS: Final[Mapping[str, str]] = MappingProxyType({})
 
 
 class Total(DocumentModel):
@@ -336,91 +328,3 @@ def counted(source: Source, column: SourceColumn, count: int, cells: list[Cell],
         totals.append(nulls)
     elif nulls:
         raise StatementError(f"Column {column.name!r} is not nullable, but the statement counts nulls in it.")
-
-
-# -- results from the data ------------------------------------------------------------------------
-
-
-def state_sums(subject: BoundTable, names: Sequence[str], floats: Mapping[str, str] = _NO_FLOATS) -> Sums:
-    """Computes and states sums. Raises StatementError for columns without one.
-
-    Args:
-        floats: the rounded sums of float64 columns, by name.
-    """
-    columns = distinct(source_of(subject), names)
-    return Sums(
-        inputs=(subject.dataset_id,),
-        columns=tuple(Total(column=it.name, sum=floats.get(it.name) or _sum(subject, it)) for it in columns),
-        floats=tuple(name for name in names if name in floats),
-    )
-
-
-def state_means(subject: BoundTable, names: Sequence[str], floats: Mapping[str, str] = _NO_FLOATS) -> Means:
-    """As `state_sums`, for means."""
-    sums, source = state_sums(subject, names, floats), source_of(subject)
-    return Means(
-        inputs=sums.inputs,
-        columns=tuple(
-            Average(column=it.column, sum=it.sum, count=_values(subject, source.column(it.column), least=1))
-            for it in sums.columns
-        ),
-        floats=sums.floats,
-    )
-
-
-def state_variances(
-    subject: BoundTable, names: Sequence[str], ddof: int, measure: OneOf["variance", "standard deviation"]
-) -> Variances:
-    """Computes and states variances or standard deviations. Raises StatementError for columns without one."""
-    if ddof not in (0, 1):
-        raise StatementError("ddof must be 1 for a sample or 0 for a population.")
-    columns = _numeric(subject, names)
-    spreads = []
-    for column in columns:
-        check_squares(column)
-        total, squares = power_sums(subject.table.columns[column.number].data[0], 2)
-        spreads.append(
-            Spread(
-                column=column.name,
-                sum=number_text(total, column.type),
-                squares=square_text(squares, column),
-                count=_values(subject, column, least=1 + ddof),
-            )
-        )
-    return Variances(inputs=(subject.dataset_id,), measure=measure, ddof=ddof, columns=tuple(spreads))
-
-
-def state_nulls(subject: BoundTable, names: Sequence[str]) -> NullCounts:
-    """Counts and states nulls; of every column where none is named."""
-    source = source_of(subject)
-    return NullCounts(
-        inputs=(subject.dataset_id,),
-        columns=tuple(
-            NullCount(column=column.name, nulls=subject.table.n_rows - _values(subject, column, least=0))
-            for column in distinct(source, names or source.names)
-        ),
-    )
-
-
-def _numeric(subject: BoundTable, names: Sequence[str]) -> list[SourceColumn]:
-    columns = distinct(source_of(subject), names)
-    for column in columns:
-        check_numeric(column)
-    return columns
-
-
-def _sum(subject: BoundTable, column: SourceColumn) -> str:
-    check_numeric(column)
-    return number_text(integer_sum(subject.table.columns[column.number].data[0]), column.type)
-
-
-def _values(subject: BoundTable, column: SourceColumn, least: int) -> int:
-    null = subject.table.columns[column.number].null
-    count = subject.table.n_rows - (0 if null is None else int(null.sum()))
-    if count < least:
-        raise StatementFalse(
-            f"Column {column.name!r} of `{subject.name}` has {count_of(count, 'value')} that "
-            f"{'is' if count == 1 else 'are'} not null.",
-            why=f"The claim needs at least {least}.",
-        )
-    return count

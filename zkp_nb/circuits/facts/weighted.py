@@ -2,27 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from fractions import Fraction
 from typing import Annotated, ClassVar, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.decimals import Digits, decimal_number, decimal_text
-from zkp_nb.circuits.expressions.columns import Fact, Name, check_squares, distinct
+from zkp_nb.circuits.decimals import Digits, decimal_number
+from zkp_nb.circuits.expressions.columns import Fact, Name, check_squares
 from zkp_nb.circuits.expressions.number_format import grouped, shown
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_COLUMNS
 from zkp_nb.circuits.programs.sources import SourceColumn
-from zkp_nb.circuits.programs.witness import integer_dot, integer_sum
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.vectors import taken
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 
 class Weighted(DocumentModel):
@@ -99,8 +94,8 @@ class WeightedMeans(Fact):
             present = builder.negated(no_x)
             # A cell is 0 where null, so that a product needs no mask of its own.
             for moment, total in (
-                (x * w, decimal_number(each.weighted, _scale(column) + _scale(weight))),
-                (present * w, decimal_number(each.weights, _scale(weight))),
+                (x * w, decimal_number(each.weighted, scale(column) + scale(weight))),
+                (present * w, decimal_number(each.weights, scale(weight))),
                 (builder.both(present, builder.negated(no_w)), each.count),
             ):
                 power = next(powers)
@@ -108,44 +103,5 @@ class WeightedMeans(Fact):
         builder.sum(source, expr, value)
 
 
-def _scale(column: SourceColumn) -> int:
+def scale(column: SourceColumn) -> int:
     return column.type.scale or 0
-
-
-def state_weighted(subject: BoundTable, weight: str, names: Sequence[str]) -> WeightedMeans:
-    """Computes and states weighted means.
-
-    Raises:
-        StatementFalse: no row has a value and a weight, or the weights add up to 0.
-        StatementError: a column is no number, or there are too many.
-    """
-    source = source_of(subject)
-    columns, by = distinct(source, names), source.column(weight)
-    for column in (*columns, by):
-        check_squares(column)
-    if sum(1 + column.nullable for column in {by, *columns}) > MAX_COLUMNS:
-        raise StatementError(
-            f"There are too many columns. One proof holds {MAX_COLUMNS} columns; nullable ones count twice.",
-            todo="Claim fewer columns at a time.",
-        )
-    return WeightedMeans(
-        inputs=(subject.dataset_id,), weight=weight, columns=tuple(_weighted(each, by) for each in columns)
-    )
-
-
-def _weighted(column: SourceColumn, weight: SourceColumn) -> Weighted:
-    both = present_of(column) & present_of(weight)
-    x, w = (taken(cells_of(each), both) for each in (column, weight))
-    total = integer_sum(w)
-    if not total:
-        raise StatementFalse(
-            f"The weights {weight.name!r} of the values of {column.name!r} in "
-            f"`{column.source.record.name}` add up to 0.",
-            why="A weighted mean divides by their sum.",
-        )
-    return Weighted(
-        column=column.name,
-        weighted=decimal_text(integer_dot(x, w), _scale(column) + _scale(weight)),
-        weights=decimal_text(total, _scale(weight)),
-        count=int(np.count_nonzero(both)),
-    )

@@ -6,17 +6,13 @@ part of the operand; the others are added to it afterwards.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
-
-import numpy as np
+from collections.abc import Collection, Sequence
 
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 _BETA = "rows/beta"
 
@@ -109,30 +105,6 @@ class Equations:
 
 def _null_difference(ours: SourceColumn, theirs: SourceColumn) -> list[tuple[int, Cell]]:
     return [(sign, cell) for sign, cell in ((1, ours.null), (-1, theirs.null)) if cell]
-
-
-def check_follows(parent: BoundTable, child: BoundTable, wrong: Mapping[str, Mask]) -> None:
-    """An honest prover's check of a row-wise change; columns without a mask must be carried over unchanged.
-
-    Args:
-        wrong: for each calculated column of the child, a mask of the rows that violate its rule.
-
-    Raises:
-        StatementFalse: a column of the child does not follow from the parent.
-    """
-    source, output = source_of(parent), source_of(child)
-    for name in (*wrong, *(each for each in output.names if each not in wrong)):
-        mask = wrong.get(name)
-        if mask is None:
-            before, after = hash_rows([[source.column(name)], [output.column(name)]])
-            mask = before != after
-        rows = int(np.count_nonzero(mask))
-        if rows:
-            raise StatementFalse(
-                f"{count_of(rows, 'value')} of column {name!r} of `{child.name}` {'does' if rows == 1 else 'do'} "
-                f"not follow from `{parent.name}` by this rule.",
-                why="Rows are compared in their order, value by value.",
-            )
 
 
 def aligned(source: Source, output: Source) -> None:

@@ -6,18 +6,12 @@ that passes is in the type. The column then needs no type proof, which would cos
 
 from __future__ import annotations
 
-import os
 from collections.abc import Collection
-from typing import Final
 
 from zkp_nb.circuits.expressions.resolved import AtLeast, Tree, Within, atoms
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
-
-FEWEST_ROWS: Final = 1 << 16
-"""A shorter table keeps its type proofs: they are cheap, and verifiers of earlier formats read its receipts."""
 
 
 def thresholds_of(tree: Tree) -> dict[SourceColumn, set[int]]:
@@ -50,32 +44,10 @@ def near_width(column: SourceColumn, thresholds: Collection[int]) -> int:
         StatementError: there is no threshold, one is outside the window, or the type is not eligible.
     """
     width = width_of(column.type)
-    if width is None or not thresholds or not _in_window(thresholds, width):
+    if width is None or not thresholds or not in_window(thresholds, width):
         raise StatementError(f"The comparisons of column {column.name!r} cannot prove its type.")
     return width
 
 
-def near_columns(tree: Tree) -> tuple[str, ...]:
-    """The columns whose comparisons a prover lets prove their types; needs the data.
-
-    Raises:
-        StatementError: `$ZKP_NB_TYPE_PROOFS` is not valid.
-    """
-    setting = os.environ.get("ZKP_NB_TYPE_PROOFS") or "auto"
-    if setting not in ("auto", "separate"):
-        raise StatementError("ZKP_NB_TYPE_PROOFS has an unknown value.", todo="Set it to auto or separate.")
-    found = thresholds_of(tree).items() if setting == "auto" else ()
-    return tuple(column.name for column, thresholds in found if _is_near(column, thresholds))
-
-
-def _is_near(column: SourceColumn, thresholds: Collection[int]) -> bool:
-    # The window does not move with the thresholds, or each filter would tell more about the extremes.
-    width = width_of(column.type)
-    if width is None or column.source.extent.rows < FEWEST_ROWS:
-        return False
-    cells = data_of(column).data[0]
-    return _in_window([*thresholds, int(cells.min()), int(cells.max())], width)
-
-
-def _in_window(cells: Collection[int], width: int) -> bool:
+def in_window(cells: Collection[int], width: int) -> bool:
     return -(1 << width - 1) <= min(cells) and max(cells) < 1 << width - 1

@@ -8,9 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final, TypeVar
-
-import numpy as np
+from typing import Final
 
 from zkp_nb.circuits.expressions.formula import Predicate
 from zkp_nb.circuits.expressions.resolved import (
@@ -21,24 +19,16 @@ from zkp_nb.circuits.expressions.resolved import (
     Tree,
     atoms,
     check_size,
-    holds,
     resolve,
     split_intervals,
 )
 from zkp_nb.circuits.gadgets.bits import Bits
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
-from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
-
-S = TypeVar("S", bound=Statement)
 
 MAX_QUESTIONS: Final = 100
 """Columns of a table of bits: their proofs have to fit into one entry of a log, and compiling them takes time."""
@@ -118,39 +108,3 @@ def _apart(trees: All) -> All:
 def questions(tree: Tree) -> list[Atom]:
     """The atoms that need their own bit, once each, in order."""
     return [atom for atom in dict.fromkeys(atoms(tree)) if not isinstance(atom, (IsTrue, Missing))]
-
-
-def with_bits(statement: S, predicates: Sequence[Predicate], asked: BoundTable, subject: BoundTable) -> S:
-    """The statement, with a table of bits as its witness where it does not fit into one proof.
-
-    Args:
-        asked: what the predicates apply to.
-        subject: what the claim is about; commits the bits.
-
-    Raises:
-        StatementError: it does not fit, and there is nothing that commits the bits.
-    """
-    try:
-        statement.programs(records_of(asked, subject))
-    except ProgramTooLarge as error:
-        if subject.commit is None:
-            raise StatementError(
-                "The predicate is too large for one proof of 1,024 bytes.",
-                why=error.what,
-                todo="Filter in two steps, each with a part of the predicate, and prove both.",
-            ) from None
-    else:
-        return statement
-    source = source_of(asked)
-    atoms_asked = questions(_apart(_asked(predicates, source)))
-    hidden = WitnessTables(subject)
-    hidden.add(_bit_table(atoms_asked, source.extent.rows), f"{subject.name}: bits")
-    return hidden.committed(statement.model_copy(update={"witnesses": hidden.ids}), asked)
-
-
-def _bit_table(asked: list[Atom], rows: int) -> Table:
-    columns = []
-    for number, atom in enumerate(asked):
-        cells = np.ascontiguousarray(holds(atom, rows))
-        columns.append(Column.of(f"bit{number}", ColumnType("bool"), (cells,), None))
-    return Table(rows, tuple(columns))

@@ -12,24 +12,17 @@ from pydantic import Field, model_validator
 from zkp_nb.circuits.columns.scaling import MAX_DIGITS, can_tie, half_unit, rounding
 from zkp_nb.circuits.expressions.columns import Name, check_numeric
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, in_range
-from zkp_nb.circuits.expressions.values import data_of, present_of
 from zkp_nb.circuits.freedom import Bound
-from zkp_nb.circuits.gadgets.matching import active
-from zkp_nb.circuits.groups.bounds import check_extreme, wrong_extremes
-from zkp_nb.circuits.groups.means import check_mean, wrong_means
-from zkp_nb.circuits.groups.medians import HALF, check_median, wrong_medians
-from zkp_nb.circuits.groups.published import Partition
-from zkp_nb.circuits.groups.variances import check_variance, wrong_variances
-from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.groups.bounds import check_extreme
+from zkp_nb.circuits.groups.means import check_mean
+from zkp_nb.circuits.groups.medians import HALF, check_median
+from zkp_nb.circuits.groups.variances import check_variance
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.statement import DocumentModel
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import to_ints
 
 Function = OneOf["sum", "count", "mean", "median", "size", "min", "max", "var", "quantile"]
-Taken = Function | Fraction
-"""What is taken of a column; a share of 1 stands for that quantile."""
 
 EXTREMES: Final = ("min", "max")
 ADDED: Final = ("sum", "count", "size")
@@ -156,37 +149,6 @@ def check_aggregate(aggregate: AggregateColumns) -> None:
 def units_of(column: SourceColumn, total: SourceColumn) -> tuple[int, ...]:
     """Factors that bring a value and an aggregate to one unit; a bool counts as 0 or 1."""
     return (total.unit, 1) if column.type.kind == "bool" else common_units([column, total])
-
-
-def wrong_totals(
-    by: Sequence[SourceColumn], keys: Sequence[SourceColumn], aggregate: AggregateColumns
-) -> int:
-    """How many totals are other ones."""
-    function, column, total, digits, share = aggregate
-    if column is not None and function in EXTREMES:
-        return wrong_extremes(by, keys, column, total, lower=function == "min")
-    if column is not None and function in MEDIANS:
-        return wrong_medians(by, keys, column, total, digits, share)
-    if column is not None and digits is not None:
-        return (wrong_variances if function == "var" else wrong_means)(by, keys, column, total, digits)
-    rows = active(by)
-    theirs, ours = hash_rows([by, keys])
-    partition = Partition(theirs[rows])
-    hashes = theirs[rows][partition.first]
-    sizes = partition.sizes()
-    factors = (1, 1) if column is None or function == "count" else units_of(column, total)
-    if column is None:
-        wanted = sizes
-    else:
-        cells = present_of(column) if function == "count" else data_of(column).data[0]
-        wanted = [each * factors[0] for each in partition.sums(cells[rows])]
-    found = dict(zip(ours.tolist(), to_ints(data_of(total).data[0]), strict=True))
-    wrong = 0
-    for key, exact, size in zip(hashes.tolist(), wanted, sizes, strict=True):
-        wrong += key not in found or exact != found.pop(key) * factors[1] * (
-            size if function == "mean" else 1
-        )
-    return wrong + sum(map(bool, found.values()))
 
 
 def rounding_bounds(aggregates: Sequence[Aggregate], source: Source) -> dict[str, Bound]:

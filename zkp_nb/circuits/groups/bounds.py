@@ -12,15 +12,15 @@ from functools import partial
 import numpy as np
 
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
-from zkp_nb.circuits.gadgets.matching import active, keyed, occurrences, present
+from zkp_nb.circuits.expressions.values import cells_of
+from zkp_nb.circuits.gadgets.matching import keyed, occurrences, present
 from zkp_nb.circuits.groups.published import Partition
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.sources import SourceColumn, common_units
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.encoding import Cells, to_ints
+from zkp_nb.formats.cells.encoding import Cells
 
 Columns = Sequence[SourceColumn]
 
@@ -83,19 +83,3 @@ def _bounds(by: Columns, keys: Columns, column: SourceColumn, total: SourceColum
     found = np.where(ours[rows] == groups, values[rows], kind(0))
     cells: Cells = found[partition.of]
     return cells
-
-
-def wrong_extremes(
-    by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, *, lower: bool
-) -> int:
-    """How many values of the output are not the extremes of their groups; those without any count."""
-    units = common_units([column, total])
-    rows = active([*by, column])
-    theirs, ours = hash_rows([by, keys])
-    partition = Partition(theirs[rows])
-    ends = partition.extremes(data_of(column).data[0][rows])[0 if lower else 1]
-    hashes = theirs[rows][partition.first].tolist()
-    wanted = dict(zip(hashes, (end * units[0] for end in ends), strict=True))
-    found = zip(ours.tolist(), to_ints(data_of(total).data[0]), strict=True)
-    missing = int(np.count_nonzero(~present_of(total)))
-    return missing + sum(1 for key, value in found if wanted.get(key) != value * units[1])

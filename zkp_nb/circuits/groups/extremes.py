@@ -15,7 +15,6 @@ import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Name, Names, distinct
-from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import (
     Members,
     cell_of,
@@ -24,18 +23,10 @@ from zkp_nb.circuits.expressions.values import (
     key_members,
     marked,
     present_of,
-    published,
     slots,
 )
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, MAX_SHOWN
-from zkp_nb.circuits.groups.published import (
-    Known,
-    Partition,
-    by_key,
-    key_text,
-    partition_by,
-    published_keys,
-)
+from zkp_nb.circuits.groups.published import Partition, key_text
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Entry
@@ -44,9 +35,8 @@ from zkp_nb.circuits.programs.ranges import limb_widths
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, to_ints
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 
 class GroupRange(DocumentModel):
@@ -251,61 +241,3 @@ class _Ends:
         for rows in (np.flatnonzero(present), np.flatnonzero(met)):
             row[self._partition.of[rows]] = rows  # of several the last one stays
         return marked(len(cells), row[row >= 0])
-
-
-# -- results from the data ------------------------------------------------------------------------
-
-
-def state_group_extremes(
-    subject: BoundTable,
-    by: Sequence[str],
-    values: Sequence[str],
-    known: Known,
-) -> GroupExtremes:
-    """Computes and states the extremes of groups.
-
-    Args:
-        known: as for `state_grouped`.
-
-    Raises:
-        StatementFalse: a text occurs that is not among those named, or no group has a value.
-        StatementError: a column has no order, there are too many groups, or values must be named and are not.
-    """
-    source = source_of(subject)
-    keys, columns = distinct(source, by), distinct(source, values)
-    for column in columns:
-        interval(column)
-    partition = partition_by(keys)
-    names = published_keys(subject, keys, partition.first, known)
-    results = [_extremes(column, partition) for column in columns]
-    groups = [
-        GroupRange(
-            key=names[at],
-            counts=tuple(each[at][0] for each in results),
-            minima=tuple(each[at][1] for each in results),
-            maxima=tuple(each[at][2] for each in results),
-        )
-        for at in range(len(partition.first))
-        if any(each[at][0] for each in results)
-    ]
-    if not groups:
-        raise StatementFalse(
-            f"No group of `{subject.name}` has a value.", why="All of it is null in these columns."
-        )
-    statement = GroupExtremes(
-        inputs=(subject.dataset_id,), by=tuple(by), values=tuple(values), groups=tuple(by_key(groups))
-    )
-    statement.programs(records_of(subject))
-    return statement
-
-
-def _extremes(column: SourceColumn, partition: Partition) -> list[tuple[int, Any, Any]]:
-    """Number of values, least and greatest of each group."""
-    present = present_of(column)
-    with_values = Partition(partition.of[present].view(np.uint64))
-    groups = partition.of[present][with_values.first].tolist()
-    found: list[tuple[int, Any, Any]] = [(0, None, None)] * len(partition.first)
-    ends = with_values.extremes(cells_of(column)[present])
-    for group, count, least, greatest in zip(groups, with_values.sizes(), *ends, strict=True):
-        found[group] = count, published(least, column), published(greatest, column)
-    return found

@@ -87,23 +87,6 @@ def whole_quotient(builder: Builder, total: SourceColumn, *, negative: bool) -> 
     builder.nonnegative(total.source, builder.column(total) - least, (high - least).bit_length())
 
 
-def wrong_means(by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int) -> int:
-    """How many values of the output are not the rounded means of their groups.
-
-    Raises:
-        StatementError: a group has no values.
-    """
-    over = check_mean(column, total, digits).over
-    counts, rests = _groups(by, keys, column, total, digits)
-    if not counts.all():
-        raise StatementError(
-            f"A group has no values in column {column.name!r}, and so no mean.",
-            todo="Drop the nulls in a step before.",
-        )
-    pairs = zip(to_ints(rests), counts.tolist(), strict=True)
-    return sum(abs(rest) > over * count for rest, count in pairs)
-
-
 def _groups(
     by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int
 ) -> tuple[npt.NDArray[np.int64], Cells]:

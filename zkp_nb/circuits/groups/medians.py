@@ -29,11 +29,9 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import Words, words
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.encoding import Cells, to_ints
+from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import Places
-from zkp_nb.table import Table
 
 Columns = Sequence[SourceColumn]
 
@@ -41,7 +39,7 @@ HALF: Final = Fraction(1, 2)
 """The share of a median."""
 
 _OF_GROUP: Final = ("low", "high", "odd", "rest")
-_OF_ROW: Final = ("bound", "lower")
+OF_ROW: Final = ("bound", "lower")
 
 
 class Hidden(NamedTuple):
@@ -75,12 +73,12 @@ class Hidden(NamedTuple):
         Raises:
             StatementError: the tables have other columns.
         """
-        widths = [len(_of_group(share)) for share in shares]
-        if len(groups.columns) != sum(widths) or len(rows.columns) != len(_OF_ROW) * len(shares):
+        widths = [len(of_group(share)) for share in shares]
+        if len(groups.columns) != sum(widths) or len(rows.columns) != len(OF_ROW) * len(shares):
             raise _strange()
         start, flag = sum(widths[:number]), ColumnType("bool")
         low, high, odd, *rest = groups.columns[start : start + widths[number]]
-        bound, lower = rows.columns[len(_OF_ROW) * number :][: len(_OF_ROW)]
+        bound, lower = rows.columns[len(OF_ROW) * number :][: len(OF_ROW)]
         found = [low, high, odd, bound, lower, *rest]
         types = [column.type, column.type, flag, column.type, flag, *(ColumnType.integer() for _ in rest)]
         if any(each.nullable for each in found) or [each.type for each in found] != types:
@@ -88,7 +86,7 @@ class Hidden(NamedTuple):
         return cls(low, high, odd, rest[0] if rest else None, bound, lower)
 
 
-def _of_group(share: Fraction) -> Sequence[str]:
+def of_group(share: Fraction) -> Sequence[str]:
     return _OF_GROUP[:3] if share == HALF else _OF_GROUP
 
 
@@ -348,59 +346,3 @@ def _steps(sizes: Places, share: Fraction) -> tuple[Places, Places]:
     """The position of the quantile among the sorted values: whole steps, and parts of a step."""
     steps = (sizes - 1) * share.numerator
     return steps // share.denominator, steps % share.denominator
-
-
-def hidden_tables(
-    by: Columns, keys: Columns, columns: Columns, shares: Sequence[Fraction]
-) -> tuple[Table, Table]:
-    """The tables that `Hidden` reads, for quantiles of these columns."""
-    of_groups, of_rows = [], []
-    for number, (column, share) in enumerate(zip(columns, shares, strict=True)):
-        halves, flag = Halves(by, keys, column, share), ColumnType("bool")
-        odd = halves.of_keys((halves.rests == 0).astype(np.int64)).astype(np.bool_)
-        ends = [halves.of_keys(each) for each in (halves.low, halves.high)]
-        types = column.type, column.type, flag, ColumnType.integer()
-        for name, type_, cells in zip(
-            _of_group(share), types, (*ends, odd, halves.of_keys(halves.rests)), strict=False
-        ):
-            of_groups.append(Column.of(f"{name}{number}", type_, (cells,), None))
-        sides = (halves.bounds, halves.lower)
-        for name, type_, cells in zip(_OF_ROW, (column.type, flag), sides, strict=True):
-            of_rows.append(Column.of(f"{name}{number}", type_, (cells,), None))
-    return (
-        Table(keys[0].source.extent.rows, tuple(of_groups)),
-        Table(by[0].source.extent.rows, tuple(of_rows)),
-    )
-
-
-def wrong_medians(
-    by: Columns,
-    keys: Columns,
-    column: SourceColumn,
-    total: SourceColumn,
-    digits: int | None,
-    share: Fraction = HALF,
-    *,
-    first: bool = False,
-) -> int:
-    """How many values of the output are not the medians of their groups, or other quantiles.
-
-    Args:
-        first: look at the first one alone, which takes less time.
-
-    Raises:
-        StatementError: a group has no values.
-    """
-    halves = Halves(by, keys, column, share, first=first)
-    if not halves.of_keys(halves.sizes).all():
-        raise StatementError(
-            f"A group has no values in column {column.name!r}, and so no {'median' if share == HALF else 'quantile'}.",
-            todo="Drop the nulls in a step before.",
-        )
-    front, back, over = relation(column, total, digits)
-    ends = [to_ints(halves.of_keys(each)) for each in (halves.low, halves.high, halves.rests)]
-    cells, parts = to_ints(cells_of(total)[: len(ends[0])]), share.denominator
-    return sum(
-        abs(front * (parts * low + rest * (high - low)) - parts * back * cell) > parts * over
-        for low, high, rest, cell in zip(*ends, cells, strict=True)
-    )

@@ -8,46 +8,30 @@ row's value, and the other columns are 0. Grouping it by the key gives the pivot
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from typing import Annotated, Any, ClassVar
 from typing import Literal as OneOf
 
 import numpy as np
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.columns.one_hot import read_names, text_number, text_value
+from zkp_nb.circuits.columns.one_hot import text_number, text_value
 from zkp_nb.circuits.expressions.columns import Name, check_numeric, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
-from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS, holds
-from zkp_nb.circuits.expressions.resolved import OneOf as AnyOf
-from zkp_nb.circuits.expressions.values import (
-    COMMON,
-    cells_of,
-    data_of,
-    document_of,
-    member_of,
-    present_of,
-    value_at,
-)
+from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
+from zkp_nb.circuits.expressions.values import cells_of, member_of, present_of
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
-from zkp_nb.circuits.gadgets.matching import active, keyed, occurrences, present
-from zkp_nb.circuits.groups.published import Partition
+from zkp_nb.circuits.gadgets.matching import keyed, occurrences, present
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.encoding import Cells, to_ints
+from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 Function = OneOf["sum", "count", "size"]
 
@@ -180,7 +164,7 @@ class _Sides:
                 "The witness table of the statement does not have the rows and columns that it needs."
             )
         for column in self.hidden:
-            if column.nullable or column.type != _hidden_type(self.function, self.column):
+            if column.nullable or column.type != hidden_type(self.function, self.column):
                 raise StatementError("The witness table of the statement has columns of another type.")
 
     def amount(self, builder: Builder) -> Expr:
@@ -197,7 +181,7 @@ class _Sides:
         return occurrences(ours, keyed(theirs, [*self.by, self.across]))
 
 
-def _hidden_type(function: Function, column: SourceColumn | None) -> ColumnType:
+def hidden_type(function: Function, column: SourceColumn | None) -> ColumnType:
     return ColumnType("bool") if function != "sum" or column is None else column.type
 
 
@@ -224,87 +208,6 @@ def pivot_units(function: Function, column: SourceColumn | None, total: SourceCo
     return left, right
 
 
-def state_pivot(
-    parent: BoundTable,
-    child: BoundTable,
-    by: Sequence[str],
-    across: str,
-    function: Function,
-    column: str | None,
-    names: Mapping[Any, str] | None,
-) -> Pivot:
-    """States that the child is a pivot table of the parent.
-
-    Args:
-        names: the child's column for each value; by default they are named as the values are.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: a total is not exact, there are too many values, or nothing can commit the witness table.
-    """
-    source, output = source_of(parent), source_of(child)
-    values = source.column(across)
-    pairs = list(names.items()) if names is not None else read_names(values, output, "", by)
-    if not 1 <= len(pairs) <= MAX_MEMBERS:
-        raise StatementError(f"A pivot table must have 1 to {MAX_MEMBERS} columns besides its key.")
-    cells = tuple(Across(value=document_of(value, values), into=into) for value, into in pairs)
-    measured = None if column is None else source.column(column)
-    totals = [output.column(each.into) for each in cells]
-    units = [pivot_units(function, measured, total) for total in totals]
-    rows = [holds(AnyOf(values, (member_of(each.value, values),)), source.extent.rows) for each in cells]
-    keys = [[each.column(name) for name in by] for each in (source, output)]
-    amount = amounts(measured, function, source.extent.rows)
-    spread = [np.where(mask, amount, amount.dtype.type(0)) for mask in rows]
-    _check(values, rows, keys, child.name)
-    left, right = hash_rows(keys)
-    counted = active([*keys[0], values])
-    partition = Partition(left[counted])
-    groups = left[counted][partition.first].tolist()
-    for total, vector, (first, second) in zip(totals, spread, units, strict=True):
-        wanted = dict(zip(groups, partition.sums(vector[counted]), strict=True))
-        found = zip(right.tolist(), to_ints(data_of(total).data[0]), strict=True)
-        wrong = sum(wanted[key] * first != number * second for key, number in found)
-        if wrong:
-            raise StatementFalse(
-                f"{count_of(wrong, 'value')} of {total.name!r} in `{child.name}` {'is' if wrong == 1 else 'are'} "
-                f"another total than that of `{parent.name}`.",
-                why="Totals are compared exactly.",
-            )
-    type_ = _hidden_type(function, measured)
-    columns = [Column.of(f"cell{at}", type_, (vector,), None) for at, vector in enumerate(spread)]
-    hidden = WitnessTables(child)
-    hidden.add(Table(source.extent.rows, tuple(columns)), f"{child.name}: cells")
-    statement = Pivot(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        witnesses=hidden.ids,
-        by=tuple(by),
-        across=across,
-        function=function,
-        column=column,
-        cells=cells,
-    )
-    return hidden.committed(statement, parent)
-
-
-def by_place(parent: BoundTable, child: BoundTable, by: Sequence[str], across: str) -> dict[Any, str] | None:
-    """Matches the child's columns to the sorted values of a column, as pandas orders them before code renames them.
-    None if the numbers differ, or if few rows hold one of the values, which the statement would disclose.
-    """
-    column = source_of(parent).column(across)
-    others = [name for name in child.table.names if name not in by]
-    cells, there = cells_of(column), np.flatnonzero(present_of(column))
-    if cells.ndim > 1 or not len(there):
-        return None
-    _, first, counts = np.unique(cells[there], return_index=True, return_counts=True)
-    if len(first) != len(others) or len(first) > MAX_MEMBERS or counts.min() < COMMON:
-        return None
-    with suppress(StatementError):  # texts that nobody has seen
-        values: list[Any] = [value_at(column, int(row)) for row in there[first]]
-        return dict(zip(sorted(values), others, strict=True))
-    return None
-
-
 def amounts(column: SourceColumn | None, function: Function, rows: int) -> Cells:
     """What each row adds."""
     if column is None:
@@ -314,19 +217,3 @@ def amounts(column: SourceColumn | None, function: Function, rows: int) -> Cells
     if column.type.wide:
         raise StatementError(f"Column {column.name!r} is too wide.", todo="Declare a smaller width.")
     return cells_of(column)
-
-
-def _check(
-    values: SourceColumn, rows: Sequence[Mask], keys: Sequence[Sequence[SourceColumn]], child: str
-) -> None:
-    """Every value has its column, and the output every key once."""
-    others = int(np.count_nonzero(present_of(values) & ~np.logical_or.reduce(rows)))
-    if others:
-        raise StatementFalse(
-            f"{count_of(others, 'row')} of `{values.source.record.name}` {'has' if others == 1 else 'have'} another "
-            f"{values.name} than `{child}` has columns for.",
-            todo="Name the columns with columns={value: name}.",
-        )
-    theirs, ours = hash_rows(keys)
-    if not vectors.once_each(ours, keyed(theirs, [*keys[0], values])):
-        raise StatementFalse(f"The keys of `{child}` are not those of its parent, each once.")

@@ -11,7 +11,6 @@ from fractions import Fraction
 from functools import partial
 from typing import Annotated, Any, ClassVar
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Names, distinct
@@ -19,25 +18,17 @@ from zkp_nb.circuits.expressions.formula import IsNull, Not, Predicate, predicat
 from zkp_nb.circuits.expressions.number_format import percent_of
 from zkp_nb.circuits.expressions.polynomials import apart
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.resolved import Tree, holds, literals, resolve
+from zkp_nb.circuits.expressions.resolved import Tree
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, MAX_SHOWN
 from zkp_nb.circuits.gadgets.bits import Bits
-from zkp_nb.circuits.gadgets.predicate_witness import answered, with_bits
-from zkp_nb.circuits.groups.published import (
-    Known,
-    by_key,
-    key_slots,
-    key_text,
-    partition_by,
-    published_keys,
-)
+from zkp_nb.circuits.gadgets.predicate_witness import answered
+from zkp_nb.circuits.groups.published import key_slots, key_text
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Entry
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 
 class Rate(DocumentModel):
@@ -128,30 +119,3 @@ class GroupRates(Fact):
             raise StatementError("The statement counts more rows than a group has.")
         keys = key_slots(by, [group.key for group in self.groups])
         return [((group.rows, group.count), key) for group, key in zip(self.groups, keys, strict=True)]
-
-
-def state_group_rates(
-    subject: BoundTable, by: Sequence[str], predicate: Predicate, known: Known
-) -> GroupRates:
-    """Counts and states how often an outcome occurs in each group.
-
-    Args:
-        known: as for `state_grouped`.
-
-    Raises:
-        StatementFalse: a text occurs that is not among those named.
-        StatementError: the predicate cannot be asked, there are too many groups, or values must be named.
-    """
-    source = source_of(subject)
-    keys, predicate = distinct(source, by), literals(predicate, source)
-    partition = partition_by(keys)
-    published = published_keys(subject, keys, partition.first, known)
-    outcome = holds(resolve(predicate, source), source.extent.rows)
-    counts = np.bincount(partition.of[outcome], minlength=len(partition.first)).tolist()
-    groups = [
-        Rate(key=published[at], rows=rows, count=counts[at]) for at, rows in enumerate(partition.sizes())
-    ]
-    statement = GroupRates(
-        inputs=(subject.dataset_id,), by=tuple(by), predicate=predicate, groups=tuple(by_key(groups))
-    )
-    return with_bits(statement, [predicate], subject, subject)

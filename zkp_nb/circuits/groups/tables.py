@@ -7,47 +7,39 @@ medians are proven separately (`bounds`, `medians`).
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
-from fractions import Fraction
 from functools import cached_property, partial
 from typing import Annotated, ClassVar, Self
 
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.expressions.columns import Name, check_numeric, distinct
+from zkp_nb.circuits.expressions.columns import Name, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
-from zkp_nb.circuits.gadgets.matching import active, keyed, occurrences, present
+from zkp_nb.circuits.gadgets.matching import keyed, occurrences, present
 from zkp_nb.circuits.groups.aggregates import (
     ADDED,
     EXTREMES,
     MEDIANS,
-    ROUNDED,
     Aggregate,
     AggregateColumns,
-    Function,
-    Taken,
     check_aggregate,
     rounding_bounds,
     totalled,
     units_of,
-    wrong_totals,
 )
 from zkp_nb.circuits.groups.bounds import extreme
 from zkp_nb.circuits.groups.means import rounded_mean, whole_quotient
 from zkp_nb.circuits.groups.medians import (
     Hidden,
-    hidden_tables,
     in_halves,
     in_the_middle,
     may_be_half,
     on_its_side,
     on_its_way,
-    wrong_medians,
 )
-from zkp_nb.circuits.groups.variances import MomentColumns, hidden_sums, told_sums, within_variance
+from zkp_nb.circuits.groups.variances import MomentColumns, told_sums, within_variance
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
@@ -55,16 +47,12 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import Records, Statement, register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells import vectors
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.proving.bound_table import BoundTable, builder_of, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 
-class _Totals:
+class Totals:
     """What the rows of a group add up to, on both sides."""
 
     def __init__(self, statement: GroupTable, builder: Builder) -> None:
@@ -173,7 +161,7 @@ class GroupTable(Statement):
         return totalled(self.aggregates, tables[self.inputs[0]])
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        totals = _Totals(self, builder)
+        totals = Totals(self, builder)
         tasks: list[Task] = [self._distinct, *([] if self._told_apart(totals) else [self._totals])]
         if self.empty:
             keys = enumerate(totals.keys)
@@ -199,19 +187,19 @@ class GroupTable(Statement):
         return tasks
 
     @staticmethod
-    def _told_apart(totals: _Totals) -> bool:
+    def _told_apart(totals: Totals) -> bool:
         """Whether other tasks already fix the set of keys: each compares the keys of all rows that have a value."""
         columns = [total.column for total in totals.aggregates if total.apart]
         return not totals.sums and any(column is not None and not column.nullable for column in columns)
 
     def _of_type(self, at: int, builder: Builder) -> None:
         """Checks the type of keys that are not in the input, which nothing else constrains."""
-        key = _Totals(self, builder).keys[at]
+        key = Totals(self, builder).keys[at]
         builder.within(key.source, builder.column(key), *interval(key))
 
-    def _hidden(self, builder: Builder, at: int) -> tuple[_Totals, SourceColumn, Hidden]:
+    def _hidden(self, builder: Builder, at: int) -> tuple[Totals, SourceColumn, Hidden]:
         """The totals, the column of a median, and what the witness tables have for it."""
-        totals = _Totals(self, builder)
+        totals = Totals(self, builder)
         column = totals.aggregate(at).column
         assert column is not None
         groups, rows = (builder.table(each) for each in self.witnesses[:2])
@@ -243,42 +231,42 @@ class GroupTable(Statement):
         )
 
     def _summed(self, at: int, builder: Builder) -> None:
-        totals = _Totals(self, builder)
+        totals = Totals(self, builder)
         column = totals.aggregate(at).column
         assert column is not None
         told_sums(builder, totals.by, totals.keys, column, self._told(builder, at))
 
     def _within(self, at: int, sign: int, builder: Builder) -> None:
-        _, column, total, digits, _ = _Totals(self, builder).aggregate(at)
+        _, column, total, digits, _ = Totals(self, builder).aggregate(at)
         assert column is not None
         assert digits is not None
         within_variance(builder, column, total, digits, self._told(builder, at), sign)
 
     def _rounded(self, at: int, builder: Builder) -> None:
-        totals = _Totals(self, builder)
+        totals = Totals(self, builder)
         _, column, total, digits, _ = totals.aggregate(at)
         assert column is not None
         assert digits is not None
         rounded_mean(builder, totals.by, totals.keys, column, total, digits)
 
     def _whole(self, at: int, builder: Builder) -> None:
-        function, _, total, *_ = _Totals(self, builder).aggregate(at)
+        function, _, total, *_ = Totals(self, builder).aggregate(at)
         whole_quotient(builder, total, negative=function != "var")
 
     def _extreme(self, at: int, builder: Builder) -> None:
-        totals = _Totals(self, builder)
+        totals = Totals(self, builder)
         function, column, total, *_ = totals.aggregate(at)
         assert column is not None
         extreme(builder, totals.by, totals.keys, column, total, lower=function == "min")
 
     def _distinct(self, builder: Builder) -> None:
-        keys = _Totals(self, builder).keys
+        keys = Totals(self, builder).keys
         compile_distinct(builder, keys[0].source, keys)
         for column in keys:
             builder.require(column.source, builder.null(column))
 
     def _totals(self, builder: Builder) -> None:
-        totals = _Totals(self, builder)
+        totals = Totals(self, builder)
         family = builder.family()
         theirs, ours = builder.fingerprints([totals.by, totals.keys], family.alpha)
         rows = self._rows(builder, totals)
@@ -293,7 +281,7 @@ class GroupTable(Statement):
         family.tally(totals.output, ours, right, left=False)
 
     @staticmethod
-    def _rows(builder: Builder, totals: _Totals) -> Expr:
+    def _rows(builder: Builder, totals: Totals) -> Expr:
         """The row count of each group: an output column, or an auxiliary one."""
         for function, column, total, *_ in totals.aggregates:
             if function == "size" or (function == "count" and column is not None and not column.nullable):
@@ -301,7 +289,7 @@ class GroupTable(Statement):
         return builder.aux(totals.output, "rows", lambda: _sizes(totals))
 
     @staticmethod
-    def _amounts(builder: Builder, totals: _Totals, rows: Expr) -> tuple[Expr, Expr]:
+    def _amounts(builder: Builder, totals: Totals, rows: Expr) -> tuple[Expr, Expr]:
         """1 plus powers of delta times the values, and the same of the totals."""
         powers = builder.powers(builder.challenge("group/delta"), 1 + len(totals.sums))
         left, right = builder.constant(1), rows
@@ -328,150 +316,6 @@ class GroupTable(Statement):
         return left, right + products
 
 
-def _sizes(totals: _Totals) -> Cells:
+def _sizes(totals: Totals) -> Cells:
     looked_up, known = hash_rows([totals.by, totals.keys])
     return occurrences(known, keyed(looked_up, totals.by))
-
-
-def state_group_table(
-    parent: BoundTable,
-    child: BoundTable,
-    by: Sequence[str],
-    aggregates: Sequence[tuple[str, Taken, str | None]],
-) -> GroupTable:
-    """States that the child is the parent, grouped.
-
-    Args:
-        aggregates: name in the child, function, and column of the parent.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: a total is not exact, the key is too wide for one proof, or there are medians and nothing can
-            commit what they need.
-    """
-    said = tuple(_aggregate(parent, child, by, *each) for each in aggregates)
-    hidden = WitnessTables(child)
-    for name, table in _hidden_tables(parent, child, by, said).items():
-        hidden.add(table, name)
-    statement = GroupTable(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        witnesses=hidden.ids,
-        by=tuple(by),
-        aggregates=said,
-        empty=all(function in ADDED for _, function, _ in aggregates) and has_more_keys(parent, child, by),
-    )
-    totals = _Totals(statement, builder_of(parent, child))
-    if not statement.empty:
-        _check_keys(totals, parent.name, child.name)
-    for aggregate, total in zip(statement.aggregates, totals.aggregates, strict=True):
-        wrong = wrong_totals(totals.by, totals.keys, total)
-        if wrong:
-            raise StatementFalse(
-                f"{count_of(wrong, 'value')} of {aggregate.name!r} in `{child.name}` {'is' if wrong == 1 else 'are'} "
-                f"not the {str(aggregate).split(' = ')[1].removeprefix('the ')} of `{parent.name}`.",
-                why="Totals are compared exactly.",
-            )
-    return hidden.committed(statement, parent)
-
-
-def _hidden_tables(
-    parent: BoundTable, child: BoundTable, by: Sequence[str], aggregates: Sequence[Aggregate]
-) -> dict[str, Table]:
-    """What medians and variances need, by names for it; nothing where there are none."""
-    source, output = source_of(parent), source_of(child)
-    theirs, ours = ([each.column(name) for name in by] for each in (source, output))
-    medians, variances = (
-        [
-            (source.column(each.column), each.part)
-            for each in aggregates
-            if each.function in some and each.column
-        ]
-        for some in (MEDIANS, ("var",))
-    )
-    for column, _ in medians:
-        interval(column)
-    for column, _ in variances:
-        check_numeric(column)
-    tables: dict[str, Table] = {}
-    if medians:
-        columns, shares = zip(*medians, strict=True)
-        names = (f"{child.name}: middles of groups", f"{child.name}: halves of groups")
-        tables |= zip(names, hidden_tables(theirs, ours, columns, shares), strict=True)
-    if variances:
-        tables[f"{child.name}: sums of groups"] = hidden_sums(theirs, ours, [each for each, _ in variances])
-    return tables
-
-
-def _aggregate(
-    parent: BoundTable, child: BoundTable, by: Sequence[str], name: str, taken: Taken, column: str | None
-) -> Aggregate:
-    """The aggregate stated for a column: an inexact mean or median is rounded to the column's digits."""
-    function: Function = "quantile" if isinstance(taken, Fraction) else taken
-    share = _share(taken) if isinstance(taken, Fraction) else None
-    type_ = source_of(child).column(name).type
-    of_times = function == "median" and type_.kind in ("timestamp", "duration")
-    digits = type_.scale or 0 if function in ROUNDED and not of_times else None
-    rounded = Aggregate(name=name, function=function, column=column, digits=digits, share=share)
-    if function in ("mean", *MEDIANS):
-        with suppress(StatementError):
-            exact = rounded.model_copy(update={"digits": None})
-            if _holds(parent, child, by, exact):
-                return exact
-    return rounded
-
-
-def _share(share: Fraction) -> str:
-    """A share as statements write it."""
-    text = f"{float(share):.3f}".rstrip("0")
-    if Fraction(text) != share or not 0 < share < 1:
-        raise StatementError(
-            "The share of a quantile must lie between 0 and 1, and have three digits at most."
-        )
-    return text
-
-
-def _check_keys(totals: _Totals, parent: str, child: str) -> None:
-    theirs, ours = hash_rows([totals.by, totals.keys])
-    if not vectors.once_each(ours, keyed(theirs, totals.by)):
-        raise StatementFalse(
-            f"The keys of `{child}` are not those of `{parent}`, each once.",
-            why="Keys with a null are left out." if not active(totals.by).all() else "",
-        )
-
-
-def has_more_keys(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> bool:
-    """Whether the child has every key of the parent once, and others.
-
-    Raises:
-        StatementError: the keys cannot be compared.
-    """
-    theirs, ours = ([source_of(each).column(name) for name in by] for each in (parent, child))
-    before, after = hash_rows([theirs, ours])
-    known = vectors.known(after, keyed(before, theirs))
-    more = len(after) > len(vectors.distinct(keyed(before, theirs)))
-    return bool(more and known.all() and active(ours).all() and not vectors.repeated(after))
-
-
-def holds_total(
-    parent: BoundTable, child: BoundTable, by: Sequence[str], aggregate: tuple[str, Taken, str | None]
-) -> bool:
-    """Whether a column of the child is that aggregate of the parent's rows with the same key.
-
-    Raises:
-        StatementError: there is no such total.
-    """
-    return _holds(parent, child, by, _aggregate(parent, child, by, *aggregate))
-
-
-def _holds(parent: BoundTable, child: BoundTable, by: Sequence[str], aggregate: Aggregate) -> bool:
-    source, output = source_of(parent), source_of(child)
-    total = AggregateColumns.of(aggregate, source, output)
-    check_aggregate(total)
-    theirs, ours = ([each.column(key) for key in by] for each in (source, output))
-    function, column, found, digits, share = total
-    # Of the columns that are tried, one group tells most.
-    median = column if function in MEDIANS else None
-    if median is not None and wrong_medians(theirs, ours, median, found, digits, share, first=True):
-        return False
-    return not wrong_totals(theirs, ours, total)

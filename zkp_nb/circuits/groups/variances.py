@@ -17,28 +17,22 @@ import numpy as np
 from zkp_nb.circuits.columns.quotients import Rounding
 from zkp_nb.circuits.columns.scaling import MAX_DIGITS
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, present_of
-from zkp_nb.circuits.gadgets.matching import active, present
-from zkp_nb.circuits.groups.published import Partition
+from zkp_nb.circuits.expressions.values import cells_of
+from zkp_nb.circuits.gadgets.matching import present
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, to_ints, wide_from_ints
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import Words
-from zkp_nb.table import Table
 
 Columns = Sequence[SourceColumn]
 
-_HIDDEN: Final = ColumnType.decimal(0, 128)
-_PART: Final = 64
+HIDDEN: Final = ColumnType.decimal(0, 128)
+PART: Final = 64
 """Bits of the lower part of a sum of squares."""
-_NARROW: Final = 1 << 31
-"""Below that, squares have at most 63 bits."""
 
 
 class Sums(NamedTuple):
@@ -115,7 +109,7 @@ class MomentColumns(NamedTuple):
         if (
             len(table.columns) != count * len(cls._fields)
             or any(each.nullable for each in table.columns)
-            or [each.type for each in found] != [ColumnType.integer(), *[_HIDDEN] * 3]
+            or [each.type for each in found] != [ColumnType.integer(), *[HIDDEN] * 3]
         ):
             raise StatementError("A witness table of the statement does not have the columns that it needs.")
         return cls(*found)
@@ -123,31 +117,13 @@ class MomentColumns(NamedTuple):
     @property
     def squares(self) -> list[tuple[int, Cell]]:
         """What the sum of squares is made of."""
-        return [(1, self.low.cell()), (1 << _PART, self.high.cell())]
+        return [(1, self.low.cell()), (1 << PART, self.high.cell())]
 
     def sums(self) -> list[Sums]:
         """Those of each row; needs the data."""
         number, total, low, high = (to_ints(cells_of(column)) for column in self)
         parts = zip(low, high, strict=True)
-        return [Sums(*each) for each in zip(number, total, (a + (b << _PART) for a, b in parts), strict=True)]
-
-
-def hidden_sums(by: Columns, keys: Columns, columns: Columns) -> Table:
-    """The table that `MomentColumns` reads, for variances of these columns."""
-    made = []
-    for at, column in enumerate(columns):
-        groups = _groups(by, keys, column)
-        numbers = np.array([each.number for each in groups], np.int64)
-        made.append(Column.of(f"number{at}", ColumnType.integer(), (numbers,), None))
-        wide = {
-            "sum": [each.total for each in groups],
-            "low": [each.squares % (1 << _PART) for each in groups],
-            "high": [each.squares >> _PART for each in groups],
-        }
-        for name, found in wide.items():
-            cells = np.ascontiguousarray(wide_from_ints(found))
-            made.append(Column.of(f"{name}{at}", _HIDDEN, (cells,), None))
-    return Table(keys[0].source.extent.rows, tuple(made))
+        return [Sums(*each) for each in zip(number, total, (a + (b << PART) for a, b in parts), strict=True)]
 
 
 def told_sums(
@@ -191,51 +167,6 @@ def within_variance(
         _width(column, rounding),
         cells=partial(_distances, told.sums, total, rounding, sign),
     )
-
-
-def wrong_variances(
-    by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int
-) -> int:
-    """How many values of the output are not the rounded sample variances of their groups.
-
-    Raises:
-        StatementError: a group has fewer than two values.
-    """
-    front, back, over = check_variance(column, total, digits)
-    groups = _groups(by, keys, column)
-    if any(each.number < 2 for each in groups):
-        raise StatementError(
-            f"A group has fewer than two values in column {column.name!r}, and so no variance.",
-            todo="Drop such groups in a step before.",
-        )
-    pairs = zip(groups, to_ints(cells_of(total)), strict=True)
-    return sum(
-        abs(each.spread * front - cell * each.pairs * back) > over * each.pairs for each, cell in pairs
-    )
-
-
-def sums_of(partition: Partition, cells: Cells, there: Mask) -> list[Sums]:
-    """Those of each group of some rows.
-
-    Args:
-        there: which of the rows are not null.
-    """
-    narrow = cells.ndim == 1 and int(cells.max(initial=0)) < _NARROW and int(cells.min(initial=0)) > -_NARROW
-    squares: Cells = (
-        cells.astype(np.int64) ** 2 if narrow else wide_from_ints(each * each for each in to_ints(cells))
-    )
-    counts = partition.sums(there.astype(np.int64))
-    return [Sums(*each) for each in zip(counts, partition.sums(cells), partition.sums(squares), strict=True)]
-
-
-def _groups(by: Columns, keys: Columns, column: SourceColumn) -> list[Sums]:
-    """Those of each key of the output."""
-    theirs, ours = hash_rows([by, keys])
-    rows = active(by)
-    partition = Partition(theirs[rows])
-    found = sums_of(partition, cells_of(column)[rows], present_of(column)[rows])
-    of_keys = dict(zip(theirs[rows][partition.first].tolist(), found, strict=True))
-    return [of_keys.get(key, Sums(0, 0, 0)) for key in ours.tolist()]
 
 
 def _distances(groups: Callable[[], list[Sums]], total: SourceColumn, rounding: Rounding, sign: int) -> Words:

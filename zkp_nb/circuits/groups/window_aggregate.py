@@ -7,30 +7,23 @@ for its key.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from typing import Annotated, ClassVar, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.freedom import Bound
-from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
-from zkp_nb.circuits.gadgets.matching import active, different, known_in, taken_by_key
-from zkp_nb.circuits.groups.aggregates import Aggregate, Taken, rounding_bounds, totalled
-from zkp_nb.circuits.groups.tables import GroupTable, state_group_table
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.gadgets.matching import taken_by_key
+from zkp_nb.circuits.groups.aggregates import Aggregate, rounding_bounds, totalled
+from zkp_nb.circuits.groups.tables import GroupTable
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 
 @register
@@ -106,53 +99,3 @@ class WithTotals(Statement):
         taken_by_key(builder, ours, theirs)
         for aggregate in ours[1]:  # copied from a witness table, but computed by this statement
             aggregate.rely()
-
-
-def state_with_totals(
-    parent: BoundTable,
-    child: BoundTable,
-    by: Sequence[str],
-    aggregates: Sequence[tuple[str, Taken, str | None]],
-) -> WithTotals:
-    """States that the child is the parent, row by row, with aggregates of groups.
-
-    Args:
-        aggregates: name in the child, function, and column of the parent.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: the tables cannot be compared, a total is not exact, the key is too wide for one proof, or
-            nothing can commit the groups.
-    """
-    names = [name for name, *_ in aggregates]
-    output = source_of(child)
-    aligned(source_of(parent), output)
-    keys = [output.column(name) for name in by]
-    grouped = active(keys)
-    if not grouped.any():
-        raise StatementError(
-            f"Every row of `{child.name}` has a null in {listed(map(quoted, by))}: it has no groups."
-        )
-    rows = child.table.select([*by, *names]).take(different(keys, grouped))
-    full = (each if each.null is None or each.null.any() else each.never_null() for each in rows.columns)
-    groups = Table(rows.n_rows, tuple(full))
-    hidden = WitnessTables(child)
-    made = hidden.add(groups, f"{child.name}: groups")
-    said = state_group_table(parent, replace(made, commit=hidden.add), by, aggregates)
-    known = source_of(made)
-    check_follows(parent, child, {name: _wrong(output, known, by, name) for name in names})
-    statement = WithTotals(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        witnesses=hidden.ids,
-        by=said.by,
-        aggregates=said.aggregates,
-    )
-    return hidden.committed(statement, parent)
-
-
-def _wrong(output: Source, groups: Source, by: Sequence[str], name: str) -> Mask:
-    """Rows whose value differs from their group's, or that have a value although they are in no group."""
-    ours, theirs = ([each.column(column) for column in (*by, name)] for each in (output, groups))
-    # No total of a group is null.
-    return np.where(active(ours[:-1]), ~known_in(ours, theirs), present_of(ours[-1]))

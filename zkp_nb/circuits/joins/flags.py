@@ -5,22 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
-import numpy as np
-
 from zkp_nb.circuits.columns.flagged import flag_column
-from zkp_nb.circuits.expressions.columns import Name, distinct
-from zkp_nb.circuits.expressions.values import cells_of, present_of
-from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
-from zkp_nb.circuits.gadgets.matching import active, known_in, present
+from zkp_nb.circuits.expressions.columns import Name
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.gadgets.matching import present
 from zkp_nb.circuits.joins.left import has_match
-from zkp_nb.circuits.joins.semi import Keyed, keys_of_both
+from zkp_nb.circuits.joins.semi import Keyed
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import name_of, quoted
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
 
 
 @register
@@ -70,43 +64,3 @@ class KeyFlagged(Keyed):
             builder.require(output, builder.column(ours, "null") - builder.negated(there))
             told = builder.both(told, there)
         builder.require(output, builder.column(ours) - told)
-
-
-def state_key_flagged(
-    parent: BoundTable,
-    other: BoundTable,
-    child: BoundTable,
-    into: str,
-    on: Sequence[str],
-    other_on: Sequence[str],
-    *,
-    anti: bool,
-) -> KeyFlagged:
-    """States that a column of the child says whether the key of the parent's row occurs in another table.
-
-    Raises:
-        StatementFalse: it says something else.
-        StatementError: the tables cannot be compared, the key is too wide, or nothing can commit the table of keys.
-    """
-    source, output = source_of(parent), source_of(child)
-    aligned(source, output)
-    ours = flag_column(output, into, nulls=False)
-    key, other_key = distinct(source, on), distinct(source_of(other), other_on)
-    there, keyed = present_of(ours), active(key)
-    unknown = not there.all()
-    wrong: Mask = cells_of(ours) != (known_in(key, other_key) != anti)
-    wrong = np.where(keyed, wrong | ~there, there) if unknown else wrong
-    check_follows(parent, child, {into: wrong})
-    hidden = WitnessTables(child)
-    hidden.add(keys_of_both(key, other_key), f"{child.name}: keys")
-    statement = KeyFlagged(
-        inputs=(parent.dataset_id, other.dataset_id),
-        outputs=(child.dataset_id,),
-        witnesses=hidden.ids,
-        on=tuple(on),
-        other_on=tuple(other_on),
-        into=into,
-        anti=anti,
-        unknown=unknown,
-    )
-    return hidden.committed(statement, parent, other)

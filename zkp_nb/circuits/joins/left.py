@@ -7,26 +7,17 @@ table has it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Container, Mapping, Sequence
-from contextlib import suppress
-from functools import partial
-from typing import Annotated, ClassVar, Final, Self
+from collections.abc import Collection, Container, Mapping, Sequence
+from typing import Annotated, ClassVar, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, Names, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound, distance, of_any
-from zkp_nb.circuits.expressions.values import data_of, present_of
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
 from zkp_nb.circuits.gadgets.matching import (
-    Places,
     absent,
-    active,
-    different,
     found_among,
-    key_table,
-    keyed,
     known_in,
     marked_keys,
     occurrences,
@@ -34,24 +25,13 @@ from zkp_nb.circuits.gadgets.matching import (
     taken_by_key,
 )
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
+from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, taken_text
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.proving.bound_table import BoundTable, builder_of, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
-
-_LEFT, _RIGHT = ("_x",), ("_y", "_right")
-"""What pandas and polars put behind names that both tables have, where nobody chooses something else."""
-
-_PROBE: Final = 256
-"""Rows that are looked at before all of them."""
+from zkp_nb.circuits.wording import listed, name_of, quoted, taken_text
+from zkp_nb.errors import StatementError
 
 
 class Taken(DocumentModel):
@@ -312,275 +292,3 @@ def has_match(
         builder.require(source, found * builder.negated(there))
     found_among(builder, [(left_key, found)], keys, side)
     return found
-
-
-# -- from the data ----------------------------------------------------------------------------------
-
-
-def state_join(
-    cls: type[LeftJoin] | type[InnerJoin],
-    left: BoundTable,
-    right: BoundTable,
-    child: BoundTable,
-    on: Sequence[str],
-    right_on: Sequence[str],
-) -> Join:
-    """States that the child is a left or inner join of two tables.
-
-    Raises:
-        StatementFalse: it is not; or a key of the right table occurs twice.
-        StatementError: the tables cannot be joined so, or nothing can commit the table of keys.
-    """
-
-    return state_by_names(
-        cls, left, right, child, on, right_on, partial(_needed, cls=cls, rows=child.table.n_rows)
-    )
-
-
-def _needed(tables: JoinTables, cls: type[LeftJoin] | type[InnerJoin], rows: int) -> dict[str, Table]:
-    """The table of keys of a left or inner join, where it has one; raises where the output is no such join."""
-    check_distinct(tables.right_key)
-    matched = known_in(tables.left_key, tables.right_key)
-    kept = np.ones_like(matched) if cls is LeftJoin else matched
-    every = np.ones(rows, np.bool_)
-    check_left(tables, kept, every)
-    check_right(tables, every)
-    return {} if matched.all() else {"keys": keys_of(tables, ~matched, extended=cls is LeftJoin)}
-
-
-def state_looked_up(
-    parent: BoundTable,
-    other: BoundTable,
-    child: BoundTable,
-    on: Sequence[str],
-    other_on: Sequence[str],
-    column: str,
-    into: str,
-) -> Join:
-    """States that the child is the parent with one column of another table, under any name. Raises as `state_join`."""
-    left = tuple(Taken(name=name, column=name) for name in child.table.names if name != into)
-    needed = partial(_needed, cls=LeftJoin, rows=child.table.n_rows)
-    right = (Taken(name=into, column=column),)
-    return _state_columns(LeftJoin, parent, other, child, on, other_on, needed, left, right)
-
-
-def state_by_names(
-    cls: Callable[..., Join],
-    left: BoundTable,
-    right: BoundTable,
-    child: BoundTable,
-    on: Sequence[str],
-    right_on: Sequence[str],
-    needed: Callable[[JoinTables], Mapping[str, Table]],
-) -> Join:
-    """States a join whose columns are those that their names say.
-
-    Args:
-        needed: the witness tables of the statement, by name; it raises where the output is no such join.
-    """
-    tables = source_of(left), source_of(right), source_of(child)
-
-    state = partial(_state_columns, cls, left, right, child, on, right_on, needed)
-    named, turned = (origins(*tables, on, right_on, turned=each) for each in (False, True))
-    try:
-        return state(*named)
-    except StatementError:
-        if turned != named:
-            with suppress(StatementError):
-                return state(*turned)
-        raise
-
-
-def _state_columns(
-    cls: Callable[..., Join],
-    left: BoundTable,
-    right: BoundTable,
-    child: BoundTable,
-    on: Sequence[str],
-    right_on: Sequence[str],
-    needed: Callable[[JoinTables], Mapping[str, Table]],
-    from_left: tuple[Taken, ...],
-    from_right: tuple[Taken, ...],
-) -> Join:
-    statement = cls(
-        inputs=(left.dataset_id, right.dataset_id),
-        outputs=(child.dataset_id,),
-        on=tuple(on),
-        right_on=tuple(right_on),
-        left=from_left,
-        right=from_right,
-        reduced=lacks_columns(source_of(left), from_left),
-    )
-    hidden = WitnessTables(child)
-    for name, table in needed(JoinTables(statement, builder_of(left, right, child))).items():
-        hidden.add(table, f"{child.name}: {name}")
-    return hidden.committed(statement.model_copy(update={"witnesses": hidden.ids}), left, right)
-
-
-def origins(
-    left: Source,
-    right: Source,
-    output: Source,
-    on: Sequence[str],
-    right_on: Sequence[str],
-    *,
-    turned: bool = False,
-) -> tuple[tuple[Taken, ...], tuple[Taken, ...]]:
-    """Where the columns of the output are from, by their names.
-
-    Args:
-        on, right_on: key columns. One column may hold both under the right table's name.
-        turned: code called the right table the left one, as in `right.merge(left)`.
-
-    Raises:
-        StatementError: a column is in neither table, or none is from the right one.
-    """
-    sides = taken_from(output.names, left.names, right.names, turned=turned)
-    for name in output.names:
-        if name not in sides:
-            known = {column for column, ours in sides.values() if not ours}
-            found = _renamed(output, name, on, right, right_on, known)
-            sides[name] = (found or right.column(name).name), False  # which says that it has none
-    keys = {
-        theirs: ours for ours, theirs in zip(on, right_on, strict=True) if (ours, True) not in sides.values()
-    }
-    for name, (column, ours) in sides.items():
-        if not ours and column in keys:
-            sides[name] = keys[column], True
-    from_left, from_right = (
-        [Taken(name=name, column=column) for name, (column, ours) in sides.items() if ours == side]
-        for side in (True, False)
-    )
-    if not from_right:
-        raise StatementError(
-            f"`{output.record.name}` has no column from `{right.record.name}`.",
-            todo="Claim a semi join, which keeps the rows that have a match.",
-        )
-    if not {each.column for each in from_left} >= set(on):
-        raise StatementError(
-            f"`{output.record.name}` lacks the key column {listed(on)} of `{left.record.name}`.",
-            todo="Keep it in the join, and drop it in a step of its own.",
-        )
-    return tuple(from_left), tuple(from_right)
-
-
-def _renamed(
-    output: Source,
-    name: str,
-    on: Sequence[str],
-    right: Source,
-    right_on: Sequence[str],
-    known: Container[str],
-) -> str | None:
-    """The right column that an output column holds under another name, found by comparing their values key by key."""
-    if not {*on} <= {*output.names}:
-        return None
-    ours = output.column(name)
-    there = np.flatnonzero(present_of(ours))
-    for theirs in right.columns if len(there) else ():
-        if theirs.name in known:
-            continue
-        with suppress(StatementError):
-            keys = [[table.column(each) for each in by] for table, by in ((output, on), (right, right_on))]
-            held, has = hash_rows([[*keys[0], ours], [*keys[1], theirs]])
-            # Most columns are told by their first rows.
-            if all(vectors.known(has, held[rows]).all() for rows in (there[:_PROBE], there)):
-                return theirs.name
-    return None
-
-
-def taken_from(
-    names: Sequence[str], left: Sequence[str], right: Sequence[str], *, turned: bool = False
-) -> dict[str, tuple[str, bool]]:
-    """Which column each one of a join is, and whether it is one of the left table, as far as names tell.
-
-    A name that both tables have appears twice, with a suffix on one or both; the left table's comes first, or last if
-    the join was `turned`.
-    """
-    shared = sorted({*left} & {*right}, key=len, reverse=True)
-    named: dict[str, list[str]] = {}
-    for name in names:
-        known = name in left or name in right
-        column = name if known else next((each for each in shared if name.startswith(each)), name)
-        named.setdefault(column, []).append(name)
-    found: dict[str, tuple[str, bool]] = {}
-    for column, same in named.items():
-        if column not in shared:
-            found |= {name: (column, column in left) for name in same if column in left or column in right}
-        elif len(same) == 2:
-            first, second = sorted(same, key=lambda name: _side(name, column))
-            found |= {first: (column, not turned), second: (column, turned)}
-        else:
-            sides = {name: 0 if name == column else _side(name, column) for name in same}
-            found |= {name: (column, side == 0) for name, side in sides.items() if side != 1}
-    return {name: found[name] for name in names if name in found}
-
-
-def _side(name: str, column: str) -> int:
-    """0 for the left table's, 2 for the right one's, 1 where the suffix does not say it."""
-    suffix = name.removeprefix(column)
-    return 0 if suffix in _LEFT else 2 if suffix in _RIGHT else 1
-
-
-def check_distinct(key: Sequence[SourceColumn]) -> None:
-    """Refuses a key that is not distinct."""
-    (hashes,) = hash_rows([key])
-    keys = keyed(hashes, key)
-    repeated = vectors.repeated(keys)
-    if repeated:
-        raise StatementFalse(
-            f"{count_of(repeated, 'row')} of `{key[0].source.record.name}` "
-            f"{'repeats' if repeated == 1 else 'repeat'} the {listed(each.name for each in key)} of another row.",
-            why="This join is proven where each row has one match at most.",
-            todo="Join the tables the other way round, or drop the repeated keys first.",
-        )
-
-
-def check_left(tables: JoinTables, wanted: Mask, held: Mask) -> None:
-    """Some rows of the output are the wanted ones of the left table."""
-    ours, theirs = hash_rows([tables.left, tables.output_left])
-    missing, other = surplus(ours[wanted], theirs[held])
-    if missing or other:
-        raise StatementFalse(
-            f"`{tables.output.record.name}` does not have the rows of `{tables.left[0].source.record.name}` that this "
-            "join keeps.",
-            why=f"It lacks {count_of(missing, 'row')} of them and has {count_of(other, 'row')} too many.",
-        )
-
-
-def check_right(tables: JoinTables, held: Mask) -> None:
-    """Some rows of the output hold what the right table has for the key of the left one, or nulls."""
-    matched = known_in(tables.output_key, tables.right_key)
-    ours, theirs = hash_rows([[*tables.output_key, *tables.output_right], [*tables.right_key, *tables.right]])
-    wrong = matched & ~vectors.known(theirs, ours)
-    for column in tables.output_right:
-        null = data_of(column).null
-        wrong |= ~matched & (True if null is None else ~null)
-    count = int(np.count_nonzero(wrong & held))
-    if count:
-        raise StatementFalse(
-            f"{count_of(count, 'row')} of `{tables.output.record.name}` {'does' if count == 1 else 'do'} not hold what "
-            f"`{tables.right[0].source.record.name}` has for its key.",
-            why="Without a match, all columns from the right table are null.",
-        )
-
-
-def keys_of(tables: JoinTables, unmatched: Mask, *, extended: bool) -> Table:
-    """The table of keys, with the right table's columns where the output has rows without a match."""
-    missing = different(tables.left_key, unmatched & active(tables.left_key))
-    there = np.flatnonzero(active(tables.right_key)).astype(np.int64)
-    extra = [nulls_above(column, len(missing), there) for column in tables.right] if extended else []
-    return key_table([tables.left_key, tables.right_key], [missing, there], extra)
-
-
-def nulls_above(column: SourceColumn, nulls: int, rows: Places) -> Column:
-    """That many nulls, followed by the column's rows."""
-    data = data_of(column)
-    vectors = []
-    for vector in data.data:
-        empty = np.zeros((nulls, *vector.shape[1:]), vector.dtype)
-        vectors.append(np.ascontiguousarray(np.concatenate([empty, vector[rows]])))
-    null = np.zeros(len(rows), np.bool_) if data.null is None else data.null[rows]
-    return Column.of(
-        f"right {column.name}", column.type, vectors, np.concatenate([np.ones(nulls, np.bool_), null])
-    )

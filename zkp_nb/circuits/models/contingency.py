@@ -12,30 +12,22 @@ from decimal import Decimal
 from fractions import Fraction
 from functools import cached_property
 from math import prod
-from typing import Annotated, Any, ClassVar, Self, TypeVar
+from typing import Annotated, Any, ClassVar, Self
 
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.expressions.columns import Fact, Name, distinct
+from zkp_nb.circuits.expressions.columns import Fact, Name
 from zkp_nb.circuits.expressions.literals import Literal
 from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, percent_of, shown
 from zkp_nb.circuits.expressions.values import document_of
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, MAX_SHOWN, Several
-from zkp_nb.circuits.groups.published import (
-    Known,
-    by_key,
-    key_slots,
-    key_text,
-    partition_by,
-    published_keys,
-)
+from zkp_nb.circuits.groups.published import key_slots, key_text
 from zkp_nb.circuits.models.pvalues import of_chi_squared, p_text
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 
 class Combination(DocumentModel):
@@ -213,28 +205,3 @@ class ChiSquared(Contingency):
     def chance(self) -> Decimal:
         """The p-value."""
         return of_chi_squared(self.statistic, self.freedom)
-
-
-S = TypeVar("S", bound=Contingency)
-
-
-def state_contingency(cls: type[S], subject: BoundTable, first: str, second: str, known: Known) -> S:
-    """Counts and states how often each pair of values occurs.
-
-    Args:
-        known: as for `state_grouped`.
-
-    Raises:
-        StatementFalse: a text occurs that is not among those named.
-        StatementError: there are too many pairs, the columns cannot be compared, or values must be named.
-    """
-    columns = distinct(source_of(subject), (first, second))
-    partition = partition_by(columns)
-    keys = published_keys(subject, columns, partition.first, known)
-    pairs = [
-        Combination(key=(key[0], key[1]), rows=rows)
-        for key, rows in zip(keys, partition.sizes(), strict=True)
-    ]
-    statement = cls(inputs=(subject.dataset_id,), columns=(first, second), pairs=tuple(by_key(pairs)))
-    statement.check(columns)
-    return statement

@@ -17,22 +17,20 @@ from typing import Annotated, ClassVar, Final, Self
 import numpy as np
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.decimals import Digits, decimal_number, decimal_text
-from zkp_nb.circuits.expressions.columns import Fact, Name, check_squares, distinct
+from zkp_nb.circuits.decimals import Digits, decimal_number
+from zkp_nb.circuits.expressions.columns import Fact, Name, check_squares
 from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, root, shown
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
-from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.facts.distribution import MAX_SHOWN
 from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import Words, integer_dot, integer_sum, inverses
+from zkp_nb.circuits.programs.witness import Words, inverses
 from zkp_nb.circuits.statement import ColumnSum, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.vectors import taken
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 MAX_ON: Final = 40
 """Columns that explain another one: whoever reads the statement solves as many equations."""
@@ -108,7 +106,7 @@ class Regression(Fact):
     @property
     def _totals(self) -> dict[tuple[int, int], str]:
         """What the products of any two columns add up to. Number 0 is a column of ones, then come those of `on`."""
-        return dict(zip(_pairs(len(self.on) + 2), [str(self.count), *self.sums, *self.products], strict=True))
+        return dict(zip(pairs(len(self.on) + 2), [str(self.count), *self.sums, *self.products], strict=True))
 
     @property
     def solution(self) -> Solution:
@@ -184,7 +182,7 @@ class Regression(Fact):
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         table, found = tables[self.inputs[0]], dict[str | None, ValueBound]()
         names = (*self.on, self.target)
-        for (i, j), product in zip(_pairs(len(names)), self.products, strict=True):
+        for (i, j), product in zip(pairs(len(names)), self.products, strict=True):
             if i == j:
                 found[names[i]] = table.total(names[i], names[i], result=product)
         return found
@@ -240,39 +238,5 @@ def _missing(columns: Sequence[SourceColumn]) -> Words:
     return number
 
 
-def _pairs(size: int) -> list[tuple[int, int]]:
+def pairs(size: int) -> list[tuple[int, int]]:
     return list(combinations_with_replacement(range(size), 2))
-
-
-def state_regression(subject: BoundTable, target: str, on: Sequence[str]) -> Regression:
-    """Computes and states a regression.
-
-    Raises:
-        StatementFalse: too few rows have values in all columns.
-        StatementError: a column is no exact number, or follows from the others.
-    """
-    columns = distinct(source_of(subject), [*on, target])
-    for column in columns:
-        check_squares(column)
-    there = active(columns)
-    count = int(np.count_nonzero(there))
-    if count < len(columns) + 1:
-        raise StatementFalse(
-            f"In {count_of(count, 'row')} of `{subject.name}` all of {listed(map(repr, [*on, target]))} have values.",
-            why=f"A regression on {count_of(len(on), 'column')} needs at least {len(columns) + 1}.",
-        )
-    cells = [taken(cells_of(column), there) for column in columns]
-    scales = [column.type.scale or 0 for column in columns]
-    statement = Regression(
-        inputs=(subject.dataset_id,),
-        target=target,
-        on=tuple(on),
-        count=count,
-        sums=tuple(decimal_text(integer_sum(each), scale) for each, scale in zip(cells, scales, strict=True)),
-        products=tuple(
-            decimal_text(integer_dot(cells[i], cells[j]), scales[i] + scales[j])
-            for i, j in _pairs(len(columns))
-        ),
-    )
-    _ = statement.solution
-    return statement

@@ -10,23 +10,20 @@ from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from typing import Any, ClassVar, NamedTuple, Self
 
-import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.circuits.decimals import Digits, decimal_number, decimal_text
-from zkp_nb.circuits.expressions.columns import Name, distinct
+from zkp_nb.circuits.decimals import Digits, decimal_number
+from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, root, shown
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import numbers, present_of
-from zkp_nb.circuits.facts.association import Association, pairs_of
+from zkp_nb.circuits.expressions.values import numbers
+from zkp_nb.circuits.facts.association import Association
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 
 @register
@@ -83,7 +80,7 @@ class PredictionErrors(Association):
     def _without_signs(self, builder: Builder) -> None:
         """Each error, or its negative, is not negative; these add up to what is said."""
         source, columns = self.columns_of(builder, self.columns)
-        gap = _Gap.of(*columns)
+        gap = Gap.of(*columns)
         (x, no_x), (y, no_y) = (builder.value(each) for each in columns)
         there = builder.both(builder.negated(no_x), builder.negated(no_y))
         below = builder.bit(source, "below", lambda: gap.errors() < 0)
@@ -93,7 +90,7 @@ class PredictionErrors(Association):
         builder.sum(source, there * size, builder.constant(decimal_number(self.absolute, gap.scale)))
 
 
-class _Gap(NamedTuple):
+class Gap(NamedTuple):
     """What a prediction is away from what is true, in units of which both are whole numbers.
 
     Attributes:
@@ -133,27 +130,3 @@ class _Gap(NamedTuple):
         x, y = (numbers(column, unit, 2) for column, unit in self._sides)
         found: npt.NDArray[Any] = y - x
         return found
-
-
-def state_errors(subject: BoundTable, actual: str, predicted: str, *, absolute: bool) -> PredictionErrors:
-    """Computes and states how far predictions are off.
-
-    Raises:
-        StatementFalse: no row has both values.
-        StatementError: a column is no exact number, or errors are too large to be proven without their sign.
-    """
-    columns = (actual, predicted)
-    pairs = pairs_of(subject, columns, least=1)
-    total = None
-    if absolute:
-        gap = _Gap.of(*distinct(source_of(subject), columns))
-        there = present_of(gap.actual) & present_of(gap.predicted)
-        sizes = np.abs(gap.errors()[there])
-        if int(sizes.max()).bit_length() > gap.width:
-            raise StatementError(
-                f"{predicted!r} is too far from {actual!r} in some rows for a proof.",
-                why=f"Errors without their sign are proven up to {MAX_WIDTH} bits.",
-                todo="Leave out `absolute`.",
-            )
-        total = decimal_text(sum(sizes.tolist()), gap.scale)
-    return PredictionErrors(inputs=(subject.dataset_id,), columns=columns, pairs=pairs, absolute=total)

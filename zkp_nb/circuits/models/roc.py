@@ -10,37 +10,28 @@ from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from typing import ClassVar, Self
 
-import numpy as np
 from pydantic import model_validator
 
-from zkp_nb.circuits.decimals import Digits, decimal_number, decimal_text
+from zkp_nb.circuits.decimals import Digits, decimal_number
 from zkp_nb.circuits.expressions.columns import Fact, Name
-from zkp_nb.circuits.expressions.formula import Compare, Predicate, columns_of, predicate_text
+from zkp_nb.circuits.expressions.formula import Predicate, columns_of, predicate_text
 from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, shown
 from zkp_nb.circuits.expressions.polynomials import apart
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.resolved import check_size, holds, interval, literals, resolve
-from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.expressions.resolved import check_size, resolve
 from zkp_nb.circuits.facts.distribution import Several
 from zkp_nb.circuits.gadgets.bits import Bits
 from zkp_nb.circuits.gadgets.equations import aligned
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import integer_sum
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.windows.rank_order import ranked
 from zkp_nb.circuits.windows.ranking import Rank
 from zkp_nb.circuits.wording import count_of, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
+from zkp_nb.errors import StatementError
 
-_RANK = "rank"
-_POSITIVE = "positive"
+RANK = "rank"
+POSITIVE = "positive"
 
 
 @register
@@ -98,7 +89,7 @@ class Auc(Fact):
             outputs=self.witnesses,
             by=(),
             column=self.score,
-            into=_RANK,
+            into=RANK,
             method="average",
             descending=False,
         )
@@ -108,9 +99,9 @@ class Auc(Fact):
         """The table, and the columns of ranks and of positive rows."""
         source, held = builder.table(self.inputs[0]), builder.table(self.witnesses[0])
         aligned(source, held)
-        if held.names != (_RANK, _POSITIVE) or held.column(_POSITIVE).nullable:
+        if held.names != (RANK, POSITIVE) or held.column(POSITIVE).nullable:
             raise StatementError("The witness table must hold the ranks and mark the positive rows.")
-        return source, held.column(_RANK), held.column(_POSITIVE)
+        return source, held.column(RANK), held.column(POSITIVE)
 
     def _told(self, builder: Builder) -> None:
         """Positive are the rows with a score and the outcome."""
@@ -132,60 +123,3 @@ class Auc(Fact):
             builder.count(source, there, self.positive + self.negative)
         elif self.positive + self.negative != source.extent.rows:
             raise StatementError("The statement counts other rows than those of its table.")
-
-
-def state_auc(subject: BoundTable, outcome: Predicate, score: str) -> Auc:
-    """Computes and states the area under the ROC curve.
-
-    Raises:
-        StatementFalse: all rows with a score have the outcome, or none.
-        StatementError: the score has no order, some rows have no label, or nothing can commit the ranks.
-    """
-    source = source_of(subject)
-    outcome = literals(_as_flag(outcome, source), source)
-    column = source.column(score)
-    interval(column)
-    there = present_of(column)
-    positive = there & holds(resolve(outcome, source), source.extent.rows)
-    numbers = [int(np.count_nonzero(each)) for each in (positive, there & ~positive)]
-    if not all(numbers):
-        raise StatementFalse(
-            f"{'All' if numbers[0] else 'None'} of the rows of `{subject.name}` that have a value in {score!r} have "
-            f"{predicate_text(outcome)}.",
-            why="The area under the ROC curve compares rows that have it with others.",
-        )
-    if isinstance(outcome, Compare):
-        unlabelled = int(np.count_nonzero(there & ~present_of(source.column(outcome.column))))
-        if unlabelled:
-            raise StatementError(
-                f"{count_of(unlabelled, 'row')} of `{subject.name}` {'has' if unlabelled == 1 else 'have'} a value in "
-                f"{score!r} and none in {outcome.column!r}.",
-                why="They would count as negative.",
-                todo=f"Leave them out before: dropna(subset=[{outcome.column!r}]).",
-            )
-    ranks = ranked(subject, (), score, _RANK, "average", descending=False)
-    hidden = WitnessTables(subject)
-    marks = Column.of(_POSITIVE, ColumnType("bool"), (positive,), None)
-    hidden.add(Table(source.extent.rows, (ranks, marks)), f"{subject.name}: ranks of {score}")
-    return hidden.committed(
-        Auc(
-            inputs=(subject.dataset_id,),
-            witnesses=hidden.ids,
-            outcome=outcome,
-            score=score,
-            positive=numbers[0],
-            negative=numbers[1],
-            ranks=decimal_text(integer_sum(ranks.data[0][positive]), ranks.type.scale or 0),
-        )
-    )
-
-
-def _as_flag(outcome: Predicate, source: Source) -> Predicate:
-    """The outcome; of a column of 0 and 1 that stands for itself, whether it is 1."""
-    match outcome:
-        case Compare(op="==", column=name, value=True) if source.column(name).type.kind in ("int", "decimal"):
-            column = source.column(name)
-            labels = np.unique(cells_of(column)[present_of(column)])
-            if set(labels.tolist()) <= {0, column.unit}:
-                return outcome.model_copy(update={"value": 1})
-    return outcome

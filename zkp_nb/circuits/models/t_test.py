@@ -11,7 +11,6 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import Annotated, Any, ClassVar, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.decimals import Digits
@@ -19,25 +18,18 @@ from zkp_nb.circuits.expressions.columns import (
     Fact,
     Name,
     check_squares,
-    distinct,
     square_cell,
-    square_text,
 )
-from zkp_nb.circuits.expressions.literals import number_cell, number_text
+from zkp_nb.circuits.expressions.literals import number_cell
 from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, root, shown
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, of_any
-from zkp_nb.circuits.expressions.values import cells_of
-from zkp_nb.circuits.gadgets.matching import active, present
-from zkp_nb.circuits.groups.published import Known, by_key, key_slots, key_text, published_keys
+from zkp_nb.circuits.gadgets.matching import present
+from zkp_nb.circuits.groups.published import key_slots, key_text
 from zkp_nb.circuits.models.pvalues import of_t, p_text
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.programs.witness import power_sums
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
 from zkp_nb.circuits.wording import count_of, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells import vectors
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 
 class Sample(DocumentModel):
@@ -155,41 +147,3 @@ class TTest(Fact):
         _, once, twice = builder.powers(builder.challenge("group/delta"), 3)
         family.tally(source, row, there * (1 + once * x + twice * (x * x)), left=True)
         family.listed(list(zip(amounts, keys, strict=True)), once)
-
-
-def state_t_test(subject: BoundTable, name: str, by: str, known: Known) -> TTest:
-    """Computes and states a t-test.
-
-    Args:
-        known: as for `state_grouped`.
-
-    Raises:
-        StatementFalse: there are not two groups, or one has fewer than two values.
-        StatementError: the column is no exact number, or is constant in both groups, or keys must be named.
-    """
-    column, key = distinct(source_of(subject), [name, by])
-    check_squares(column)
-    rows = np.flatnonzero(active([column, key]))
-    groups = vectors.groups(hash_rows([[key]])[0][rows])
-    if len(groups.first) != 2 or min(groups.sizes) < 2:
-        raise StatementFalse(
-            f"Column {by!r} of `{subject.name}` makes {count_of(len(groups.first), 'group')} of the values of {name!r}"
-            f"{', one of a single value' if len(groups.first) == 2 else ''}.",
-            why="A t-test compares two groups of two values at least.",
-        )
-    keys = published_keys(subject, [key], rows[groups.first], known)
-    samples = []
-    for at, found in enumerate(keys):
-        total, squares = power_sums(cells_of(column)[rows[groups.of == at]], 2)
-        samples.append(
-            Sample(
-                key=(found[0],),
-                count=int(groups.sizes[at]),
-                sum=number_text(total, column.type),
-                squares=square_text(squares, column),
-            )
-        )
-    first, second = by_key(samples)
-    statement = TTest(inputs=(subject.dataset_id,), column=name, by=by, groups=(first, second))
-    statement.programs({subject.dataset_id: subject.record})
-    return statement

@@ -15,10 +15,10 @@ from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.output import about_column
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, too_large
-from zkp_nb.circuits.plans.values import DAY, Value, described, of_column, unified
+from zkp_nb.circuits.plans.values import Value, described, of_column, unified
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.errors import StatementFalse
-from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, columns_of
 
@@ -111,15 +111,6 @@ def _contribution(rows: Rows, value: Value, function: str) -> Value:
     return replace(summable(rows, value, function).cleaned(), null=ZERO) if function == "sum" else value
 
 
-def least_factor(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> int:
-    """The least number that cells of the type must be multiplied by for the column's values to be whole."""
-    return (
-        (column.value.unit / _unit(column, type_, like, rows)).denominator
-        if column.value.kind != "null"
-        else 1
-    )
-
-
 def as_cells(column: Computed, type_: ColumnType, factor: int, like: Source, rows: Rows) -> Slots:
     """The column as cells of the type, times the factor.
 
@@ -149,29 +140,3 @@ def _unit(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> Frac
                 f"Column {column.name!r} does not have the plan's type.", why=error.what
             ) from None
     return shown.unit
-
-
-def totals_types(columns: Sequence[Computed]) -> list[ColumnType]:
-    """Types for the keys and measures of an aggregate. They follow from the plan, so they disclose nothing."""
-    return [*map(_type_of, columns)]
-
-
-def _type_of(column: Computed) -> ColumnType:
-    value = column.value
-    if column.scanned and column.function != "sum":
-        return column.scanned.type
-    if value.kind in ("number", "null"):
-        scale = next((at for at in range(MAX_SCALE + 1) if (value.unit * 10**at).denominator == 1), None)
-        if scale is None:
-            raise Unsupported("A key or a sum of a partitioned dataset must be a decimal.", todo="Round it.")
-        if column.function == "sum" or value.number.size * value.unit * 10**scale >= 2**63:
-            return ColumnType.decimal(scale, 128)
-        return ColumnType.decimal(scale) if scale else ColumnType.integer()
-    if value.kind == "time" and value.unit % DAY == 0:
-        return ColumnType("date")
-    if value.kind in ("time", "zoned time", "duration"):
-        unit = next((name for name, each in UNITS.items() if (value.unit * each).denominator == 1), "ns")
-        return (
-            ColumnType.duration(unit) if value.kind == "duration" else ColumnType.timestamp(unit, value.zone)
-        )
-    return ColumnType(value.kind)

@@ -6,16 +6,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 from itertools import groupby
-from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
-from weakref import WeakKeyDictionary, ref
+from typing import Annotated, Any, ClassVar, Final, Self
 
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.compilation import Source as StatementSource
 from zkp_nb.circuits.decimals import decimal_text
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom
-from zkp_nb.circuits.plans import settings
-from zkp_nb.circuits.plans.circuit import LATEST, NARROW, WIDTHS, Circuit, TooNarrow, Version
+from zkp_nb.circuits.plans.circuit import NARROW, WIDTHS, Circuit, Version
 from zkp_nb.circuits.plans.constraints import (
     Compiler,
     Constraint,
@@ -25,8 +23,7 @@ from zkp_nb.circuits.plans.constraints import (
     rows_of,
     wires_of,
 )
-from zkp_nb.circuits.plans.floats import compact
-from zkp_nb.circuits.plans.floats.leeway import Arithmetic, FloatTerms, cast_notes, leeway_of
+from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_of
 from zkp_nb.circuits.plans.floats.relative import ROUNDING_REACH
 from zkp_nb.circuits.plans.freedoms import margin_freedoms, tie_freedoms
 from zkp_nb.circuits.plans.lowering import Lowering
@@ -38,16 +35,13 @@ from zkp_nb.circuits.programs.size_classes import SizedTask, size_class
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import FormatVersion, Records, Statement, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.formats.plan.expressions import Opaque
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
 from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.plan.ties import numbered, ties_in_order
-from zkp_nb.proving.bound_table import BoundTable, records_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 _MAX_PLAIN: Final = 128
 """Plain columns that one constraint reads as operands of their own. With many more it would fit no proof."""
@@ -299,106 +293,3 @@ def _has_rowid(sources: Iterable[Source]) -> bool:
 def _renamed(plan: Plan, sources: Mapping[str, Source], output: Source) -> tuple[str, ...]:
     names = names_of(plan, {name: each.names for name, each in sources.items()})
     return () if names == output.names else output.names
-
-
-def evaluated(
-    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version = LATEST
-) -> tuple[Circuit, int]:
-    """The circuit with its witness, and by how many keys the output is ordered.
-
-    Raises:
-        StatementFalse: the output is not the result of the plan.
-        Unsupported: the plan cannot be proven for these types.
-    """
-    builder = Builder(records_of(*tables.values(), output))
-    sources = {name: builder.table(each.dataset_id, may_be_empty=True) for name, each in tables.items()}
-    data = {each.dataset_id: each.table for each in (*tables.values(), output)}
-
-    circuit: Circuit
-    is_large = any(each.n_rows >= compact.LARGE for each in data.values())
-
-    def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
-        nonlocal circuit
-        circuit = Circuit(width, tables=data, version=version)
-        circuit.hides_magnitudes = version > 1 and settings.hides_magnitudes()
-        leeway = leeway_of(circuit)
-        leeway.follow(arithmetic)
-        leeway.allows_compact = allows_compact
-        try:
-            return circuit, Lowering(circuit, plan, sources, output.source).run()
-        except StatementError:
-            if not leeway.is_compact:
-                raise
-        # The gadgets for large tables have fewer digits, and take the rows to be in place.
-        return lowered(width, arithmetic, allows_compact=False)
-
-    def following(arithmetic: Arithmetic | None) -> tuple[Circuit, int]:
-        for width in WIDTHS:
-            try:
-                return lowered(width, arithmetic, allows_compact=is_large and width == WIDTHS[0])
-            except TooNarrow:
-                if width == WIDTHS[-1]:
-                    raise
-        raise AssertionError("there is no width")
-
-    try:
-        return following(None)
-    except StatementFalse as error:
-        failure = error
-    # The user's library computed in floating point, which may have decided a boundary case the other way.
-    for arithmetic in leeway_of(circuit).alternatives():
-        try:
-            return following(arithmetic)
-        except StatementFalse as error:
-            failure = error if error.column or not failure.column else failure
-        except StatementError:
-            continue
-    raise failure
-
-
-class Evaluation(NamedTuple):
-    """What a statement takes from the prover's circuit. Nothing in it depends on the ids of the datasets."""
-
-    witnesses: list[Table]
-    fields: dict[str, Any]
-
-
-_EVALUATED: Final[WeakKeyDictionary[Table, tuple[object, Evaluation]]] = WeakKeyDictionary()
-"""The latest evaluation of each output, and what it was of. A plan is tried before its output is committed, and the
-step to a copy of floats is stated again for every fact."""
-
-
-def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> Evaluation:
-    """`evaluated`, unless it is known for these very tables. Raises as that does."""
-    ids = [each.dataset_id for each in (*tables.values(), output)]
-    inputs = {name: ref(each.table) for name, each in tables.items()}
-    asked = plan, inputs, [*map(ids.index, ids)], settings.hides_magnitudes(), settings.max_proof()
-    known = _EVALUATED.get(output.table)
-    if known is None or known[0] != asked:
-        circuit, ordered_by = evaluated(plan, tables, output)
-        fields = {
-            "max_proof": settings.max_proof() if circuit.version > 1 else MAX_LARGE_PROOF,
-            "version": circuit.version, "width": circuit.width, "narrow": circuit.narrowable(),
-            "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
-            "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
-            "hides_magnitudes": circuit.hides_magnitudes,
-        }  # fmt: skip
-        found = Evaluation(circuit.witness_tables(), fields)
-        known = _EVALUATED[output.table] = asked, found
-    return known[1]
-
-
-def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> PlanStatement:
-    """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`."""
-    found, witnesses = evaluation_of(plan, tables, output), WitnessTables(output)
-    for number, table in enumerate(found.witnesses, 1):
-        witnesses.add(table, f"{output.name[:150]}: witness {number}")
-    statement = PlanStatement(
-        inputs=tuple(tables[each].dataset_id for each in tables_of(plan)),
-        outputs=(output.dataset_id,),
-        witnesses=witnesses.ids,
-        plan=plan,
-        **found.fields,
-        **stated_of_tables(plan, {name: tables[name].source for name in tables_of(plan)}, output.source),
-    )
-    return witnesses.committed(statement, *tables.values())

@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Self
 
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.number_format import percent_of
-from zkp_nb.circuits.facts.distribution import ValueCounts, state_value_counts, values_in
+from zkp_nb.circuits.facts.distribution import ValueCounts
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 MAX_PARTS = 6
 
@@ -86,31 +85,3 @@ class Balance(Statement):
 
 def _shown(value: object) -> str:
     return "null" if value is None else value_text(value)
-
-
-def state_balance(parts: Sequence[BoundTable], name: str, values: Iterable[object] | None) -> Balance:
-    """Counts and states the classes of each part; Raises as `state_value_counts`."""
-    if not 1 <= len(parts) <= MAX_PARTS:
-        raise StatementError(f"Classes can be counted only in 1 to {MAX_PARTS} tables.")
-    known = None if values is None else list(values)
-    found: dict[Any, list[int]] = {}
-    nulls = [0] * len(parts)
-    for at, part in enumerate(parts):
-        column, labels = source_of(part).column(name), known
-        if known is None and column.type.is_hashed:
-            labels = values_in(part.frame, column)
-            if labels is None:
-                raise StatementError(
-                    f"Column {name!r} of `{part.name}` is {column.type.describe()}, of which a committed table holds "
-                    "hashes alone.",
-                    todo=f"Name the labels: class_balance({name!r}, other, values=[...]).",
-                )
-        counted = state_value_counts(part, name, labels)
-        nulls[at] = counted.nulls
-        for each in counted.values:
-            found.setdefault(each.value, [0] * len(parts))[at] = each.count
-    order = sorted(found, key=lambda value: (-sum(found[value]), str(value)))
-    classes = [Class(value=value, counts=tuple(found[value])) for value in order]
-    if any(nulls):
-        classes.append(Class(value=None, counts=tuple(nulls)))
-    return Balance(inputs=tuple(part.dataset_id for part in parts), column=name, classes=tuple(classes))

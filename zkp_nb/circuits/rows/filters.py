@@ -17,24 +17,19 @@ from zkp_nb.circuits.expressions.resolved import (
     Tree,
     Within,
     atoms,
-    holds,
     interval,
-    literals,
     resolve,
 )
 from zkp_nb.circuits.gadgets.bits import Bits
-from zkp_nb.circuits.gadgets.near import near_columns
-from zkp_nb.circuits.gadgets.predicate_witness import answered, with_bits
+from zkp_nb.circuits.gadgets.predicate_witness import answered
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows, surplus
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.rows.subsets import RowsStatement, compared
 from zkp_nb.circuits.statement import Statement, register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.errors import StatementError
 
 
 @register
@@ -106,33 +101,3 @@ class Filter(RowsStatement):
         if bit.scalar:
             builder.mention(source.columns[0])
         builder.count(source, bit, 0)
-
-
-def state_filter(parent: BoundTable, child: BoundTable, predicate: Predicate) -> Filter:
-    """States that the child is the rows of the parent that satisfy the predicate.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: the tables cannot be compared, or the predicate cannot be asked of the parent.
-    """
-    source, output = source_of(parent), source_of(child)
-    columns = compared(source, [output])
-    predicate = literals(predicate, source)
-    tree = resolve(predicate, source)
-    keep = holds(tree, source.extent.rows)
-    whole, hashes = hash_rows([[each.column(name) for name in output.names] for each in (source, output)])
-    missing, other = surplus(whole[keep], hashes)
-    if missing or other:
-        raise StatementFalse(
-            f"`{child.name}` is not the rows of `{parent.name}` with {predicate_text(predicate)}.",
-            why=f"It lacks {count_of(missing, 'row')} of them and has {count_of(other, 'row')} that "
-            f"{'is' if other == 1 else 'are'} not among them.",
-        )
-    statement = Filter(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        columns=columns,
-        predicate=predicate,
-        near=near_columns(tree),
-    )
-    return with_bits(statement, [statement.predicate], parent, child)

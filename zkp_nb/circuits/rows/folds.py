@@ -7,38 +7,22 @@ separate statement about the same parts.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from functools import partial
 from typing import Annotated, ClassVar, Final
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
-from zkp_nb.circuits.gadgets.matching import active, different, found_among, keyed
+from zkp_nb.circuits.gadgets.matching import found_among
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn
-from zkp_nb.circuits.rows.partition import MAX_PARTS, column_names, hide_rests, partition, rests
-from zkp_nb.circuits.rows.subsets import (
-    NOT_RANDOM,
-    SPLIT_LIMITS,
-    Splitting,
-    compile_same,
-    split_columns,
-)
+from zkp_nb.circuits.rows.partition import MAX_PARTS, column_names, partition, rests
+from zkp_nb.circuits.rows.subsets import NOT_RANDOM, SPLIT_LIMITS, Splitting, compile_same
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
+from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.errors import StatementError
 
 _ROOM: Final = 7
 """Operands for the keys of folds in one proof."""
@@ -132,70 +116,3 @@ class Folds(Splitting):
         keys, number = self._keys(builder)
         placed = [(self._key(builder, fold), at) for at, fold in enumerate(self.folds)][first:last]
         found_among(builder, placed, keys, number)
-
-
-def state_folds(
-    parent: BoundTable, folds: Sequence[BoundTable], outside: Sequence[BoundTable], key: Sequence[str] | None
-) -> Folds:
-    """States that the parts are folds of the parent.
-
-    Args:
-        folds: the first of them is what is claimed about.
-        outside: none, or for each fold the rows outside of it.
-        key: what is in one fold only.
-
-    Raises:
-        StatementFalse: they are not.
-        StatementError: the tables cannot be compared, there are not 2 to 20, or nothing can commit a table.
-    """
-    if not 2 <= len(folds) <= MAX_PARTS or len(outside) not in (0, len(folds)):
-        raise StatementError(
-            f"There must be 2 to {MAX_PARTS} folds, and either one complement for each fold or none."
-        )
-    if [each.dataset_id for each in outside] == [each.dataset_id for each in folds[::-1]]:
-        outside = ()  # Of two folds, each is what lies outside of the other.
-    columns = split_columns(parent, folds)
-    for fold, rest in zip(folds, outside, strict=False):
-        if split_columns(parent, [rest, fold]) != columns:
-            raise StatementError(f"`{rest.name}` has other columns than the folds.")
-    hidden = WitnessTables(folds[0])
-    hide_rests(parent, folds, hidden)
-    if key is not None:
-        hidden.add(_key_table(parent, folds, key), f"{parent.name}: keys")
-    statement = Folds(
-        inputs=(parent.dataset_id,),
-        outputs=tuple(each.dataset_id for each in (*folds, *outside)),
-        witnesses=hidden.ids,
-        columns=columns,
-        count=len(folds),
-        key=None if key is None else tuple(key),
-    )
-    return hidden.committed(statement, parent, *folds, *outside)
-
-
-def _key_table(parent: BoundTable, folds: Sequence[BoundTable], key: Sequence[str]) -> Table:
-    """Each key of the parent with the number of its fold.
-
-    Raises:
-        StatementFalse: a key is in two folds, or all are null.
-    """
-    columns = distinct(source_of(parent), key)
-    there = [distinct(source_of(fold), key) for fold in folds]
-    whole, *hashes = hash_rows([columns, *there])
-    seen = [vectors.distinct(keyed(each, keys)) for each, keys in zip(hashes, there, strict=True)]
-    if vectors.repeated(np.concatenate(seen)):
-        shared = int(np.count_nonzero(np.unique(np.concatenate(seen), return_counts=True)[1] > 1))
-        raise StatementFalse(
-            f"{count_of(shared, 'value')} of {listed(key)} {'is' if shared == 1 else 'are'} in two folds or more.",
-            why="Each was to be in one fold only.",
-        )
-    rows = different(columns, active(columns))
-    if not len(rows):
-        raise StatementFalse(f"Each row of `{parent.name}` has a null in {listed(key)}.")
-    number = np.zeros(len(rows), np.int64)
-    for at, each in enumerate(seen):
-        number[vectors.known(each, whole[rows])] = at
-    made = [
-        replace(data_of(column).take(rows).never_null(), name=f"key{at}") for at, column in enumerate(columns)
-    ]
-    return Table(len(rows), (*made, Column.of("fold", ColumnType.integer(), (number,), None)))

@@ -4,23 +4,20 @@ default indexes, `a["x"] = b["x"]`.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Mapping, Sequence
+from collections.abc import Collection, Container, Mapping
 from itertools import groupby
 from typing import Annotated, ClassVar, Self
 
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.columns.derive import differing
 from zkp_nb.circuits.expressions.columns import Name
-from zkp_nb.circuits.expressions.formula import Reference
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.rows.concat import FromSeveral, check_number
+from zkp_nb.circuits.rows.concat import FromSeveral
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import listed, name_of, taken_text
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 
 class Taken(DocumentModel):
@@ -80,39 +77,3 @@ class SideBySide(FromSeveral):
         for ours, each in zip(output.columns, self.columns, strict=True):
             sides[0].equal(ours, sides[each.input].source.column(each.column))
         sides[0].close()
-
-
-def state_side_by_side(parents: Sequence[BoundTable], child: BoundTable) -> SideBySide:
-    """States that each column of the child is one of a parent, row by row.
-
-    Raises:
-        StatementFalse: one is not.
-        StatementError: the tables cannot be compared, a parent gives no column, or there are not 2 to 8 parents.
-    """
-    check_number(parents)
-    sources = [source_of(parent) for parent in parents]
-    columns = []
-    for column, digest in zip(source_of(child).columns, child.table.column_digests, strict=True):
-        same = (
-            Taken(input=at, column=name, into=column.name)
-            for at, parent in enumerate(parents)
-            for name, theirs in zip(parent.table.names, parent.table.column_digests, strict=True)
-            if theirs == digest
-        )
-        found = min(same, key=lambda each: each.column != each.into, default=None)
-        # Numbers may have been rounded otherwise before they were committed.
-        if (
-            found is None
-            or differing(sources[found.input], column, Reference(op="column", name=found.column)).any()
-        ):
-            raise StatementFalse(
-                f"Column {column.name!r} of `{child.name}` is no column of "
-                f"{listed((f'`{each.name}`' for each in parents), 'or')}, row by row.",
-                why="Tables are put side by side in the order that their rows have.",
-            )
-        columns.append(found)
-    return SideBySide(
-        inputs=tuple(parent.dataset_id for parent in parents),
-        outputs=(child.dataset_id,),
-        columns=tuple(columns),
-    )

@@ -4,25 +4,22 @@ shop.assign(source="shop")])`.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any, ClassVar, Self
 
-import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import parts_of
-from zkp_nb.circuits.expressions.values import COMMON, document_of, member_of, present_of, value_at
+from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.naming import spelled
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.circuits.rows.concat import Several, check_number, check_rows, reduced, row_tag
+from zkp_nb.circuits.rows.concat import Several, check_rows, reduced, row_tag
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.wording import count_of, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+from zkp_nb.circuits.wording import name_of, quoted
+from zkp_nb.errors import StatementError
 
 
 @register
@@ -63,7 +60,7 @@ class Labelled(Several):
     def compile(self, builder: Builder) -> None:
         sources, output = [builder.table(each) for each in self.inputs], builder.table(self.outputs[0])
         check_rows(sources, output)
-        label, ours = _sides(output, self.into)
+        label, ours = sides(output, self.into)
         if self.columns != reduced(sources, [each.name for each in ours]):
             raise StatementError("The statement names other columns than its tables have.")
         inputs = [[source.column(each.name) for each in ours] for source in sources]
@@ -85,56 +82,10 @@ class Labelled(Several):
         family.right(output, whole + row_tag(builder, output, 0))
 
 
-def _sides(output: Source, into: str) -> tuple[SourceColumn, list[SourceColumn]]:
+def sides(output: Source, into: str) -> tuple[SourceColumn, list[SourceColumn]]:
     """The column of labels, and all others."""
     label = output.column(into)
     others = [each for each in output.columns if each is not label]
     if not others:
         raise StatementError(f"`{output.record.name}` has no column but its labels.")
     return label, others
-
-
-def state_labelled(
-    parents: Sequence[BoundTable], child: BoundTable, into: str, *, named: bool = True
-) -> Labelled:
-    """States that the child has the rows of all parents in their order, and beside those of each one value.
-
-    Args:
-        named: the user named the column; else its values have to stand in some rows each, as they are told.
-
-    Raises:
-        StatementFalse: it has not.
-        StatementError: the tables cannot be compared, or there are not 2 to 8 parents.
-    """
-    check_number(parents)
-    sources, output = [source_of(parent) for parent in parents], source_of(child)
-    label, ours = _sides(output, into)
-    theirs = [[source.column(each.name) for each in ours] for source in sources]
-    *hashes, whole = hash_rows([*theirs, ours])
-    ends = np.cumsum([source.extent.rows for source in sources])
-    if ends[-1] != len(whole) or not np.array_equal(np.concatenate(hashes), whole):
-        raise StatementFalse(
-            f"`{child.name}` does not have the rows of its parents one after the other, with {into!r} beside them."
-        )
-    (marks,), present = hash_rows([[label]]), present_of(label)
-    starts = [0, *ends[:-1]]
-    for start, end, parent in zip(starts, ends, parents, strict=True):
-        if not present[start:end].all() or (marks[start:end] != marks[start]).any():
-            raise StatementFalse(
-                f"Column {into!r} does not have one value beside the rows of `{parent.name}`."
-            )
-        if end - start < COMMON and not named:
-            raise StatementError(
-                f"Few rows hold one of the values of column {into!r}, which a proof would disclose.",
-                why=f"`{parent.name}` has {count_of(int(end - start), 'row')}.",
-                todo=f"Claim it where that may be known: labelled_concat(..., into={into!r}).",
-            )
-    statement = Labelled(
-        inputs=tuple(parent.dataset_id for parent in parents),
-        outputs=(child.dataset_id,),
-        columns=reduced(sources, [each.name for each in ours]),
-        into=into,
-        labels=tuple(document_of(value_at(label, int(start)), label) for start in starts),
-    )
-    statement.programs(records_of(*parents, child))
-    return statement

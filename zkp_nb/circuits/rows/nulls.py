@@ -10,21 +10,18 @@ from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name, Names, distinct
 from zkp_nb.circuits.expressions.resolved import parts_of
-from zkp_nb.circuits.expressions.values import data_of, document_of, equal_to, member_of, present_of
+from zkp_nb.circuits.expressions.values import member_of, present_of
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.naming import spelled
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
+from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.expr import Expr
-from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import inverses, words
-from zkp_nb.circuits.rows.subsets import RowsStatement, compared
+from zkp_nb.circuits.rows.subsets import RowsStatement
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 _SINGLE: Final = 4
 """Nullable columns up to which each null companion is an operand of its own."""
@@ -74,7 +71,7 @@ def _complete(builder: Builder, source: Source, columns: Sequence[SourceColumn])
             keep = builder.both(keep, builder.negated(builder.null(column)))
         return keep
     companions = [column.cell("null") for column in nullable]
-    keep = builder.bit(source, "complete", lambda: _rows_complete(source, nullable))
+    keep = builder.bit(source, "complete", lambda: rows_complete(source, nullable))
     number = builder.operand("nulls", [(1, cell) for cell in companions])
     inverse = builder.aux(source, "inverse/nulls", lambda: _inverse_counts(source, nullable))
     # One operand for all says that each is 0: its powers are drawn after the companions are fixed.
@@ -92,40 +89,13 @@ def _nulls(source: Source, columns: Sequence[SourceColumn]) -> Cells:
     return total
 
 
-def _rows_complete(source: Source, columns: Sequence[SourceColumn]) -> Mask:
+def rows_complete(source: Source, columns: Sequence[SourceColumn]) -> Mask:
     none: Mask = _nulls(source, columns) == 0
     return none
 
 
 def _inverse_counts(source: Source, columns: Sequence[SourceColumn]) -> Cells:
     return inverses(words(_nulls(source, columns)), True, [0])
-
-
-def state_drop_nulls(parent: BoundTable, child: BoundTable, names: Sequence[str]) -> DropNulls:
-    """States that the child is the rows of the parent without nulls in the columns; in any where none is named.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: the tables cannot be compared.
-    """
-    source, output = source_of(parent), source_of(child)
-    columns = compared(source, [output])
-    subset = distinct(source, names or source.names)
-    keep = _rows_complete(source, subset)
-    whole, hashes = hash_rows([[each.column(name) for name in output.names] for each in (source, output)])
-    missing, other = surplus(whole[keep], hashes)
-    if missing or other:
-        raise StatementFalse(
-            f"`{child.name}` is not the rows of `{parent.name}` without nulls in {listed(names or source.names)}.",
-            why=f"It lacks {count_of(missing, 'row')} of them and has {count_of(other, 'row')} that "
-            f"{'is' if other == 1 else 'are'} not among them.",
-        )
-    return DropNulls(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        columns=columns,
-        subset=tuple(column.name for column in subset),
-    )
 
 
 class Filled(DocumentModel):
@@ -177,64 +147,3 @@ def _fill(
         terms = [(left, ours.cell(part)), (-right, theirs.cell(part))]
         equations.add([*terms, *([(-left * cell, theirs.null)] if theirs.null else [])])
     equations.never_null(ours)
-
-
-def state_fill_nulls(parent: BoundTable, child: BoundTable, values: Mapping[str, object]) -> FillNulls:
-    """States that the child is the parent with constants in place of nulls.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: the tables cannot be compared, or there are too many columns for one proof.
-    """
-    source, output = source_of(parent), source_of(child)
-    for name in values:
-        theirs, ours = source.column(name), output.column(name)
-        if theirs.type.kind in ("int", "decimal") and ours.type.kind == "float64":
-            raise StatementError(
-                f"Column {name!r} is {theirs.type.describe()} in `{parent.name}`, and is not an exact "
-                "decimal once filled.",
-                why="What stands in place of its nulls has too many digits.",
-                todo=f"Round that number in the frame and in the claim: round(df[{name!r}].mean(), 2) for instance.",
-            )
-    statement = FillNulls(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        filled=tuple(
-            Filled(column=name, value=document_of(value, output.column(name)))
-            for name, value in values.items()
-        ),
-    )
-    try:
-        statement.programs(records_of(parent, child))
-    except ProgramTooLarge as error:
-        raise StatementError(
-            "So many columns cannot be filled in one proof of 1,024 bytes.",
-            why=error.what,
-            todo="Fill some of the columns, prove that, and fill the others then.",
-        ) from None
-    wrong = _wrongly_filled(source, output, statement)
-    if wrong:
-        raise StatementFalse(
-            f"{count_of(wrong, 'row')} of `{child.name}` {'is' if wrong == 1 else 'are'} not the row of "
-            f"`{parent.name}` with nulls replaced.",
-            why="Rows are compared in their order, column by column.",
-        )
-    return statement
-
-
-def _wrongly_filled(source: Source, output: Source, statement: FillNulls) -> int:
-    wrong = np.zeros(source.extent.rows, np.bool_)
-    for each in statement.filled:
-        theirs, ours = source.column(each.column), output.column(each.column)
-        null = ~present_of(theirs)
-        member = member_of(each.value, ours)
-        wrong |= ~present_of(ours)
-        for vector, cell in zip(data_of(ours).data, parts_of(member), strict=True):
-            wrong |= null & ~equal_to(vector, cell)
-        kept = hash_rows([[theirs], [ours]])
-        wrong |= ~null & (kept[0] != kept[1])
-    rest = [name for name in output.names if name not in {each.column for each in statement.filled}]
-    if rest:
-        before, after = hash_rows([[each.column(name) for name in rest] for each in (source, output)])
-        wrong |= before != after
-    return int(np.count_nonzero(wrong))

@@ -10,25 +10,20 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import chosen, hash_rows
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.rows.subsets import compared, compile_same
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
 
 MAX_PARTS: Final = 20
 
 _LAST: Final = 8
-_STEP: Final = 7
+STEP: Final = 7
 
 
 def rests(parts: int) -> int:
     """How many tables of rows that are left a partition into so many parts needs."""
-    return max(0, -(-(parts - _LAST) // _STEP))
+    return max(0, -(-(parts - _LAST) // STEP))
 
 
 def column_names(
@@ -55,8 +50,8 @@ def partition(parent: str, parts: Sequence[str], left: Sequence[str], names: Seq
     assert len(left) == rests(len(parts))
     tasks: list[Task] = []
     for at, source in enumerate((parent, *left)):
-        first = at * _STEP
-        outputs = [*parts[first : first + _STEP], left[at]] if at < len(left) else parts[first:]
+        first = at * STEP
+        outputs = [*parts[first : first + STEP], left[at]] if at < len(left) else parts[first:]
         tasks.append(partial(_whole, source, outputs, names))
     return tasks
 
@@ -64,16 +59,3 @@ def partition(parent: str, parts: Sequence[str], left: Sequence[str], names: Seq
 def _whole(source: str, outputs: Sequence[str], names: Sequence[str], builder: Builder) -> None:
     rows = [[builder.table(each).column(name) for name in names] for each in (source, *outputs)]
     compile_same(builder, rows[0], rows[1:])
-
-
-def hide_rests(parent: BoundTable, parts: Sequence[BoundTable], hidden: WitnessTables) -> None:
-    """Adds the tables of rows that are left."""
-    names = parts[0].table.names
-    source = source_of(parent)
-    columns = [source.column(name) for name in names]
-    for at in range(rests(len(parts))):
-        later = [[source_of(part).column(name) for name in names] for part in parts[(at + 1) * _STEP :]]
-        whole, *hashes = hash_rows([columns, *later])
-        keep = chosen(whole, np.concatenate(hashes))
-        assert keep is not None
-        hidden.add(parent.table.select(names).take(keep), f"{parent.name}: rest {at + 1}")

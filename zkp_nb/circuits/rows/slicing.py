@@ -5,16 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Annotated, ClassVar
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.rows.concat import Together, columns_as, reduced, row_tag
+from zkp_nb.circuits.rows.concat import Together, row_tag
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import count_of, name_of
-from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.errors import StatementError
 
 
 @register
@@ -60,36 +57,3 @@ class Slice(Together):
         )
         family.left(source, left + row_tag(builder, source, 0), there)
         family.right(output, right + row_tag(builder, output, self.start))
-
-
-def state_slice(parent: BoundTable, child: BoundTable, start: int | None, end: int | None) -> Slice:
-    """States that the child is a piece of the parent.
-
-    Args:
-        start, end: as of a slice in Python.
-
-    Raises:
-        StatementFalse: it is not.
-        StatementError: the tables cannot be compared.
-    """
-    source, output = source_of(parent), source_of(child)
-    columns = reduced([source], output.names)
-    whole, piece = hash_rows([columns_as(source, output), list(output.columns)])
-    rows = range(len(whole))[start:end]
-    if len(rows) != len(piece):
-        raise StatementFalse(
-            f"`{child.name}` has {count_of(len(piece), 'row')}, and that piece of `{parent.name}` has {len(rows):,}."
-        )
-    changed = int(np.count_nonzero(whole[rows.start : rows.stop] != piece))
-    if changed:
-        raise StatementFalse(
-            f"{count_of(changed, 'row')} of `{child.name}` {'is' if changed == 1 else 'are'} not in the same place "
-            f"of that piece of `{parent.name}`."
-        )
-    return Slice(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        columns=columns,
-        start=rows.start,
-        end=rows.stop,
-    )

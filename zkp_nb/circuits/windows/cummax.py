@@ -10,7 +10,7 @@ from typing import ClassVar
 
 import numpy as np
 
-from zkp_nb.circuits.columns.one_column import OneColumn, checked, keep_nulls
+from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cells_of, present_of
@@ -25,7 +25,6 @@ from zkp_nb.circuits.windows.shifting import meet
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.vectors import Places
-from zkp_nb.proving.bound_table import BoundTable
 
 
 @register
@@ -148,20 +147,3 @@ def _distances(column: SourceColumn, *, greatest: bool) -> Words:
 
 def _neutral(column: SourceColumn, *, greatest: bool) -> int:
     return interval(column)[0 if greatest else 1]
-
-
-def state_running_extreme(
-    parent: BoundTable, child: BoundTable, column: str, into: str, *, greatest: bool
-) -> OneColumn:
-    """States that a column of the child is the running maximum or minimum of a column of the parent.
-
-    Raises as `checked`.
-    """
-    statement = RunningExtreme(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        column=column,
-        into=into,
-        greatest=greatest,
-    )
-    return checked(statement, parent, child)

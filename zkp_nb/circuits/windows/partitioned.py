@@ -15,11 +15,11 @@ from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
-from zkp_nb.circuits.expressions.values import cells_of, data_of, numbers, present_of
+from zkp_nb.circuits.expressions.values import cells_of, numbers, present_of
 from zkp_nb.circuits.gadgets.chains import SLOTS, ChainPayload, Chains
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
-from zkp_nb.circuits.gadgets.equations import Equations, aligned, check_follows
-from zkp_nb.circuits.gadgets.matching import active, different, present
+from zkp_nb.circuits.gadgets.equations import Equations
+from zkp_nb.circuits.gadgets.matching import present
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
@@ -30,9 +30,6 @@ from zkp_nb.circuits.windows.partitioned_fill import fill_nulls, keep_values, ne
 from zkp_nb.circuits.windows.shifting import as_counted, as_lengths, whole
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 Function = OneOf["lag", "lead", "difference", "fill", "fill-back", "running-sum", "running-count"]
 _BACK: Final = ("lead", "fill-back")
@@ -239,42 +236,3 @@ class InGroups(Statement):
             if self.function != "difference":
                 missing = ~there
         return np.where(missing, present_of(ours), wrong)
-
-
-def state_in_groups(
-    parent: BoundTable,
-    child: BoundTable,
-    by: Sequence[str],
-    column: str | None,
-    into: str,
-    function: Function,
-) -> InGroups:
-    """States that a column of the child follows from the rows of the same key before each, or after.
-
-    Raises:
-        StatementFalse: it does not.
-        StatementError: the tables cannot be compared, the key is too wide, or nothing can commit the keys.
-    """
-    source, output = source_of(parent), source_of(child)
-    aligned(source, output)
-    keys = distinct(output, by)
-    grouped = active(keys)
-    if not grouped.any():
-        raise StatementError(
-            f"Every row of `{child.name}` has a null in {listed(map(quoted, by))}: it has no groups."
-        )
-    rows = different(keys, grouped)
-    known = Table(len(rows), tuple(data_of(key).take(rows).never_null() for key in keys))
-    hidden = WitnessTables(child)
-    hidden.add(known, f"{child.name}: keys")
-    statement = InGroups(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        witnesses=hidden.ids,
-        by=tuple(by),
-        column=column,
-        into=into,
-        function=function,
-    )
-    check_follows(parent, child, {into: statement.wrong(source, output)})
-    return hidden.committed(statement, parent)

@@ -14,7 +14,7 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import Field
 
-from zkp_nb.circuits.columns.one_column import OneColumn, checked
+from zkp_nb.circuits.columns.one_column import OneColumn
 from zkp_nb.circuits.expressions.columns import Name, distinct
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.values import cells_of, present_of
@@ -28,7 +28,6 @@ from zkp_nb.circuits.statement import Records, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import Places, Words, occurrences, places
-from zkp_nb.proving.bound_table import BoundTable
 
 _ODD: Final = 0x9E3779B97F4A7C15
 
@@ -146,19 +145,3 @@ class Rows:
     def taken(self) -> npt.NDArray[np.int64]:
         """How often each row's value is taken."""
         return occurrences(self._rows, self._looked_up[self.there])
-
-
-def state_place_lag(
-    parent: BoundTable, child: BoundTable, by: Sequence[str], place: str, column: str, into: str, periods: int
-) -> OneColumn:
-    """States that a column of the child holds the values of rows some positions earlier. Raises as `checked`."""
-    statement = PlaceLag(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        column=column,
-        into=into,
-        by=tuple(by),
-        place=place,
-        periods=periods,
-    )
-    return checked(statement, parent, child)

@@ -16,11 +16,8 @@ from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import Places, Words
-from zkp_nb.proving.bound_table import BoundTable, source_of
 
 Element = TypeVar("Element", bound="np.generic")
 
@@ -160,16 +157,3 @@ def _since(numbers: Places, marks: Mask) -> Places:
     at = np.flatnonzero(marks)
     found: Places = numbers - np.repeat(numbers[at], np.diff(at, append=len(marks)))
     return found
-
-
-def ranked(
-    table: BoundTable, by: Sequence[str], name: str, into: str, method: Method, *, descending: bool
-) -> Column:
-    """The ranks of a column's values, among all or those of rows with the same key; means of them have one digit."""
-    source = source_of(table)
-    order = Order([source.column(each) for each in by], source.column(name), descending=descending)
-    twice, null = order.placed(order.doubled(method)), np.ones(table.table.n_rows, np.bool_)
-    null[order.rows] = False
-    digits = int(method == "average")
-    type_ = ColumnType.decimal(1) if digits else ColumnType.integer()
-    return Column.of(into, type_, (twice * 10**digits // 2,), null if null.any() else None)

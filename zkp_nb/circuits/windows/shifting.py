@@ -15,7 +15,7 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.columns.one_column import OneColumn, checked
+from zkp_nb.circuits.columns.one_column import OneColumn
 from zkp_nb.circuits.expressions.columns import check_numeric
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.values import marked, numbers, present_of
@@ -29,7 +29,6 @@ from zkp_nb.circuits.wording import count_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.proving.bound_table import BoundTable
 
 MAX_PERIODS = 2**24
 
@@ -305,52 +304,3 @@ def whole(column: SourceColumn, *, nulls: bool = False) -> None:
 
 def _cells(numbers: npt.NDArray[Any]) -> Cells:
     return wide_from_ints(numbers.tolist()) if numbers.dtype == object else numbers
-
-
-def state_shift(
-    parent: BoundTable, child: BoundTable, column: str, into: str, periods: int, *, difference: bool
-) -> OneColumn:
-    """States that a column of the child is a shifted one of the parent, or the difference to it.
-
-    Raises as `checked`.
-    """
-    if type(periods) is not int or abs(periods) > MAX_PERIODS:
-        raise StatementError(
-            f"`periods` must be a whole number of rows, at most {MAX_PERIODS:,} in either direction."
-        )
-    statement = Shift(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        column=column,
-        into=into,
-        periods=periods,
-        difference=difference,
-    )
-    return checked(statement, parent, child)
-
-
-def state_fill_along(
-    parent: BoundTable, child: BoundTable, column: str, into: str, *, forward: bool
-) -> OneColumn:
-    """States that nulls of a column of the parent are filled from other rows. Raises as `checked`."""
-    statement = FillAlong(
-        inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into, forward=forward
-    )
-    return checked(statement, parent, child)
-
-
-def state_running_sum(
-    parent: BoundTable, child: BoundTable, column: str, into: str, window: int | None, *, whole: bool
-) -> OneColumn:
-    """States that a column of the child is a running sum of a column of the parent. Raises as `checked`."""
-    if window is not None and (type(window) is not int or not 1 <= window <= MAX_PERIODS):
-        raise StatementError(f"`window` must be a whole number of rows from 1 to {MAX_PERIODS:,}.")
-    statement = RunningSum(
-        inputs=(parent.dataset_id,),
-        outputs=(child.dataset_id,),
-        column=column,
-        into=into,
-        window=window,
-        whole=whole and window is not None and window > 1,
-    )
-    return checked(statement, parent, child)

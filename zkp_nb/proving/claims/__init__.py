@@ -9,7 +9,6 @@ returns the statement to prove. The examples in the docstrings run in tests/test
 
 from __future__ import annotations
 
-from zkp_nb.circuits.columns.flags import one_hot
 from zkp_nb.proving.claim import Claim as Claim
 from zkp_nb.proving.claims.arguments import checked
 from zkp_nb.proving.claims.auditing import (
@@ -125,6 +124,7 @@ from zkp_nb.proving.claims.rewrites import (
     time_floor,
     time_part,
 )
+from zkp_nb.proving.statements.columns.flags import one_hot
 
 __all__ = [
     "absolute",

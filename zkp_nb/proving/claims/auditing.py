@@ -6,20 +6,22 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions import parser as reading
 from zkp_nb.circuits.expressions.formula import Predicate
-from zkp_nb.circuits.facts import aggregate_bounds as within
-from zkp_nb.circuits.facts import dependency, presence
-from zkp_nb.circuits.facts import opening as openings
-from zkp_nb.circuits.groups import extremes as groupextremes
-from zkp_nb.circuits.groups import rates
-from zkp_nb.circuits.rows import anti_join_rows as without
-from zkp_nb.circuits.rows import folds as crossed
-from zkp_nb.circuits.rows import stratified
-from zkp_nb.circuits.rows.subsets import is_split
+from zkp_nb.circuits.facts import presence
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, first_that_holds, resolved
+from zkp_nb.proving.statements.expressions import parser as reading
+from zkp_nb.proving.statements.facts.aggregate_bounds import state_within
+from zkp_nb.proving.statements.facts.dependency import state_dependency
+from zkp_nb.proving.statements.facts.opening import state_opening
+from zkp_nb.proving.statements.facts.presence import state_rows
+from zkp_nb.proving.statements.groups.extremes import state_group_extremes
+from zkp_nb.proving.statements.groups.rates import state_group_rates
+from zkp_nb.proving.statements.rows.anti_join_rows import state_without
+from zkp_nb.proving.statements.rows.folds import state_folds
+from zkp_nb.proving.statements.rows.stratified import state_stratified
+from zkp_nb.proving.statements.rows.subsets import is_split
 
 __all__ = [
     "contains",
@@ -54,7 +56,7 @@ def group_extremes(by: Keys, values: Keys, *, known: Mapping[str, Iterable[objec
     keys, columns, named = column_names(by), column_names(values), known_values(known)
     return Claim(
         call("group_extremes", by, values),
-        lambda subject: groupextremes.state_group_extremes(subject, keys, columns, named),
+        lambda subject: state_group_extremes(subject, keys, columns, named),
     )
 
 
@@ -79,9 +81,7 @@ def group_rates(
     read = reading.read_predicate(outcome) if isinstance(outcome, str) else outcome
     text = outcome if isinstance(outcome, str) else trees.predicate_text(outcome)
     keys, named = column_names(by), known_values(known)
-    return Claim(
-        call("group_rates", by, text), lambda subject: rates.state_group_rates(subject, keys, read, named)
-    )
+    return Claim(call("group_rates", by, text), lambda subject: state_group_rates(subject, keys, read, named))
 
 
 def sum_between(column: str, low: object, high: object) -> Claim:
@@ -97,7 +97,7 @@ def sum_between(column: str, low: object, high: object) -> Claim:
     """
     return Claim(
         call("sum_between", column, low, high),
-        lambda subject: within.state_within(subject, "sum", column, low, high),
+        lambda subject: state_within(subject, "sum", column, low, high),
     )
 
 
@@ -113,7 +113,7 @@ def mean_between(column: str, low: object, high: object) -> Claim:
     """
     return Claim(
         call("mean_between", column, low, high),
-        lambda subject: within.state_within(subject, "mean", column, low, high),
+        lambda subject: state_within(subject, "mean", column, low, high),
     )
 
 
@@ -132,7 +132,7 @@ def determines(columns: Keys, dependents: Keys) -> Claim:
     key, others = column_names(columns), column_names(dependents)
     return Claim(
         call("determines", columns, dependents),
-        lambda subject: dependency.state_dependency(subject, key, others),
+        lambda subject: state_dependency(subject, key, others),
     )
 
 
@@ -151,7 +151,7 @@ def contains(*rows: Mapping[str, object], **values: object) -> Claim:
     given = (*rows, values) if values else rows
     return Claim(
         call("contains", *rows, **values),
-        lambda subject: presence.state_rows(presence.Contains, subject, given),
+        lambda subject: state_rows(presence.Contains, subject, given),
     )
 
 
@@ -164,9 +164,7 @@ def lacks(*rows: Mapping[str, object], **values: object) -> Claim:
         No row of `df` has id = 4. [proven]
     """
     given = (*rows, values) if values else rows
-    return Claim(
-        call("lacks", *rows, **values), lambda subject: presence.state_rows(presence.Lacks, subject, given)
-    )
+    return Claim(call("lacks", *rows, **values), lambda subject: state_rows(presence.Lacks, subject, given))
 
 
 def opening(rows: int | Sequence[int], *columns: str) -> Claim:
@@ -182,9 +180,7 @@ def opening(rows: int | Sequence[int], *columns: str) -> Claim:
         In `df`, rows counted from 0, row 1 has price = 20. [proven]
     """
     numbers = (rows,) if isinstance(rows, int) else tuple(rows)
-    return Claim(
-        call("opening", rows, *columns), lambda subject: openings.state_opening(subject, numbers, columns)
-    )
+    return Claim(call("opening", rows, *columns), lambda subject: state_opening(subject, numbers, columns))
 
 
 def rows_without(other: object) -> Claim:
@@ -205,9 +201,7 @@ def rows_without(other: object) -> Claim:
     def state(subject: BoundTable) -> Statement:
         right = resolved(subject, other)
         parents = [each for each in subject.parent() if each.dataset_id != right.dataset_id]
-        return first_that_holds(
-            parents, subject, lambda left, child: without.state_without(left, right, child)
-        )
+        return first_that_holds(parents, subject, lambda left, child: state_without(left, right, child))
 
     return Claim("rows_without(<frame>)", state)
 
@@ -228,7 +222,7 @@ def stratified_split(label: str, *others: object, tolerance: object) -> Claim:
     """
     return Claim(
         f"stratified_split({label!r}, <{len(others)} other frames>, tolerance={tolerance!r})",
-        of_parts(others, lambda parent, parts: stratified.state_stratified(parent, parts, label, tolerance)),
+        of_parts(others, lambda parent, parts: state_stratified(parent, parts, label, tolerance)),
     )
 
 
@@ -250,7 +244,7 @@ def folds(*others: object, rests: Sequence[object] = (), key: Keys | None = None
 
     def state(parent: BoundTable, parts: Sequence[BoundTable]) -> Statement:
         trained = [resolved(parts[0], rest) for rest in outside]
-        return crossed.state_folds(parent, parts, trained, names)
+        return state_folds(parent, parts, trained, names)
 
     text = f"folds(<{len(others)} other frames>, rests=<{len(outside)} frames>, key={key!r})"
     return Claim(text, of_parts((*others,), state, outside))

@@ -5,32 +5,36 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 
-from zkp_nb.circuits.columns import derive as derived
 from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions import parser as reading
 from zkp_nb.circuits.expressions.formula import Col, Formula, Predicate
 from zkp_nb.circuits.facts import (
-    association,
-    bounds,
-    distribution,
     extremes,
-    keys,
     moments,
-    order,
     quantiles,
-    schema,
-    sums,
-    weighted,
 )
-from zkp_nb.circuits.facts import profile as profiles
-from zkp_nb.circuits.plans.fixed_point import float_spreads, float_sums
-from zkp_nb.circuits.rows import filters, subsets
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.proving.claims.auditing import of_parts
 from zkp_nb.proving.claims.pandera_schemas import PanderaSchema, state_schema
+from zkp_nb.proving.statements.columns.derive import calculate, state_derive
+from zkp_nb.proving.statements.expressions import parser as reading
+from zkp_nb.proving.statements.facts import profile as profiles
+from zkp_nb.proving.statements.facts.association import state_correlations, state_covariances
+from zkp_nb.proving.statements.facts.bounds import state_between
+from zkp_nb.proving.statements.facts.distribution import state_histogram, state_share, state_value_counts
+from zkp_nb.proving.statements.facts.extremes import state_extremes, state_min_max
+from zkp_nb.proving.statements.facts.keys import state_in_key, state_unique
+from zkp_nb.proving.statements.facts.moments import state_shape
+from zkp_nb.proving.statements.facts.order import state_sorted
+from zkp_nb.proving.statements.facts.quantiles import state_quantiles
+from zkp_nb.proving.statements.facts.schema import state_conforms, state_not_null
+from zkp_nb.proving.statements.facts.sums import state_means, state_nulls, state_sums, state_variances
+from zkp_nb.proving.statements.facts.weighted import state_weighted
+from zkp_nb.proving.statements.plans.fixed_point import float_spreads, float_sums
+from zkp_nb.proving.statements.rows.filters import state_filter
+from zkp_nb.proving.statements.rows.subsets import state_rows_of, state_same_rows, state_split
 
 
 def sum(*columns: str) -> Claim:
@@ -42,7 +46,7 @@ def sum(*columns: str) -> Claim:
         The sum of price in `df` is 90. [proven]
     """
     return Claim(
-        call("sum", *columns), lambda subject: sums.state_sums(subject, columns, float_sums(subject, columns))
+        call("sum", *columns), lambda subject: state_sums(subject, columns, float_sums(subject, columns))
     )
 
 
@@ -56,7 +60,7 @@ def mean(*columns: str) -> Claim:
     """
     return Claim(
         call("mean", *columns),
-        lambda subject: sums.state_means(subject, columns, float_sums(subject, columns)),
+        lambda subject: state_means(subject, columns, float_sums(subject, columns)),
     )
 
 
@@ -72,7 +76,7 @@ def variance(*columns: str, ddof: int = 1) -> Claim:
         The sample variance of price in `df` is 700 (sum 90, sum of squares 4,100, 3 values). [proven]
     """
     text = call("variance", *columns, ddof=ddof)
-    return Claim(text, lambda subject: sums.state_variances(subject, columns, ddof, "variance"))
+    return Claim(text, lambda subject: state_variances(subject, columns, ddof, "variance"))
 
 
 def std(*columns: str, ddof: int = 1) -> Claim:
@@ -89,7 +93,7 @@ def std(*columns: str, ddof: int = 1) -> Claim:
         The sample standard deviation of price in `df` is 10 (sum 60, sum of squares 1,400, 3 values). [proven]
     """
     text = call("std", *columns, ddof=ddof)
-    return Claim(text, lambda subject: sums.state_variances(subject, columns, ddof, "standard deviation"))
+    return Claim(text, lambda subject: state_variances(subject, columns, ddof, "standard deviation"))
 
 
 def weighted_mean(weight: str, *columns: str) -> Claim:
@@ -102,7 +106,7 @@ def weighted_mean(weight: str, *columns: str) -> Claim:
     """
     return Claim(
         call("weighted_mean", weight, *columns),
-        lambda subject: weighted.state_weighted(subject, weight, columns),
+        lambda subject: state_weighted(subject, weight, columns),
     )
 
 
@@ -119,7 +123,7 @@ def skewness(*columns: str, bias: bool = False) -> Claim:
         values). [proven]
     """
     text = call("skewness", *columns, bias=bias)
-    return Claim(text, lambda subject: moments.state_shape(moments.Skewness, subject, columns, bias))
+    return Claim(text, lambda subject: state_shape(moments.Skewness, subject, columns, bias))
 
 
 def kurtosis(*columns: str, bias: bool = False) -> Claim:
@@ -135,7 +139,7 @@ def kurtosis(*columns: str, bias: bool = False) -> Claim:
         41,940,000 over 4 values). [proven]
     """
     text = call("kurtosis", *columns, bias=bias)
-    return Claim(text, lambda subject: moments.state_shape(moments.Kurtosis, subject, columns, bias))
+    return Claim(text, lambda subject: state_shape(moments.Kurtosis, subject, columns, bias))
 
 
 def nulls(*columns: str) -> Claim:
@@ -146,7 +150,7 @@ def nulls(*columns: str) -> Claim:
         >>> print(df.zkp.prove(zkp.nulls("price")))
         In `df` price has 1 null. [proven]
     """
-    return Claim(call("nulls", *columns), lambda subject: sums.state_nulls(subject, columns))
+    return Claim(call("nulls", *columns), lambda subject: state_nulls(subject, columns))
 
 
 def between(column: str, low: object = None, high: object = None) -> Claim:
@@ -158,7 +162,7 @@ def between(column: str, low: object = None, high: object = None) -> Claim:
         Every value of age in `df` that is not null lies between 18 and 99, both included. [proven]
     """
     return Claim(
-        call("between", column, low, high), lambda subject: bounds.state_between(subject, column, low, high)
+        call("between", column, low, high), lambda subject: state_between(subject, column, low, high)
     )
 
 
@@ -172,7 +176,7 @@ def minimum(*columns: str) -> Claim:
     """
     return Claim(
         call("minimum", *columns),
-        lambda subject: extremes.state_extremes(subject, columns, extremes.Minimum),
+        lambda subject: state_extremes(subject, columns, extremes.Minimum),
     )
 
 
@@ -186,7 +190,7 @@ def maximum(*columns: str) -> Claim:
     """
     return Claim(
         call("maximum", *columns),
-        lambda subject: extremes.state_extremes(subject, columns, extremes.Maximum),
+        lambda subject: state_extremes(subject, columns, extremes.Maximum),
     )
 
 
@@ -198,7 +202,7 @@ def min_max(*columns: str) -> Claim:
         >>> print(df.zkp.prove(zkp.min_max("age")))
         The values of `df` go, for age from 18 to 65. [proven]
     """
-    return Claim(call("min_max", *columns), lambda subject: extremes.state_min_max(subject, columns))
+    return Claim(call("min_max", *columns), lambda subject: state_min_max(subject, columns))
 
 
 def quantile(column: str, *shares: float | str | Decimal, method: quantiles.Method = "linear") -> Claim:
@@ -215,7 +219,7 @@ def quantile(column: str, *shares: float | str | Decimal, method: quantiles.Meth
         Among the 5 values of price in `df`, the 0.25-quantile is 20 (linear). [proven]
     """
     text = call("quantile", column, *shares, method=method)
-    return Claim(text, lambda subject: quantiles.state_quantiles(subject, column, shares, method))
+    return Claim(text, lambda subject: state_quantiles(subject, column, shares, method))
 
 
 def median(column: str) -> Claim:
@@ -226,9 +230,7 @@ def median(column: str) -> Claim:
         >>> print(df.zkp.prove(zkp.median("price")))
         Among the 3 values of price in `df`, the median is 20 (linear). [proven]
     """
-    return Claim(
-        call("median", column), lambda subject: quantiles.state_quantiles(subject, column, (0.5,), "linear")
-    )
+    return Claim(call("median", column), lambda subject: state_quantiles(subject, column, (0.5,), "linear"))
 
 
 def value_counts(column: str, values: Iterable[object] | None = None) -> Claim:
@@ -247,7 +249,7 @@ def value_counts(column: str, values: Iterable[object] | None = None) -> Claim:
     text = (
         call("value_counts", column) if given is None else f"value_counts({column!r}, <{len(given)} values>)"
     )
-    return Claim(text, lambda subject: distribution.state_value_counts(subject, column, given))
+    return Claim(text, lambda subject: state_value_counts(subject, column, given))
 
 
 def histogram(column: str, edges: Sequence[object]) -> Claim:
@@ -261,7 +263,7 @@ def histogram(column: str, edges: Sequence[object]) -> Claim:
     given = tuple(edges)
     return Claim(
         call("histogram", column, list(given)),
-        lambda subject: distribution.state_histogram(subject, column, given),
+        lambda subject: state_histogram(subject, column, given),
     )
 
 
@@ -275,7 +277,7 @@ def share(predicate: str | Predicate) -> Claim:
     """
     read = reading.read_predicate(predicate) if isinstance(predicate, str) else predicate
     text = predicate if isinstance(predicate, str) else trees.predicate_text(predicate)
-    return Claim(call("share", text), lambda subject: distribution.state_share(subject, read))
+    return Claim(call("share", text), lambda subject: state_share(subject, read))
 
 
 def covariance(*columns: str, ddof: int = 1) -> Claim:
@@ -290,7 +292,7 @@ def covariance(*columns: str, ddof: int = 1) -> Claim:
         In `df`, the sample covariance of x and y is 3.5 (3 rows). [proven]
     """
     text = call("covariance", *columns, ddof=ddof)
-    return Claim(text, lambda subject: association.state_covariances(subject, columns, ddof))
+    return Claim(text, lambda subject: state_covariances(subject, columns, ddof))
 
 
 def correlation(*columns: str) -> Claim:
@@ -303,9 +305,7 @@ def correlation(*columns: str) -> Claim:
         >>> print(df.zkp.prove(zkp.correlation("x", "y")))
         In `df`, to 12 significant digits, the Pearson correlation of x and y is 0.970725343394 (3 rows). [proven]
     """
-    return Claim(
-        call("correlation", *columns), lambda subject: association.state_correlations(subject, columns)
-    )
+    return Claim(call("correlation", *columns), lambda subject: state_correlations(subject, columns))
 
 
 def unique(*columns: str) -> Claim:
@@ -316,7 +316,7 @@ def unique(*columns: str) -> Claim:
         >>> print(df.zkp.prove(zkp.unique("id")))
         No value of id occurs twice in `df`, nulls aside. [proven]
     """
-    return Claim(call("unique", *columns), lambda subject: keys.state_unique(subject, columns))
+    return Claim(call("unique", *columns), lambda subject: state_unique(subject, columns))
 
 
 def in_key(column: str | Sequence[str], other: object, key: str | Sequence[str] | None = None) -> Claim:
@@ -339,7 +339,7 @@ def in_key(column: str | Sequence[str], other: object, key: str | Sequence[str] 
     def state(subject: BoundTable) -> Statement:
         if subject.resolve is None:
             raise StatementError("The frame that holds the key is not known here.", todo="Commit it first.")
-        return keys.state_in_key(subject, names, subject.resolve(other), named)
+        return state_in_key(subject, names, subject.resolve(other), named)
 
     return Claim(f"in_key({column!r}, <frame>, {key!r})", state)
 
@@ -352,7 +352,7 @@ def not_null(*columns: str) -> Claim:
         >>> print(df.zkp.prove(zkp.not_null("age")))
         age in `df` has no nulls. [proven]
     """
-    return Claim(call("not_null", *columns), lambda subject: schema.state_not_null(subject, columns))
+    return Claim(call("not_null", *columns), lambda subject: state_not_null(subject, columns))
 
 
 def conforms(rules: Mapping[str, object] | PanderaSchema | None = None, *, partial: bool = False) -> Claim:
@@ -373,7 +373,7 @@ def conforms(rules: Mapping[str, object] | PanderaSchema | None = None, *, parti
         return Claim("conforms(<schema>)", lambda subject: state_schema(subject, rules, partial=partial))
     given = None if rules is None else dict(rules)
     text = call("conforms") if given is None else call("conforms", given)
-    return Claim(text, lambda subject: schema.state_conforms(subject, given))
+    return Claim(text, lambda subject: state_conforms(subject, given))
 
 
 def sorted_by(*columns: str, descending: bool | Sequence[bool] = False) -> Claim:
@@ -388,7 +388,7 @@ def sorted_by(*columns: str, descending: bool | Sequence[bool] = False) -> Claim
         The rows of `df` are in ascending order of age, nulls last. [proven]
     """
     text = call("sorted_by", *columns, descending=descending)
-    return Claim(text, lambda subject: order.state_sorted(subject, columns, descending))
+    return Claim(text, lambda subject: state_sorted(subject, columns, descending))
 
 
 def profile(*columns: str) -> Claim:
@@ -417,7 +417,7 @@ def same_rows() -> Claim:
         >>> out.zkp.prove(zkp.same_rows(), parents=df).status
         'proven'
     """
-    return Claim("same_rows()", of_a_parent(subsets.state_same_rows))
+    return Claim("same_rows()", of_a_parent(state_same_rows))
 
 
 def rows_of() -> Claim:
@@ -431,7 +431,7 @@ def rows_of() -> Claim:
         >>> out.zkp.prove(zkp.rows_of(), parents=df).status
         'proven'
     """
-    return Claim("rows_of()", of_a_parent(subsets.state_rows_of))
+    return Claim("rows_of()", of_a_parent(state_rows_of))
 
 
 def filter(predicate: str | Predicate) -> Claim:
@@ -448,7 +448,7 @@ def filter(predicate: str | Predicate) -> Claim:
     """
     read = reading.read_predicate(predicate) if isinstance(predicate, str) else predicate
     text = predicate if isinstance(predicate, str) else trees.predicate_text(predicate)
-    state = of_a_parent(lambda parent, child: filters.state_filter(parent, child, read))
+    state = of_a_parent(lambda parent, child: state_filter(parent, child, read))
     return Claim(call("filter", text), state, predicate=read)
 
 
@@ -475,11 +475,11 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
     read = {name: _formula(each) for name, each in (given | formulas).items()}
     texts = {name: trees.formula_text(each) for name, each in read.items()}
     text = call("derive", **texts) if all(map(str.isidentifier, texts)) else f"derive(**{texts!r})"
-    state = of_a_parent(lambda parent, child: derived.state_derive(parent, child, read))
+    state = of_a_parent(lambda parent, child: state_derive(parent, child, read))
     makes = None
     if len(read) == 1:
         ((name, only),) = read.items()
-        makes = lambda table: derived.calculate(source_of(table), name, only)  # noqa: E731
+        makes = lambda table: calculate(source_of(table), name, only)  # noqa: E731
 
     def as_plan(parent: BoundTable, child: BoundTable) -> Statement:
         # Imported on first use: most claims need no plan.
@@ -499,7 +499,7 @@ def select() -> Claim:
         >>> out.zkp.prove(zkp.select(), parents=df).status
         'proven'
     """
-    return Claim("select()", of_a_parent(lambda parent, child: derived.state_derive(parent, child, {})))
+    return Claim("select()", of_a_parent(lambda parent, child: state_derive(parent, child, {})))
 
 
 def split(*others: object) -> Claim:
@@ -516,7 +516,7 @@ def split(*others: object) -> Claim:
         >>> df.zkp.prove(zkp.split(train, test)).status
         'proven'
     """
-    return Claim(f"split(<{len(others)} other frames>)", of_parts(others, subsets.state_split))
+    return Claim(f"split(<{len(others)} other frames>)", of_parts(others, state_split))
 
 
 def _formula(given: str | Col) -> Formula:

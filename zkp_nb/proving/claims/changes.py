@@ -9,26 +9,34 @@ from math import isfinite
 from typing import Any, Literal, get_args
 
 from zkp_nb.circuits.groups import aggregates as grouptotals
-from zkp_nb.circuits.groups import pivoting, unstacking
-from zkp_nb.circuits.groups import published as groups
-from zkp_nb.circuits.groups import tables as grouptables
-from zkp_nb.circuits.groups import window_aggregate as withtotals
-from zkp_nb.circuits.joins import asof
-from zkp_nb.circuits.joins import flags as keyflags
+from zkp_nb.circuits.groups import pivoting
 from zkp_nb.circuits.joins import left as joins
 from zkp_nb.circuits.joins import outer as outerjoins
-from zkp_nb.circuits.joins import semi as semijoins
-from zkp_nb.circuits.rows import balance, duplicates, melting, sampling, slicing
-from zkp_nb.circuits.rows import concat as together
-from zkp_nb.circuits.rows import hconcat as sidebyside
-from zkp_nb.circuits.rows import labelled_concat as labelled
-from zkp_nb.circuits.rows import nulls as missing
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, first_that_holds, of_a_parent, resolved
 from zkp_nb.proving.claims.auditing import known_values
 from zkp_nb.proving.inference.makingtotals import total_beside
+from zkp_nb.proving.statements.groups.aggregates import Taken
+from zkp_nb.proving.statements.groups.pivoting import state_pivot
+from zkp_nb.proving.statements.groups.published import state_grouped
+from zkp_nb.proving.statements.groups.tables import state_group_table
+from zkp_nb.proving.statements.groups.unstacking import state_unstack
+from zkp_nb.proving.statements.groups.window_aggregate import state_with_totals
+from zkp_nb.proving.statements.joins.asof import state_asof_join
+from zkp_nb.proving.statements.joins.flags import state_key_flagged
+from zkp_nb.proving.statements.joins.outer import state_any_join
+from zkp_nb.proving.statements.joins.semi import state_disjoint_keys, state_semi_join
+from zkp_nb.proving.statements.rows.balance import state_balance
+from zkp_nb.proving.statements.rows.concat import state_append, state_concat
+from zkp_nb.proving.statements.rows.duplicates import state_drop_duplicates
+from zkp_nb.proving.statements.rows.hconcat import state_side_by_side
+from zkp_nb.proving.statements.rows.labelled_concat import state_labelled
+from zkp_nb.proving.statements.rows.melting import state_melt
+from zkp_nb.proving.statements.rows.nulls import state_drop_nulls
+from zkp_nb.proving.statements.rows.sampling import state_sample
+from zkp_nb.proving.statements.rows.slicing import state_slice
 
 __all__ = [
     "anti_join",
@@ -74,7 +82,7 @@ def concat(*frames: object) -> Claim:
     """
 
     def state(subject: BoundTable) -> Statement:
-        return together.state_concat([resolved(subject, frame) for frame in frames], subject)
+        return state_concat([resolved(subject, frame) for frame in frames], subject)
 
     return Claim(f"concat(<{len(frames)} frames>)", state)
 
@@ -95,7 +103,7 @@ def labelled_concat(*frames: object, into: str) -> Claim:
     """
 
     def state(subject: BoundTable) -> Statement:
-        return labelled.state_labelled([resolved(subject, frame) for frame in frames], subject, into)
+        return state_labelled([resolved(subject, frame) for frame in frames], subject, into)
 
     return Claim(f"labelled_concat(<{len(frames)} frames>, into={into!r})", state)
 
@@ -114,7 +122,7 @@ def side_by_side(*frames: object) -> Claim:
     """
 
     def state(subject: BoundTable) -> Statement:
-        return sidebyside.state_side_by_side([resolved(subject, frame) for frame in frames], subject)
+        return state_side_by_side([resolved(subject, frame) for frame in frames], subject)
 
     return Claim(f"side_by_side(<{len(frames)} frames>)", state)
 
@@ -128,7 +136,7 @@ def append() -> Claim:
         >>> out.zkp.prove(zkp.append(), parents=df).status
         'proven'
     """
-    return Claim("append()", of_a_parent(together.state_append))
+    return Claim("append()", of_a_parent(state_append))
 
 
 def slice(start: int | None = None, end: int | None = None) -> Claim:
@@ -146,7 +154,7 @@ def slice(start: int | None = None, end: int | None = None) -> Claim:
         >>> out.zkp.prove(zkp.slice(0, 2), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: slicing.state_slice(parent, child, start, end))
+    state = of_a_parent(lambda parent, child: state_slice(parent, child, start, end))
     return Claim(call("slice", start, end), state)
 
 
@@ -162,7 +170,7 @@ def sample(seed: str) -> Claim:
         >>> out.zkp.prove(zkp.sample("beacon round 4711"), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: sampling.state_sample(parent, child, seed))
+    state = of_a_parent(lambda parent, child: state_sample(parent, child, seed))
     return Claim(call("sample", seed), state)
 
 
@@ -175,7 +183,7 @@ def drop_nulls(*columns: str) -> Claim:
         >>> out.zkp.prove(zkp.drop_nulls("price"), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: missing.state_drop_nulls(parent, child, columns))
+    state = of_a_parent(lambda parent, child: state_drop_nulls(parent, child, columns))
     return Claim(call("drop_nulls", *columns), state)
 
 
@@ -191,7 +199,7 @@ def drop_duplicates(*subset: str) -> Claim:
         >>> out.zkp.prove(zkp.drop_duplicates(), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: duplicates.state_drop_duplicates(parent, child, subset))
+    state = of_a_parent(lambda parent, child: state_drop_duplicates(parent, child, subset))
     return Claim(call("drop_duplicates", *subset), state)
 
 
@@ -212,7 +220,7 @@ def class_balance(label: str, *others: object, values: Iterable[object] | None =
 
     def state(subject: BoundTable) -> Statement:
         parts = [subject, *(resolved(subject, other) for other in others)]
-        return balance.state_balance(parts, label, known)
+        return state_balance(parts, label, known)
 
     return Claim(f"class_balance({label!r}, <{len(others)} other frames>)", state)
 
@@ -232,7 +240,7 @@ def grouped(by: Keys, **totals: Total) -> Claim:
         'proven'
     """
     keys, aggregates = _key(by), _aggregates(totals)
-    state = of_a_parent(lambda parent, child: grouptables.state_group_table(parent, child, keys, aggregates))
+    state = of_a_parent(lambda parent, child: state_group_table(parent, child, keys, aggregates))
     return Claim(call("grouped", by, **totals), state)
 
 
@@ -252,7 +260,7 @@ def with_totals(by: Keys, **totals: Total) -> Claim:
         'proven'
     """
     keys, aggregates = _key(by), _aggregates(totals)
-    state = of_a_parent(lambda parent, child: withtotals.state_with_totals(parent, child, keys, aggregates))
+    state = of_a_parent(lambda parent, child: state_with_totals(parent, child, keys, aggregates))
     rounds = None
     match aggregates:
         case [(into, function, column)]:
@@ -262,11 +270,11 @@ def with_totals(by: Keys, **totals: Total) -> Claim:
 
 def _aggregates(
     totals: Mapping[str, Total],
-) -> list[tuple[str, grouptotals.Taken, str | None]]:
+) -> list[tuple[str, Taken, str | None]]:
     return [(name, *_aggregate(name, each)) for name, each in totals.items()]
 
 
-def _aggregate(name: str, given: Total) -> tuple[grouptotals.Taken, str | None]:
+def _aggregate(name: str, given: Total) -> tuple[Taken, str | None]:
     if given == "size":
         return "size", None
     if not isinstance(given, str) and len(given) == 2 and isinstance(given[1], float) and isfinite(given[1]):
@@ -312,9 +320,7 @@ def pivot(
     chosen: pivoting.Function = function or ("size" if values is None else "sum")
     if (chosen == "size") != (values is None):
         raise StatementError("A sum or count needs a `values` column, and the number of rows takes none.")
-    state = of_a_parent(
-        lambda parent, child: pivoting.state_pivot(parent, child, keys, across, chosen, values, named)
-    )
+    state = of_a_parent(lambda parent, child: state_pivot(parent, child, keys, across, chosen, values, named))
     return Claim(call("pivot", by, across, values, function=chosen, columns=named), state)
 
 
@@ -334,9 +340,7 @@ def unstack(by: Keys, across: str, value: str, *, columns: Mapping[Any, str] | N
         'proven'
     """
     keys, named = _key(by), None if columns is None else dict(columns)
-    state = of_a_parent(
-        lambda parent, child: unstacking.state_unstack(parent, child, keys, across, value, named)
-    )
+    state = of_a_parent(lambda parent, child: state_unstack(parent, child, keys, across, value, named))
     return Claim(call("unstack", by, across, value, columns=named), state)
 
 
@@ -357,7 +361,7 @@ def melt(
         'proven'
     """
     named = None if labels is None else dict(labels)
-    state = of_a_parent(lambda parent, child: melting.state_melt(parent, child, variable, value, named))
+    state = of_a_parent(lambda parent, child: state_melt(parent, child, variable, value, named))
     return Claim(call("melt", variable, value, labels=named), state)
 
 
@@ -378,9 +382,7 @@ def group_by(by: Keys, values: Keys = (), *, known: Mapping[str, Iterable[object
         The groups of `df` by shop are 1 (2 rows, price sum 30, mean 15); 2 (1 row, price sum 60, mean 60). [proven]
     """
     keys, added, named = column_names(by), column_names(values), known_values(known)
-    return Claim(
-        call("group_by", by, values), lambda subject: groups.state_grouped(subject, keys, added, named)
-    )
+    return Claim(call("group_by", by, values), lambda subject: state_grouped(subject, keys, added, named))
 
 
 def left_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -477,7 +479,7 @@ def asof_join(
     if len(ours) != len(theirs):
         raise StatementError("The two tables of the as-of join have different numbers of key columns.")
     state = partial(
-        asof.state_asof_join,
+        state_asof_join,
         on=ours,
         right_on=theirs,
         forward=direction == "forward",
@@ -536,7 +538,7 @@ def flag_known(
 
     def state(parent: BoundTable, child: BoundTable) -> Statement:
         second = resolved(child, other)
-        return keyflags.state_key_flagged(parent, second, child, into, ours, theirs, anti=anti)
+        return state_key_flagged(parent, second, child, into, ours, theirs, anti=anti)
 
     text = f"flag_known({into!r}, <frame>, {on!r}{', anti=True' if anti else ''})"
     return Claim(text, of_a_parent(state), changes=(into,), others=(other,))
@@ -559,7 +561,7 @@ def disjoint_keys(other: object, on: Keys, other_on: Keys | None = None) -> Clai
     ours, theirs = _keys(on, other_on)
 
     def state(subject: BoundTable) -> Statement:
-        return semijoins.state_disjoint_keys(subject, resolved(subject, other), ours, theirs)
+        return state_disjoint_keys(subject, resolved(subject, other), ours, theirs)
 
     return Claim(f"disjoint_keys(<frame>, {on!r})", state)
 
@@ -575,7 +577,7 @@ def _join(
     return _with_parent(
         f"{name}(<frame>, {on!r})",
         right,
-        lambda left, other, child: outerjoins.state_any_join(cls, left, other, child, ours, theirs),
+        lambda left, other, child: state_any_join(cls, left, other, child, ours, theirs),
     )
 
 
@@ -584,7 +586,7 @@ def _semi_join(name: str, right: object, on: Keys, right_on: Keys | None, *, ant
     return _with_parent(
         f"{name}(<frame>, {on!r})",
         right,
-        lambda left, other, child: semijoins.state_semi_join(left, other, child, ours, theirs, anti),
+        lambda left, other, child: state_semi_join(left, other, child, ours, theirs, anti),
     )
 
 

@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from zkp_nb.circuits.expressions.formula import Predicate, col
-from zkp_nb.circuits.expressions.values import COMMON
 from zkp_nb.errors import StatementError
+from zkp_nb.proving.statements.expressions.values import COMMON
 
 
 class ModelUnclear(StatementError):

@@ -5,13 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions import parser as reading
 from zkp_nb.circuits.expressions.formula import Predicate
-from zkp_nb.circuits.models import contingency, residuals, roc
-from zkp_nb.circuits.models import regression as regressions
-from zkp_nb.circuits.models import t_test as samples
+from zkp_nb.circuits.models import contingency
 from zkp_nb.proving.claim import Claim, call, column_names
 from zkp_nb.proving.claims.auditing import known_values
+from zkp_nb.proving.statements.expressions import parser as reading
+from zkp_nb.proving.statements.models.contingency import state_contingency
+from zkp_nb.proving.statements.models.regression import state_regression
+from zkp_nb.proving.statements.models.residuals import state_errors
+from zkp_nb.proving.statements.models.roc import state_auc
+from zkp_nb.proving.statements.models.t_test import state_t_test
 
 __all__ = [
     "auc",
@@ -42,9 +45,7 @@ def confusion(label: str, predicted: str, *, known: Mapping[str, Iterable[object
     named = known_values(known)
     return Claim(
         call("confusion", label, predicted),
-        lambda subject: contingency.state_contingency(
-            contingency.Confusion, subject, label, predicted, named
-        ),
+        lambda subject: state_contingency(contingency.Confusion, subject, label, predicted, named),
     )
 
 
@@ -64,7 +65,7 @@ def prediction_errors(actual: str, predicted: str, *, absolute: bool = False) ->
     """
     return Claim(
         call("prediction_errors", actual, predicted, absolute=absolute),
-        lambda subject: residuals.state_errors(subject, actual, predicted, absolute=absolute),
+        lambda subject: state_errors(subject, actual, predicted, absolute=absolute),
     )
 
 
@@ -84,7 +85,7 @@ def regression(target: str, on: str | Sequence[str]) -> Claim:
     names = column_names(on)
     return Claim(
         call("regression", target, on=on),
-        lambda subject: regressions.state_regression(subject, target, names),
+        lambda subject: state_regression(subject, target, names),
     )
 
 
@@ -103,7 +104,7 @@ def auc(outcome: str | Predicate, score: str) -> Claim:
     """
     read = reading.read_predicate(outcome) if isinstance(outcome, str) else outcome
     text = outcome if isinstance(outcome, str) else trees.predicate_text(outcome)
-    return Claim(call("auc", text, score), lambda subject: roc.state_auc(subject, read, score))
+    return Claim(call("auc", text, score), lambda subject: state_auc(subject, read, score))
 
 
 def t_test(column: str, by: str, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
@@ -122,9 +123,7 @@ def t_test(column: str, by: str, *, known: Mapping[str, Iterable[object]] | None
         t is about -2.68328 with about 1.47059 degrees of freedom, two-sided p about 0.157963. [proven]
     """
     named = known_values(known)
-    return Claim(
-        call("t_test", column, by=by), lambda subject: samples.state_t_test(subject, column, by, named)
-    )
+    return Claim(call("t_test", column, by=by), lambda subject: state_t_test(subject, column, by, named))
 
 
 def chi_squared(first: str, second: str, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
@@ -145,5 +144,5 @@ def chi_squared(first: str, second: str, *, known: Mapping[str, Iterable[object]
     named = known_values(known)
     return Claim(
         call("chi_squared", first, second),
-        lambda subject: contingency.state_contingency(contingency.ChiSquared, subject, first, second, named),
+        lambda subject: state_contingency(contingency.ChiSquared, subject, first, second, named),
     )

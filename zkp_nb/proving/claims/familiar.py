@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.expressions.formula import col
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.proving.bound_table import BoundTable
@@ -13,6 +12,7 @@ from zkp_nb.proving.claim import Claim, Keys, call, column_names, resolved
 from zkp_nb.proving.claims.basic import maximum, minimum, share
 from zkp_nb.proving.claims.evaluating import confusion
 from zkp_nb.proving.claims.overlap import state_disjoint
+from zkp_nb.proving.statements.conjunctions import conjunction
 
 
 def max(*columns: str) -> Claim:

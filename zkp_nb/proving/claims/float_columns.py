@@ -7,12 +7,12 @@ from functools import reduce
 
 from zkp_nb.circuits.expressions.formula import Arithmetic, Constant, Formula, Reference
 from zkp_nb.circuits.plans.fixed_point import row_by_row
-from zkp_nb.circuits.plans.statement import state_plan
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Unsupported, all_of, call, columns_of
 from zkp_nb.frontends.symbolic import literal
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claims.estimators import Feature, Weights, held_by, parts_of, weights_of
+from zkp_nb.proving.statements.plans.statement import state_plan
 
 
 def state_columns(parent: BoundTable, child: BoundTable, exprs: Mapping[str, Expr]) -> Statement:

@@ -15,7 +15,6 @@ from typing import Literal as OneOf
 import numpy as np
 
 from zkp_nb.circuits.columns.case_when import MAX_CASES
-from zkp_nb.circuits.columns.derive import calculate, state_derive
 from zkp_nb.circuits.expressions.formula import Col, Predicate, col, columns_of
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
@@ -34,6 +33,7 @@ from zkp_nb.proving.claims.estimators import (
 )
 from zkp_nb.proving.claims.rewrites import choose, flag, scaled
 from zkp_nb.proving.inference.direct import tried
+from zkp_nb.proving.statements.columns.derive import calculate, state_derive
 
 Method = OneOf["predict", "predict_proba", "decision_function"]
 

@@ -9,13 +9,13 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.joins.semi import state_disjoint_keys
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells import vectors
 from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.statements.joins.semi import state_disjoint_keys
 
 _CANDIDATES: Final = 8
 """Columns whose combinations are tried: those with the most distinct values."""
@@ -67,8 +67,8 @@ def _keys(subject: BoundTable, other: BoundTable, names: Sequence[str]) -> Itera
 def _anti_join(subject: BoundTable, other: BoundTable, names: Sequence[str]) -> Statement:
     """States that the table stays as it is when the rows that the other has are removed."""
     # Imported on first use: the SQL parser takes a second to load.
-    from zkp_nb.circuits.plans.statement import state_plan
     from zkp_nb.frontends.sql import plan_of
+    from zkp_nb.proving.statements.plans.statement import state_plan
 
     def same(name: str) -> str:
         nullable = all(each.source.column(name).nullable for each in (subject, other))

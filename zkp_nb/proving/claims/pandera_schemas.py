@@ -12,14 +12,16 @@ from functools import reduce
 from operator import and_
 from typing import Any, Final, Protocol, runtime_checkable
 
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.expressions.formula import Predicate, col
-from zkp_nb.circuits.facts import distribution, keys, schema
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.statements.conjunctions import conjunction
+from zkp_nb.proving.statements.facts.distribution import state_share
+from zkp_nb.proving.statements.facts.keys import state_unique
+from zkp_nb.proving.statements.facts.schema import state_conforms
 
 _KINDS: Final = {
     "Bool": ("bool",),
@@ -97,12 +99,12 @@ def state_schema(subject: BoundTable, given: PanderaSchema, *, partial: bool) ->
         if terms:
             others.append(_everywhere(subject, column, reduce(and_, terms)))
         if rule.unique:
-            others.append(keys.state_unique(subject, [column.name]))
+            others.append(state_unique(subject, [column.name]))
     if unique := whole.unique:
         names = [unique] if isinstance(unique, str) else unique
         several = all(isinstance(each, str) for each in names)
-        others += (keys.state_unique(subject, each) for each in ([names] if several else names))
-    return conjunction([schema.state_conforms(subject, rules or None), *others])
+        others += (state_unique(subject, each) for each in ([names] if several else names))
+    return conjunction([state_conforms(subject, rules or None), *others])
 
 
 def _matched(subject: BoundTable, whole: Any) -> Iterator[tuple[SourceColumn, Any]]:
@@ -178,9 +180,7 @@ def _apply(check: Any, column: SourceColumn, fields: dict[str, Any]) -> Iterator
 
 def _everywhere(subject: BoundTable, column: SourceColumn, predicate: Predicate) -> Statement:
     """States that every row has a null or satisfies the predicate."""
-    share = distribution.state_share(
-        subject, predicate | col(column.name).is_null() if column.nullable else predicate
-    )
+    share = state_share(subject, predicate | col(column.name).is_null() if column.nullable else predicate)
     if wrong := share.rows - share.count:
         raise StatementFalse(
             f"{count_of(wrong, 'value')} of column {column.name!r} of `{subject.name}` "

@@ -12,7 +12,6 @@ from copy import deepcopy
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, source_of
@@ -22,6 +21,7 @@ from zkp_nb.proving.claims.estimators import held_by, parts_of
 from zkp_nb.proving.claims.model_steps import Method, steps_of
 from zkp_nb.proving.inference.columnsteps import digests, with_columns
 from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.table import Table
 
 _TRIED: Final = 4

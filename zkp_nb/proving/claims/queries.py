@@ -23,9 +23,9 @@ def query(sql: str, /, **tables: object) -> Claim:
 
     def state(subject: BoundTable) -> Statement:
         # Imported on first use: the SQL parser takes a second to load.
-        from zkp_nb.circuits.plans.statement import state_plan
         from zkp_nb.formats.plan.operators import tables_of
         from zkp_nb.frontends.sql import plan_of
+        from zkp_nb.proving.statements.plans.statement import state_plan
 
         known = {each.name: each for each in reversed(subject.parents)}
         known |= {name: resolved(subject, frame) for name, frame in tables.items()}

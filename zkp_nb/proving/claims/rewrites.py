@@ -6,29 +6,41 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from zkp_nb.circuits.columns import abs as magnitudes
-from zkp_nb.circuits.columns import binning, flagged, parsing, quotients, roots, scaling
 from zkp_nb.circuits.columns import case_when as choices
-from zkp_nb.circuits.columns import clip_replace_cast as rewriting
-from zkp_nb.circuits.columns import codes as numbering
+from zkp_nb.circuits.columns import scaling
 from zkp_nb.circuits.columns import time_floor as timefloors
 from zkp_nb.circuits.columns import time_part as timeparts
-from zkp_nb.circuits.columns.flags import one_hot
 from zkp_nb.circuits.expressions.formula import Predicate, formula_of, predicate_text
-from zkp_nb.circuits.expressions.parser import read_predicate
-from zkp_nb.circuits.rows import nulls as missing
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.circuits.windows import cummax as runningextremes
 from zkp_nb.circuits.windows import partitioned as ingroups
-from zkp_nb.circuits.windows import partitioned_cummax as groupextremesofar
-from zkp_nb.circuits.windows import partitioned_lag as placelags
-from zkp_nb.circuits.windows import ranking, shifting
-from zkp_nb.circuits.windows.rank_order import Method, ranked
+from zkp_nb.circuits.windows.rank_order import Method
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.proving.inference import making, makingtotals
+from zkp_nb.proving.statements.columns.abs import state_magnitude
+from zkp_nb.proving.statements.columns.binning import state_cut
+from zkp_nb.proving.statements.columns.case_when import state_choice
+from zkp_nb.proving.statements.columns.clip_replace_cast import state_cast, state_clip, state_replace
+from zkp_nb.proving.statements.columns.codes import state_codes
+from zkp_nb.proving.statements.columns.flagged import state_flagged
+from zkp_nb.proving.statements.columns.flags import one_hot
+from zkp_nb.proving.statements.columns.parsing import Asked, became_values, state_parsed
+from zkp_nb.proving.statements.columns.quotients import state_quotient
+from zkp_nb.proving.statements.columns.roots import state_root
+from zkp_nb.proving.statements.columns.scaling import scaled_column, state_rounded, state_scaled
+from zkp_nb.proving.statements.columns.time_floor import state_time_floor
+from zkp_nb.proving.statements.columns.time_part import state_time_part
+from zkp_nb.proving.statements.expressions.parser import read_predicate
+from zkp_nb.proving.statements.rows.nulls import state_fill_nulls
+from zkp_nb.proving.statements.windows.cummax import state_running_extreme
+from zkp_nb.proving.statements.windows.partitioned import state_in_groups
+from zkp_nb.proving.statements.windows.partitioned_cummax import state_extreme_in_groups
+from zkp_nb.proving.statements.windows.partitioned_lag import state_place_lag
+from zkp_nb.proving.statements.windows.rank_order import ranked
+from zkp_nb.proving.statements.windows.ranking import state_rank
+from zkp_nb.proving.statements.windows.shifting import state_fill_along, state_running_sum, state_shift
 
 __all__ = [
     "absolute",
@@ -78,7 +90,7 @@ def fill_nulls(values: Mapping[str, object] | None = None, /, **named: object) -
     given = {**(values or {}), **named}
     if not given:
         raise StatementError("No constant to fill the nulls with is given.", todo="Write fill_nulls(age=0).")
-    state = of_a_parent(lambda parent, child: missing.state_fill_nulls(parent, child, given))
+    state = of_a_parent(lambda parent, child: state_fill_nulls(parent, child, given))
     (first, constant), *others = given.items()
     makes = None if others else lambda table: making.filled(table, first, constant)
     return Claim(call("fill_nulls", given), state, changes=tuple(given), makes=makes)
@@ -100,7 +112,7 @@ def flag(into: str, predicate: str | Predicate) -> Claim:
     asked = read_predicate(predicate) if isinstance(predicate, str) else predicate
     return Claim(
         call("flag", into, predicate_text(asked)),
-        of_a_parent(lambda parent, child: flagged.state_flagged(parent, child, into, asked)),
+        of_a_parent(lambda parent, child: state_flagged(parent, child, into, asked)),
         changes=(into,),
         makes=lambda table: making.flagged(table, into, asked),
     )
@@ -129,7 +141,7 @@ def choose(into: str, *cases: tuple[str | Predicate, object], otherwise: object 
     texts = [f"({predicate_text(test)!r}, {choices.value_text(value)})" for test, value in given]
     return Claim(
         f"choose({', '.join([repr(into), *texts, f'otherwise={choices.value_text(last)}'])})",
-        of_a_parent(lambda parent, child: choices.state_choice(parent, child, into, given, last)),
+        of_a_parent(lambda parent, child: state_choice(parent, child, into, given, last)),
         changes=(into,),
         makes=lambda table: making.chosen(table, into, given, last),
     )
@@ -144,7 +156,7 @@ def clip(column: str, low: object = None, high: object = None) -> Claim:
         >>> out.zkp.prove(zkp.clip("age", 18, 65), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: rewriting.state_clip(parent, child, {column: (low, high)}))
+    state = of_a_parent(lambda parent, child: state_clip(parent, child, {column: (low, high)}))
     return Claim(
         call("clip", column, low, high),
         state,
@@ -171,9 +183,7 @@ def replace(column: str, values: Mapping[Any, object], *, others: str = "keep") 
             "`others` must be 'keep' or 'null'.", todo='Write others="keep" or others="null".'
         )
     given = dict(values)
-    state = of_a_parent(
-        lambda parent, child: rewriting.state_replace(parent, child, column, given, others == "keep")
-    )
+    state = of_a_parent(lambda parent, child: state_replace(parent, child, column, given, others == "keep"))
     return Claim(
         call("replace", column, given, others=others),
         state,
@@ -194,7 +204,7 @@ def cast(*columns: str) -> Claim:
         >>> out.zkp.prove(zkp.cast("paid"), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: rewriting.state_cast(parent, child, columns))
+    state = of_a_parent(lambda parent, child: state_cast(parent, child, columns))
     return Claim(call("cast", *columns), state)
 
 
@@ -240,13 +250,13 @@ def parsed(
     told = None if missing is None else tuple(missing)
 
     def state(parent: BoundTable, child: BoundTable) -> Statement:
-        names = columns or parsing.became_values(parent, child)
+        names = columns or became_values(parent, child)
         if not names:
             raise StatementError(
                 f"No text of `{parent.name}` became a number or a date.", todo="Name columns."
             )
-        asked = (parsing.Asked(name, into or name, written, low, high, told) for name in names)
-        return parsing.state_parsed(parent, child, [each.of(parent, child) for each in asked])
+        asked = (Asked(name, into or name, written, low, high, told) for name in names)
+        return state_parsed(parent, child, [each.of(parent, child) for each in asked])
 
     return Claim(call("parsed", *columns, **given), of_a_parent(state), changes=(into,) if into else columns)
 
@@ -265,7 +275,7 @@ def rounded(*columns: str, digits: int = 0, rule: scaling.Rule = "nearest") -> C
         >>> out.zkp.prove(zkp.rounded("price", digits=1), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: scaling.state_rounded(parent, child, columns, digits, rule))
+    state = of_a_parent(lambda parent, child: state_rounded(parent, child, columns, digits, rule))
     return Claim(call("rounded", *columns, digits=digits, rule=rule), state, changes=columns)
 
 
@@ -294,8 +304,8 @@ def scaled(
         >>> out.zkp.prove(zkp.scaled("age", divide=10, rule="down", into="decade"), parents=df).status
         'proven'
     """
-    part = scaling.scaled_column(column, into, multiply, add, divide, digits=digits, rule=rule)
-    state = of_a_parent(lambda parent, child: scaling.state_scaled(parent, child, [part]))
+    part = scaled_column(column, into, multiply, add, divide, digits=digits, rule=rule)
+    state = of_a_parent(lambda parent, child: state_scaled(parent, child, [part]))
     words = {"multiply": multiply, "add": add, "divide": divide, "digits": digits, "rule": rule}
     return Claim(
         call("scaled", column, **words, into=part.into),
@@ -321,7 +331,7 @@ def quotient(left: str, right: str, *, into: str, multiply: object = 1, digits: 
         'proven'
     """
     state = of_a_parent(
-        lambda parent, child: quotients.state_quotient(parent, child, left, right, into, multiply, digits)
+        lambda parent, child: state_quotient(parent, child, left, right, into, multiply, digits)
     )
     words = {"into": into, "multiply": multiply, "digits": digits}
     return Claim(
@@ -347,7 +357,7 @@ def root(column: str, *, into: str | None = None, digits: int) -> Claim:
         'proven'
     """
     target = into or column
-    state = of_a_parent(lambda parent, child: roots.state_root(parent, child, column, target, digits))
+    state = of_a_parent(lambda parent, child: state_root(parent, child, column, target, digits))
     return Claim(
         call("root", column, into=target, digits=digits),
         state,
@@ -369,8 +379,8 @@ def remainder(column: str, divide: object, *, into: str | None = None) -> Claim:
         >>> out.zkp.prove(zkp.remainder("id", 10, into="bucket"), parents=df).status
         'proven'
     """
-    part = scaling.scaled_column(column, into, divide=divide, rule="remainder")
-    state = of_a_parent(lambda parent, child: scaling.state_scaled(parent, child, [part]))
+    part = scaled_column(column, into, divide=divide, rule="remainder")
+    state = of_a_parent(lambda parent, child: state_scaled(parent, child, [part]))
     return Claim(
         call("remainder", column, divide, into=into or column),
         state,
@@ -439,7 +449,7 @@ def place_lag(
     """
     keys, target = column_names(within), into or column
     state = of_a_parent(
-        lambda parent, child: placelags.state_place_lag(parent, child, keys, place, column, target, periods)
+        lambda parent, child: state_place_lag(parent, child, keys, place, column, target, periods)
     )
     return Claim(
         call("place_lag", column, periods, within=list(keys), place=place, into=target),
@@ -481,7 +491,7 @@ def codes(by: str | Sequence[str], *, into: str) -> Claim:
         'proven'
     """
     keys = column_names(by)
-    state = of_a_parent(lambda parent, child: numbering.state_codes(parent, child, keys, into))
+    state = of_a_parent(lambda parent, child: state_codes(parent, child, keys, into))
     makes = partial(making.coded, by=keys, into=into)
     return Claim(call("codes", list(keys), into=into), state, changes=(into,), makes=makes)
 
@@ -521,10 +531,8 @@ def _running_extreme(
 
     def state(parent: BoundTable, child: BoundTable) -> Statement:
         if keys:
-            return groupextremesofar.state_extreme_in_groups(
-                parent, child, keys, column, target, greatest=greatest
-            )
-        return runningextremes.state_running_extreme(parent, child, column, target, greatest=greatest)
+            return state_extreme_in_groups(parent, child, keys, column, target, greatest=greatest)
+        return state_running_extreme(parent, child, column, target, greatest=greatest)
 
     return Claim(
         call(name, column, **({"within": list(keys)} if keys else {}), into=target),
@@ -559,9 +567,7 @@ def rank(
     keys = column_names(within)
     target = into or column
     state = of_a_parent(
-        lambda parent, child: ranking.state_rank(
-            parent, child, keys, column, target, method, descending=descending
-        )
+        lambda parent, child: state_rank(parent, child, keys, column, target, method, descending=descending)
     )
     words = {"into": target, "method": method, "descending": descending, "within": list(keys)}
     return Claim(
@@ -591,7 +597,7 @@ def _in_groups(
                 f"{abs(periods[0])}.",
                 todo="Count the rows of each key, and name that column: place_lag(..., place=...).",
             )
-        return ingroups.state_in_groups(parent, child, keys, column, target, function)
+        return state_in_groups(parent, child, keys, column, target, function)
 
     given = [] if column is None else [column]
     text = call(name, *given, *periods, within=list(keys), into=target)
@@ -612,9 +618,7 @@ def _in_groups(
 def _shift(name: str, column: str, periods: int, into: str | None, *, difference: bool) -> Claim:
     target = into or column
     state = of_a_parent(
-        lambda parent, child: shifting.state_shift(
-            parent, child, column, target, periods, difference=difference
-        )
+        lambda parent, child: state_shift(parent, child, column, target, periods, difference=difference)
     )
 
     def makes(table: BoundTable) -> Column:
@@ -663,7 +667,7 @@ def _filled_along(
         return _in_groups(name, within, column, into, "fill" if forward else "fill-back")
     target = into or column
     state = of_a_parent(
-        lambda parent, child: shifting.state_fill_along(parent, child, column, target, forward=forward)
+        lambda parent, child: state_fill_along(parent, child, column, target, forward=forward)
     )
     return Claim(
         call(name, column, into=target),
@@ -686,7 +690,7 @@ def absolute(column: str, *, into: str | None = None) -> Claim:
         'proven'
     """
     target = into or column
-    state = of_a_parent(lambda parent, child: magnitudes.state_magnitude(parent, child, column, target))
+    state = of_a_parent(lambda parent, child: state_magnitude(parent, child, column, target))
     makes = lambda table: making.without_sign(table, column, target)  # noqa: E731
     return Claim(call("absolute", column, into=target), state, changes=(target,), makes=makes)
 
@@ -707,9 +711,7 @@ def time_floor(
         'proven'
     """
     target = into or column
-    state = of_a_parent(
-        lambda parent, child: timefloors.state_time_floor(parent, child, column, target, unit)
-    )
+    state = of_a_parent(lambda parent, child: state_time_floor(parent, child, column, target, unit))
     return Claim(
         call("time_floor", column, unit, into=target),
         state,
@@ -733,7 +735,7 @@ def time_part(column: str, part: timeparts.TimePart, *, into: str | None = None)
         'proven'
     """
     target = into or column
-    state = of_a_parent(lambda parent, child: timeparts.state_time_part(parent, child, column, target, part))
+    state = of_a_parent(lambda parent, child: state_time_part(parent, child, column, target, part))
     return Claim(
         call("time_part", column, part, into=target),
         state,
@@ -759,7 +761,7 @@ def running_sum(column: str, *, within: str | Sequence[str] = (), into: str | No
         return _in_groups("running_sum", within, column, into, "running-sum")
     target = into or column
     state = of_a_parent(
-        lambda parent, child: shifting.state_running_sum(parent, child, column, target, None, whole=False)
+        lambda parent, child: state_running_sum(parent, child, column, target, None, whole=False)
     )
     return Claim(
         call("running_sum", column, into=target),
@@ -785,9 +787,7 @@ def rolling_sum(column: str, window: int, *, partial: bool = False, into: str | 
     """
     target = into or column
     state = of_a_parent(
-        lambda parent, child: shifting.state_running_sum(
-            parent, child, column, target, window, whole=not partial
-        )
+        lambda parent, child: state_running_sum(parent, child, column, target, window, whole=not partial)
     )
     return Claim(
         call("rolling_sum", column, window, partial=partial, into=target),
@@ -822,7 +822,7 @@ def cut(
     """
     bins, words, target = tuple(edges), tuple(labels), into or column
     state = of_a_parent(
-        lambda parent, child: binning.state_cut(parent, child, column, target, bins, words, right=right)
+        lambda parent, child: state_cut(parent, child, column, target, bins, words, right=right)
     )
     return Claim(
         call("cut", column, list(bins), list(words), into=target, right=right),

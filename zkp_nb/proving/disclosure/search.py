@@ -10,9 +10,7 @@ from pydantic import BaseModel
 
 from zkp_nb.circuits.columns.binning import Cut
 from zkp_nb.circuits.columns.case_when import Choice
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.expressions.formula import And
-from zkp_nb.circuits.gadgets.predicate_witness import with_bits
 from zkp_nb.circuits.rows.filters import Filter
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import count_of, listed, quoted
@@ -24,6 +22,8 @@ from zkp_nb.proving.inference.chance import origin
 from zkp_nb.proving.inference.direct import vetoing
 from zkp_nb.proving.inference.empty import empty_origin
 from zkp_nb.proving.inference.paths import path
+from zkp_nb.proving.statements.conjunctions import conjunction
+from zkp_nb.proving.statements.gadgets.predicate_witness import with_bits
 from zkp_nb.table import Table
 from zkp_nb.verification.disclosure.constants import Use, constants_of
 from zkp_nb.verification.disclosure.fields import Role

@@ -14,18 +14,13 @@ from typing import Final
 import numpy as np
 
 from zkp_nb.circuits.columns.clip_replace_cast import Replace
-from zkp_nb.circuits.columns.derive import state_derive
-from zkp_nb.circuits.columns.flagged import Flagged, state_flagged
+from zkp_nb.circuits.columns.flagged import Flagged
 from zkp_nb.circuits.expressions.formula import And, Compare, Predicate, col, columns_of
 from zkp_nb.circuits.expressions.resolved import holds, resolve
-from zkp_nb.circuits.expressions.values import present_of, value_at
-from zkp_nb.circuits.gadgets.matching import active, different, known_in
-from zkp_nb.circuits.joins.flags import state_key_flagged
-from zkp_nb.circuits.joins.left import state_looked_up
-from zkp_nb.circuits.joins.semi import state_semi_join
+from zkp_nb.circuits.expressions.values import present_of
+from zkp_nb.circuits.gadgets.matching import active, known_in
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
-from zkp_nb.circuits.rows.filters import Filter, state_filter
-from zkp_nb.circuits.rows.subsets import state_rows_of
+from zkp_nb.circuits.rows.filters import Filter
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.columns import Column
@@ -33,6 +28,15 @@ from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.columnsteps import with_columns
 from zkp_nb.proving.inference.direct import infer
+from zkp_nb.proving.statements.columns.derive import state_derive
+from zkp_nb.proving.statements.columns.flagged import state_flagged
+from zkp_nb.proving.statements.expressions.values import value_at
+from zkp_nb.proving.statements.gadgets.matching import different
+from zkp_nb.proving.statements.joins.flags import state_key_flagged
+from zkp_nb.proving.statements.joins.left import state_looked_up
+from zkp_nb.proving.statements.joins.semi import state_semi_join
+from zkp_nb.proving.statements.rows.filters import state_filter
+from zkp_nb.proving.statements.rows.subsets import state_rows_of
 from zkp_nb.table import Table
 
 MAX_FLAGS: Final = 24

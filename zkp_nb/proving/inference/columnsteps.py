@@ -7,14 +7,14 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Final
 
-from zkp_nb.circuits.columns.clip_replace_cast import state_cast
-from zkp_nb.circuits.columns.flags import FLAGS
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.direct import infer, tried
 from zkp_nb.proving.inference.readtexts import PARSED
+from zkp_nb.proving.statements.columns.clip_replace_cast import state_cast
+from zkp_nb.proving.statements.columns.flags import FLAGS
 from zkp_nb.table import Table
 
 FINER: Final = (12, 6)

@@ -12,7 +12,6 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import partial
 
-from zkp_nb.circuits.columns.derive import differing, state_derive
 from zkp_nb.circuits.expressions.formula import (
     And,
     BinaryComparison,
@@ -27,12 +26,13 @@ from zkp_nb.circuits.expressions.formula import (
 )
 from zkp_nb.circuits.expressions.polynomials import constants_as_literals
 from zkp_nb.circuits.programs.compare import Mask
-from zkp_nb.circuits.rows.filters import state_filter
-from zkp_nb.circuits.rows.subsets import state_rows_of, state_same_rows
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.statements.columns.derive import differing, state_derive
+from zkp_nb.proving.statements.rows.filters import state_filter
+from zkp_nb.proving.statements.rows.subsets import state_rows_of, state_same_rows
 
 
 def infer(parent: BoundTable, child: BoundTable, hints: Sequence[Claim] = ()) -> Statement | None:

@@ -12,9 +12,8 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from zkp_nb.circuits.columns.derive import calculate
 from zkp_nb.circuits.columns.scaling import Scaled
-from zkp_nb.circuits.columns.time_floor import Month, TimeUnit, started
+from zkp_nb.circuits.columns.time_floor import Month, TimeUnit
 from zkp_nb.circuits.columns.time_part import TimePart, column_with, parts
 from zkp_nb.circuits.expressions.formula import Compare, Constant, Formula, IsNull, Predicate, col
 from zkp_nb.circuits.expressions.literals import exact_number
@@ -23,7 +22,6 @@ from zkp_nb.circuits.expressions.values import data_of, document_of, member_of, 
 from zkp_nb.circuits.gadgets.matching import active, known_in
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.windows.cummax import holding
-from zkp_nb.circuits.windows.partitioned_cummax import so_far_within
 from zkp_nb.circuits.windows.partitioned_fill import nearest_within
 from zkp_nb.circuits.windows.partitioned_lag import Rows
 from zkp_nb.circuits.windows.shifting import nearest
@@ -34,6 +32,9 @@ from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
 from zkp_nb.formats.cells.types import MAX_SCALE, ColumnType
 from zkp_nb.formats.cells.vectors import Words
 from zkp_nb.proving.bound_table import BoundTable, source_of, uncommitted
+from zkp_nb.proving.statements.columns.derive import calculate
+from zkp_nb.proving.statements.columns.time_floor import started
+from zkp_nb.proving.statements.windows.partitioned_cummax import so_far_within
 from zkp_nb.table import Table
 from zkp_nb.table.arrow import column_from_arrow
 from zkp_nb.table.texts import with_more

@@ -15,15 +15,15 @@ import numpy.typing as npt
 
 from zkp_nb.circuits.expressions.literals import exact_number, number_literal
 from zkp_nb.circuits.gadgets.matching import active
-from zkp_nb.circuits.groups.aggregates import Taken
 from zkp_nb.circuits.groups.medians import HALF, in_order, middle
 from zkp_nb.circuits.groups.published import Partition
-from zkp_nb.circuits.groups.variances import sums_of
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.statements.groups.aggregates import Taken
+from zkp_nb.proving.statements.groups.variances import sums_of
 from zkp_nb.table import Table
 
 _TIMES = ("timestamp", "date", "duration")

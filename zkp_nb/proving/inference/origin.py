@@ -11,21 +11,12 @@ from dataclasses import replace
 from functools import cache, partial
 from itertools import combinations, islice
 
-from zkp_nb.circuits.columns.clip_replace_cast import state_cast
 from zkp_nb.circuits.columns.derive import Derive
-from zkp_nb.circuits.columns.flags import FLAGS
-from zkp_nb.circuits.joins.left import InnerJoin, LeftJoin, state_join, taken_from
-from zkp_nb.circuits.joins.many_to_many import repeats, state_many_join
-from zkp_nb.circuits.joins.outer import OuterJoin, RightJoin, state_keeping_join
-from zkp_nb.circuits.joins.semi import state_semi_join
-from zkp_nb.circuits.rows.anti_join_rows import state_without
-from zkp_nb.circuits.rows.concat import MAX_TABLES, Concat, state_append, state_concat
-from zkp_nb.circuits.rows.duplicates import state_drop_duplicates
+from zkp_nb.circuits.joins.left import InnerJoin, LeftJoin
+from zkp_nb.circuits.joins.outer import OuterJoin, RightJoin
+from zkp_nb.circuits.rows.concat import MAX_TABLES, Concat
 from zkp_nb.circuits.rows.filters import Filter
-from zkp_nb.circuits.rows.hconcat import SideBySide, state_side_by_side
-from zkp_nb.circuits.rows.labelled_concat import state_labelled
-from zkp_nb.circuits.rows.melting import state_long
-from zkp_nb.circuits.rows.nulls import state_drop_nulls
+from zkp_nb.circuits.rows.hconcat import SideBySide
 from zkp_nb.circuits.rows.subsets import RowsOf
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.proving.bound_table import BoundTable
@@ -33,6 +24,19 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.direct import infer, tried
 from zkp_nb.proving.inference.readtexts import PARSED
 from zkp_nb.proving.inference.totals import state_totals
+from zkp_nb.proving.statements.columns.clip_replace_cast import state_cast
+from zkp_nb.proving.statements.columns.flags import FLAGS
+from zkp_nb.proving.statements.joins.left import state_join, taken_from
+from zkp_nb.proving.statements.joins.many_to_many import repeats, state_many_join
+from zkp_nb.proving.statements.joins.outer import state_keeping_join
+from zkp_nb.proving.statements.joins.semi import state_semi_join
+from zkp_nb.proving.statements.rows.anti_join_rows import state_without
+from zkp_nb.proving.statements.rows.concat import state_append, state_concat
+from zkp_nb.proving.statements.rows.duplicates import state_drop_duplicates
+from zkp_nb.proving.statements.rows.hconcat import state_side_by_side
+from zkp_nb.proving.statements.rows.labelled_concat import state_labelled
+from zkp_nb.proving.statements.rows.melting import state_long
+from zkp_nb.proving.statements.rows.nulls import state_drop_nulls
 
 MAX_CONCATENATED = 4
 MAX_LOOKED_AT = 8

@@ -16,16 +16,13 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.circuits.columns.scaling import scaled_column, state_scaled
 from zkp_nb.circuits.expressions.formula import Predicate, columns_of
 from zkp_nb.circuits.expressions.resolved import holds, literals, resolve
 from zkp_nb.circuits.groups.pivoting import Pivot
 from zkp_nb.circuits.groups.tables import GroupTable
 from zkp_nb.circuits.groups.unstacking import Unstack
 from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.rows.filters import state_filter
-from zkp_nb.circuits.rows.nulls import state_drop_nulls
-from zkp_nb.circuits.rows.subsets import RowsOf, state_rows_of
+from zkp_nb.circuits.rows.subsets import RowsOf
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse, TableError
 from zkp_nb.formats.cells.columns import Column
@@ -47,6 +44,10 @@ from zkp_nb.proving.inference.columnsteps import (
 from zkp_nb.proving.inference.direct import infer, spellings, tried
 from zkp_nb.proving.inference.origin import side_by_side, strongest
 from zkp_nb.proving.inference.totals import Total, grouped_by, state_totals
+from zkp_nb.proving.statements.columns.scaling import scaled_column, state_scaled
+from zkp_nb.proving.statements.rows.filters import state_filter
+from zkp_nb.proving.statements.rows.nulls import state_drop_nulls
+from zkp_nb.proving.statements.rows.subsets import state_rows_of
 from zkp_nb.table import Table
 
 MAX_PARENTS: Final = 4

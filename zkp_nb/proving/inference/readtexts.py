@@ -6,10 +6,11 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Final
 
-from zkp_nb.circuits.columns.parsing import Asked, Parsed, became_values, state_parsed
+from zkp_nb.circuits.columns.parsing import Parsed
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, found_in, of_a_parent
+from zkp_nb.proving.statements.columns.parsing import Asked, became_values, state_parsed
 
 
 def _found(parent: BoundTable, child: BoundTable) -> Sequence[Claim]:

@@ -13,15 +13,11 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from zkp_nb.circuits.columns.one_hot import read_names
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
 from zkp_nb.circuits.expressions.values import cells_of, document_of, equal_to, member_of, present_of
 from zkp_nb.circuits.gadgets.matching import keyed
-from zkp_nb.circuits.groups.aggregates import Taken
 from zkp_nb.circuits.groups.pivoting import Function as PivotFunction
-from zkp_nb.circuits.groups.pivoting import amounts, by_place, pivot_units, state_pivot
-from zkp_nb.circuits.groups.tables import has_more_keys, holds_total, state_group_table
-from zkp_nb.circuits.groups.unstacking import state_unstack
+from zkp_nb.circuits.groups.pivoting import amounts, pivot_units
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import Statement
@@ -29,6 +25,11 @@ from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.formats.cells.vectors import once_each
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.inference.direct import tried
+from zkp_nb.proving.statements.columns.one_hot import read_names
+from zkp_nb.proving.statements.groups.aggregates import Taken
+from zkp_nb.proving.statements.groups.pivoting import by_place, state_pivot
+from zkp_nb.proving.statements.groups.tables import has_more_keys, holds_total, state_group_table
+from zkp_nb.proving.statements.groups.unstacking import state_unstack
 
 MAX_KEYS: Final = 4
 """Columns of a key: as many as the statements take."""

@@ -6,11 +6,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
 
-from zkp_nb.circuits.plans.statement import PlanStatement, evaluation_of, state_plan
+from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.plan.expressions import Expr, Literal, walk
 from zkp_nb.formats.plan.operators import Plan, expressions_of, names_of, operators_of
 from zkp_nb.formats.plan.positions import position_dependence
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.statements.plans.statement import evaluation_of, state_plan
 from zkp_nb.table import Table
 
 

@@ -10,8 +10,6 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from functools import cache
 
-from zkp_nb.circuits.plans.statement import state_plan
-from zkp_nb.circuits.sentences import stated
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.formats.cells.packed import MAX_LENGTH
@@ -19,6 +17,8 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.statements.plans.statement import state_plan
+from zkp_nb.proving.statements.sentences import stated
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.repacking import TEXT
 

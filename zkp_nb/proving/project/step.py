@@ -13,9 +13,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import TYPE_CHECKING, Final, TypeAlias
 
-from zkp_nb.circuits.conjunctions import conjunction
 from zkp_nb.circuits.exactness import Chain
-from zkp_nb.circuits.sentences import stated
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import (
     EntryTooLarge,
@@ -37,6 +35,8 @@ from zkp_nb.proving.inference.paths import NO_STATEMENT
 from zkp_nb.proving.inference.precision import rounded_where_said
 from zkp_nb.proving.project.partitions.routing import file_name
 from zkp_nb.proving.project.workspace import tried
+from zkp_nb.proving.statements.conjunctions import conjunction
+from zkp_nb.proving.statements.sentences import stated
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import Table
 from zkp_nb.table.frames import at_hand

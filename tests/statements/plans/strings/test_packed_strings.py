@@ -19,7 +19,6 @@ from tests.statements.plans.checking import holds, run
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import proven
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.circuits.plans.statement import evaluated
 from zkp_nb.circuits.plans.strings import (
     acceptors,
     ascii_case,
@@ -36,6 +35,7 @@ from zkp_nb.formats.cells import packed
 from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.frontends.sql import plan_of
+from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.table import ColumnType, from_frame
 from zkp_nb.verification.verifiers import verify_all
 

@@ -16,11 +16,11 @@ from tests.statements.plans.checking import check, holds
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.test_forgeries import proven
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
-from zkp_nb.circuits.plans.statement import evaluated
 from zkp_nb.circuits.plans.strings import memory, order, sha256, sha256_trace
 from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.table import Column, Table, from_frame, to_ints
 from zkp_nb.verification.verifiers import verify_all
 

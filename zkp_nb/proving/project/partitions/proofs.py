@@ -15,14 +15,12 @@ import numpy as np
 import pyarrow as pa
 
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
-from zkp_nb.circuits.partitions.checksums import Challenges, checksum
+from zkp_nb.circuits.partitions.checksums import Challenges
 from zkp_nb.circuits.partitions.facts import CLAIMS, TABLE, Aggregated, unsupported_claim
 from zkp_nb.circuits.partitions.parts import Part, TotalsChecksum
 from zkp_nb.circuits.partitions.splitting import totals_names
 from zkp_nb.circuits.partitions.statement import Outline, Partitioned, Proof, partitions_of, plan_claim
-from zkp_nb.circuits.plans import settings
 from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
-from zkp_nb.circuits.plans.statement import state_plan
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.type_safety import type_statement
@@ -41,6 +39,9 @@ from zkp_nb.proving.project.partitions.tables import Partition, loaded, numbered
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, as_table, merged
 from zkp_nb.proving.project.partitions.work import Choices, Measured, Proving, measure, prove_part
 from zkp_nb.proving.project.recorder import PROVER
+from zkp_nb.proving.statements.partitions.checksums import checksum
+from zkp_nb.proving.statements.plans import settings
+from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import MAX_DEPTH, MAX_SMALL_ROWS
 from zkp_nb.table import ColumnType, Table

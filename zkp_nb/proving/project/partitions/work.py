@@ -13,15 +13,8 @@ from typing import NamedTuple, TypeAlias, TypeVar
 import numpy as np
 
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
-from zkp_nb.circuits.partitions.checksums import Cells, Challenges, checksum
-from zkp_nb.circuits.partitions.columns import (
-    ROUND_FLOATS,
-    PartitionLowering,
-    Slots,
-    as_cells,
-    least_factor,
-    totals_types,
-)
+from zkp_nb.circuits.partitions.checksums import Challenges
+from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
 from zkp_nb.circuits.partitions.parts import Part, check_exact, check_width
 from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans import column_types, floats, integers
@@ -43,6 +36,8 @@ from zkp_nb.proving import CommittedTable, Prover, Task
 from zkp_nb.proving.project.committing import committed
 from zkp_nb.proving.project.partitions.tables import Partition, loaded, release
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, added, groups_of
+from zkp_nb.proving.statements.partitions.checksums import Cells, checksum
+from zkp_nb.proving.statements.partitions.columns import least_factor, totals_types
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.table import ColumnType, Table
 

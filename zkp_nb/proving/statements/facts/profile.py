@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
-from zkp_nb.circuits.conjunctions import MAX_CLAIMS, conjunction
+from zkp_nb.circuits.conjunctions import MAX_CLAIMS
 from zkp_nb.circuits.expressions.columns import check_squares, distinct
 from zkp_nb.circuits.expressions.values import present_of
-from zkp_nb.circuits.facts.extremes import state_min_max
-from zkp_nb.circuits.facts.keys import state_unique
-from zkp_nb.circuits.facts.sums import state_nulls, state_variances
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.statements.conjunctions import conjunction
+from zkp_nb.proving.statements.facts.extremes import state_min_max
+from zkp_nb.proving.statements.facts.keys import state_unique
+from zkp_nb.proving.statements.facts.sums import state_nulls, state_variances
 
 
 def state_profile(

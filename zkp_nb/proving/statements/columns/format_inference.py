@@ -16,8 +16,8 @@ from itertools import product
 from typing import Final, TypeAlias
 
 from zkp_nb.circuits.expressions.formats import DateFormat, NumberFormat, read_format
-from zkp_nb.circuits.expressions.values import COMMON
 from zkp_nb.errors import StatementError
+from zkp_nb.proving.statements.expressions.values import COMMON
 
 Value: TypeAlias = Fraction | date
 """What a text means; a date may be a time."""

@@ -7,12 +7,12 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.circuits.columns import one_hot as onehot
-from zkp_nb.circuits.columns.one_hot import read_names
-from zkp_nb.circuits.expressions.values import COMMON, cells_of, present_of, value_at
+from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim, call, found_in, of_a_parent
+from zkp_nb.proving.statements.columns.one_hot import read_names, state_one_hot
+from zkp_nb.proving.statements.expressions.values import COMMON, value_at
 
 
 def flags(prefixes: Mapping[str, str], *, first_dropped: bool) -> Claim:
@@ -75,6 +75,6 @@ def one_hot(column: str, flags: Mapping[Any, str] | None = None, *, others: Sequ
     """
     known = None if flags is None else dict(flags)
     without = tuple(others)
-    state = of_a_parent(lambda parent, child: onehot.state_one_hot(parent, child, column, known, without))
+    state = of_a_parent(lambda parent, child: state_one_hot(parent, child, column, known, without))
     text = call("one_hot", column, *([] if known is None else [known]), others=list(without))
     return Claim(text, state, changes=tuple((known or {}).values()), drops=(column,) if known else ())

@@ -1,0 +1,14 @@
+"""The prover's side of `circuits.columns.abs`."""
+
+from __future__ import annotations
+
+from zkp_nb.circuits.columns.abs import Abs
+from zkp_nb.circuits.columns.one_column import OneColumn
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.statements.columns.one_column import checked
+
+
+def state_magnitude(parent: BoundTable, child: BoundTable, column: str, into: str) -> OneColumn:
+    """States that a column of the child is the parent's without its sign. Raises as `checked`."""
+    statement = Abs(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), column=column, into=into)
+    return checked(statement, parent, child)

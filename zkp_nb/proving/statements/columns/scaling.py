@@ -1,0 +1,78 @@
+"""The prover's side of `circuits.columns.scaling`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zkp_nb.circuits.columns.scaling import MAX_DIGITS, WORDS, Rule, Scaled, Scaling
+from zkp_nb.circuits.expressions.literals import number_literal
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+from zkp_nb.proving.statements.gadgets.equations import check_follows
+
+
+def state_scaled(parent: BoundTable, child: BoundTable, columns: Sequence[Scaled]) -> Scaling:
+    """States that columns of the child are scaled and rounded ones of the parent.
+
+    Raises:
+        StatementFalse: they are not, or another column is not the parent's.
+        StatementError: the tables or constants do not fit, or not into proofs of 1,024 bytes.
+    """
+    statement = Scaling(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=tuple(columns))
+    statement.programs(records_of(parent, child))
+    source, output = source_of(parent), source_of(child)
+    masks = {
+        each.into: statement.division(source, output, at).wrong() for at, each in enumerate(statement.columns)
+    }
+    check_follows(parent, child, masks)
+    return statement
+
+
+def state_rounded(
+    parent: BoundTable, child: BoundTable, names: Sequence[str], digits: int, rule: Rule
+) -> Scaling:
+    """States that columns of the child are the parent's, rounded; all that have more digits where none is named.
+
+    Raises as `state_scaled`.
+    """
+    columns = source_of(parent).columns
+    finer = [each.name for each in columns if each.type.kind == "decimal" and (each.type.scale or 0) > digits]
+    # Floats without a last digit are refused, with advice.
+    chosen = names or finer or [each.name for each in columns if each.type.kind == "float64"]
+    if not chosen:
+        raise StatementError(
+            f"No column of `{parent.name}` has more than {digits} digits.", todo="Name columns."
+        )
+    return state_scaled(
+        parent, child, [scaled_column(name, None, digits=digits, rule=rule) for name in chosen]
+    )
+
+
+def scaled_column(
+    column: str,
+    into: str | None,
+    multiply: object = 1,
+    add: object = 0,
+    divide: object = 1,
+    *,
+    digits: int = 0,
+    rule: Rule,
+) -> Scaled:
+    """The part of a document for constants that a user gave.
+
+    Raises:
+        StatementError: a constant is no finite number, or the rule is none.
+    """
+    if rule not in (*WORDS, "remainder"):
+        raise StatementError(f"There is no rule {rule!r}.", todo=f"Known are {', '.join(WORDS)}.")
+    if type(digits) is not int or not -MAX_DIGITS <= digits <= MAX_DIGITS:
+        raise StatementError(f"`digits` must be an integer from -{MAX_DIGITS} to {MAX_DIGITS}.")
+    return Scaled(
+        column=column,
+        into=into or column,
+        multiply=number_literal(multiply),
+        add=number_literal(add),
+        divide=number_literal(divide),
+        digits=digits,
+        rule=rule,
+    )

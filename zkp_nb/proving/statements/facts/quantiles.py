@@ -1,0 +1,64 @@
+"""The prover's side of `circuits.facts.quantiles`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from decimal import Decimal, InvalidOperation
+from math import ceil, floor
+from typing import Final
+
+import numpy as np
+
+from zkp_nb.circuits.expressions.number_format import plain
+from zkp_nb.circuits.expressions.resolved import interval
+from zkp_nb.circuits.expressions.values import data_of, published
+from zkp_nb.circuits.facts.quantiles import SHARE, Method, Point, Quantiles
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.statements.expressions.values import some_values
+
+_LONGEST: Final = 30
+"""Digits after the point of a share."""
+
+
+def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], method: Method) -> Quantiles:
+    """Computes and states quantiles.
+
+    Raises:
+        StatementFalse: the column has no values.
+        StatementError: it has no order, or a share is not between 0 and 1.
+    """
+    column = source_of(subject).column(name)
+    interval(column)
+    if not shares or method not in ("linear", "nearest-rank"):
+        raise StatementError(
+            'Quantiles need at least one share between 0 and 1, and method "linear" or "nearest-rank".'
+        )
+    cells = some_values(column)
+    cells = cells.astype(np.uint8) if data_of(column).type.kind == "bool" else cells
+    points = [Point(p=share_text(share), lower=None, upper=None) for share in dict.fromkeys(shares)]
+    wanted = {point.p: point.position(method, len(cells)) for point in points}
+    ranks = sorted({rank for at in wanted.values() for rank in (floor(at), ceil(at))})
+    ordered = np.partition(cells, [rank - 1 for rank in ranks])
+    values = {rank: published(int(ordered[rank - 1]), column) for rank in ranks}
+    return Quantiles(
+        inputs=(subject.dataset_id,),
+        column=name,
+        method=method,
+        count=len(cells),
+        points=tuple(Point(p=p, lower=values[floor(at)], upper=values[ceil(at)]) for p, at in wanted.items()),
+    )
+
+
+def share_text(share: object) -> str:
+    """A share as decimal text; a StatementError where it is none."""
+    try:
+        number = Decimal(str(share))
+        # Bounded first: the plain form of a tiny number is as long as its exponent is large.
+        text = plain(number) if 0 <= number <= 1 and number.adjusted() > -_LONGEST else ""
+    except InvalidOperation:
+        text = ""
+    if not re.fullmatch(SHARE, text):
+        raise StatementError("A share must be a decimal number between 0 and 1.", todo="Write 0.25.")
+    return text

@@ -1,0 +1,25 @@
+"""The prover's side of `circuits.groups.means`."""
+
+from __future__ import annotations
+
+from zkp_nb.circuits.groups.means import Columns, _groups, check_mean
+from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.encoding import to_ints
+
+
+def wrong_means(by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int) -> int:
+    """How many values of the output are not the rounded means of their groups.
+
+    Raises:
+        StatementError: a group has no values.
+    """
+    over = check_mean(column, total, digits).over
+    counts, rests = _groups(by, keys, column, total, digits)
+    if not counts.all():
+        raise StatementError(
+            f"A group has no values in column {column.name!r}, and so no mean.",
+            todo="Drop the nulls in a step before.",
+        )
+    pairs = zip(to_ints(rests), counts.tolist(), strict=True)
+    return sum(abs(rest) > over * count for rest, count in pairs)

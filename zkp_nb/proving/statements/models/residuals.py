@@ -1,0 +1,38 @@
+"""The prover's side of `circuits.models.residuals`."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from zkp_nb.circuits.decimals import decimal_text
+from zkp_nb.circuits.expressions.columns import distinct
+from zkp_nb.circuits.expressions.values import present_of
+from zkp_nb.circuits.models.residuals import Gap, PredictionErrors
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH
+from zkp_nb.errors import StatementError
+from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.statements.facts.association import pairs_of
+
+
+def state_errors(subject: BoundTable, actual: str, predicted: str, *, absolute: bool) -> PredictionErrors:
+    """Computes and states how far predictions are off.
+
+    Raises:
+        StatementFalse: no row has both values.
+        StatementError: a column is no exact number, or errors are too large to be proven without their sign.
+    """
+    columns = (actual, predicted)
+    pairs = pairs_of(subject, columns, least=1)
+    total = None
+    if absolute:
+        gap = Gap.of(*distinct(source_of(subject), columns))
+        there = present_of(gap.actual) & present_of(gap.predicted)
+        sizes = np.abs(gap.errors()[there])
+        if int(sizes.max()).bit_length() > gap.width:
+            raise StatementError(
+                f"{predicted!r} is too far from {actual!r} in some rows for a proof.",
+                why=f"Errors without their sign are proven up to {MAX_WIDTH} bits.",
+                todo="Leave out `absolute`.",
+            )
+        total = decimal_text(sum(sizes.tolist()), gap.scale)
+    return PredictionErrors(inputs=(subject.dataset_id,), columns=columns, pairs=pairs, absolute=total)

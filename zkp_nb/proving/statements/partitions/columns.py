@@ -1,0 +1,47 @@
+"""The prover's side of `circuits.partitions.columns`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zkp_nb.circuits.partitions.columns import Computed, _unit
+from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.values import DAY
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
+from zkp_nb.formats.plan.expressions import Unsupported
+
+
+def least_factor(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> int:
+    """The least number that cells of the type must be multiplied by for the column's values to be whole."""
+    return (
+        (column.value.unit / _unit(column, type_, like, rows)).denominator
+        if column.value.kind != "null"
+        else 1
+    )
+
+
+def totals_types(columns: Sequence[Computed]) -> list[ColumnType]:
+    """Types for the keys and measures of an aggregate. They follow from the plan, so they disclose nothing."""
+    return [*map(_type_of, columns)]
+
+
+def _type_of(column: Computed) -> ColumnType:
+    value = column.value
+    if column.scanned and column.function != "sum":
+        return column.scanned.type
+    if value.kind in ("number", "null"):
+        scale = next((at for at in range(MAX_SCALE + 1) if (value.unit * 10**at).denominator == 1), None)
+        if scale is None:
+            raise Unsupported("A key or a sum of a partitioned dataset must be a decimal.", todo="Round it.")
+        if column.function == "sum" or value.number.size * value.unit * 10**scale >= 2**63:
+            return ColumnType.decimal(scale, 128)
+        return ColumnType.decimal(scale) if scale else ColumnType.integer()
+    if value.kind == "time" and value.unit % DAY == 0:
+        return ColumnType("date")
+    if value.kind in ("time", "zoned time", "duration"):
+        unit = next((name for name, each in UNITS.items() if (value.unit * each).denominator == 1), "ns")
+        return (
+            ColumnType.duration(unit) if value.kind == "duration" else ColumnType.timestamp(unit, value.zone)
+        )
+    return ColumnType(value.kind)

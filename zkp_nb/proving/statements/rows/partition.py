@@ -1,0 +1,25 @@
+"""The prover's side of `circuits.rows.partition`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from zkp_nb.circuits.programs.compare import chosen, hash_rows
+from zkp_nb.circuits.rows.partition import STEP, rests
+from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.statements.witness_tables import WitnessTables
+
+
+def hide_rests(parent: BoundTable, parts: Sequence[BoundTable], hidden: WitnessTables) -> None:
+    """Adds the tables of rows that are left."""
+    names = parts[0].table.names
+    source = source_of(parent)
+    columns = [source.column(name) for name in names]
+    for at in range(rests(len(parts))):
+        later = [[source_of(part).column(name) for name in names] for part in parts[(at + 1) * STEP :]]
+        whole, *hashes = hash_rows([columns, *later])
+        keep = chosen(whole, np.concatenate(hashes))
+        assert keep is not None
+        hidden.add(parent.table.select(names).take(keep), f"{parent.name}: rest {at + 1}")

@@ -1,0 +1,96 @@
+"""The prover's side of `circuits.rows.subsets`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from zkp_nb.circuits.programs.compare import chosen, hash_rows, surplus
+from zkp_nb.circuits.rows.subsets import MAX_SPLIT, RowsOf, SameRows, Split, compared
+from zkp_nb.circuits.wording import count_of, listed
+from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving.bound_table import BoundTable, source_of
+
+
+def state_same_rows(parent: BoundTable, child: BoundTable) -> SameRows:
+    """States that the child has the rows of the parent, in any order.
+
+    Raises:
+        StatementFalse: it has not.
+        StatementError: the tables cannot be compared.
+    """
+    source, output = source_of(parent), source_of(child)
+    columns = compared(source, [output])
+    rows = [[each.column(name) for name in output.names] for each in (source, output)]
+    missing, other = surplus(*hash_rows(rows))
+    if missing or other:
+        raise StatementFalse(
+            f"`{child.name}` does not have the rows of `{parent.name}`.",
+            why=f"It lacks {count_of(missing, 'row')} and has {count_of(other, 'row')} that are not there.",
+        )
+    return SameRows(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=columns)
+
+
+def state_rows_of(parent: BoundTable, child: BoundTable) -> RowsOf:
+    """States that every row of the child is one of the parent.
+
+    Raises:
+        StatementFalse: it is not.
+        StatementError: the tables cannot be compared.
+    """
+    source, output = source_of(parent), source_of(child)
+    columns = compared(source, [output])
+    hashes = hash_rows([[each.column(name) for name in output.names] for each in (source, output)])
+    if chosen(*hashes) is None:
+        other = surplus(*hashes)[1]
+        raise StatementFalse(
+            f"{count_of(other, 'row')} of `{child.name}` {'is' if other == 1 else 'are'} not in "
+            f"`{parent.name}`.",
+            why="Every row of a selection must be a row of the table, and be used at most once.",
+        )
+    return RowsOf(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=columns)
+
+
+def is_split(parent: BoundTable, parts: Sequence[BoundTable]) -> bool:
+    """Whether each row of the parent is in exactly one of the parts, two at least."""
+    if len(parts) < 2 or sum(part.table.n_rows for part in parts) != parent.table.n_rows:
+        return False
+    try:
+        split_columns(parent, parts)
+    except StatementError:
+        return False
+    return True
+
+
+def split_columns(parent: BoundTable, parts: Sequence[BoundTable]) -> tuple[str, ...] | None:
+    """The parameter `columns` of a statement that each row of the parent is in exactly one of the parts.
+
+    Raises:
+        StatementFalse: some are not.
+        StatementError: the tables cannot be compared.
+    """
+    source, outputs = source_of(parent), [source_of(part) for part in parts]
+    columns = compared(source, outputs)
+    names = outputs[0].names
+    whole, *hashes = hash_rows([[each.column(name) for name in names] for each in (source, *outputs)])
+    missing, other = surplus(whole, np.concatenate(hashes))
+    if missing or other:
+        raise StatementFalse(
+            f"{listed(f'`{part.name}`' for part in parts)} are not a split of `{parent.name}`.",
+            why=f"{count_of(missing, 'row')} of it {'is' if missing == 1 else 'are'} in no part, and the "
+            f"parts have {count_of(other, 'row')} too many.",
+        )
+    return columns
+
+
+def state_split(parent: BoundTable, parts: Sequence[BoundTable]) -> Split:
+    """States that each row of the parent is in exactly one of the parts; raises as `split_columns`."""
+    if not 2 <= len(parts) <= MAX_SPLIT:
+        raise StatementError(
+            f"A split must have 2 to {MAX_SPLIT} parts.", todo="Claim folds, which may be more."
+        )
+    columns = split_columns(parent, parts)
+    return Split(
+        inputs=(parent.dataset_id,), outputs=tuple(part.dataset_id for part in parts), columns=columns
+    )
