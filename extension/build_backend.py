@@ -180,7 +180,7 @@ def _make_page_runtime() -> None:
     """A failure is only a warning: without the runtime, the first page that is written downloads its parts."""
     if _is_skipped():
         return
-    page = runpy.run_path(str(_ROOT / "zkp_nb" / "page" / "runtime.py"))
+    page = runpy.run_path(str(_ROOT / "zkp_nb" / "notebook" / "page" / "runtime.py"))
     node, made = shutil.which("node", path=_environment()["PATH"]), page["read_bundle"]()
     if made is not None and (node is None or page["is_current"](made)):
         return

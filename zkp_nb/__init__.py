@@ -16,7 +16,7 @@ from importlib import import_module
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from zkp_nb._moved import keep_old_paths
+from zkp_nb._moved import MOVED, SPLIT, keep_old_paths
 from zkp_nb.notebook.accessors import of, register_accessors
 from zkp_nb.util.lazy_imports import defer_missing_libraries
 
@@ -52,7 +52,7 @@ _HOMES = {
     "Verdict": "zkp_nb.verification.verdict",
     "ZkpError": "zkp_nb.errors",
     "audit": "zkp_nb.verification.auditing",
-    "col": "zkp_nb.circuits",
+    "col": "zkp_nb.proving.claims.arguments",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
     "report": "zkp_nb.notebook.reporting",
@@ -98,6 +98,8 @@ def __getattr__(name: str) -> Any:
         value = getattr(import_module(_HOMES[name]), name)
     elif not name.startswith("_") and name in _claims().__all__:
         value = getattr(_claims(), name)
+    elif name in MOVED or name in SPLIT:
+        value = import_module(f"{__name__}.{name}")
     else:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     globals()[name] = value

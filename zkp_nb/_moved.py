@@ -7,8 +7,10 @@ from collections.abc import Sequence
 from importlib import import_module
 from importlib.abc import Loader, MetaPathFinder
 from importlib.machinery import ModuleSpec
-from types import ModuleType
-from typing import Final
+from importlib.util import find_spec
+from pathlib import Path
+from types import CodeType, ModuleType
+from typing import Any, Final
 
 MOVED: Final = {
     "_deferred": "util.lazy_imports",
@@ -63,28 +65,105 @@ MOVED: Final = {
     "statements.claims.bytable": "statements.claims.data_dependent",
     "statements.claims.modelsteps": "statements.claims.model_steps",
     "statements.programs.inplace": "statements.programs.positional",
+    **{
+        f"ledger.{name}": f"formats.{name}"
+        for name in "canonical columns documents embedded endorsements merkle note receipt records timestamps".split()  # noqa: SIM905
+    },
+    **{
+        f"table.{name}": f"formats.cells.{name}"
+        for name in ("columns", "packed", "scalars", "types", "vectors")
+    },
+    "table.cells": "formats.cells.encoding",
+    "plan": "formats.plan",
+    "ledger.known": "verification.known",
+    **{name: f"verification.{name}" for name in ("auditing", "provenance", "results", "verifiers")},
+    **{
+        f"disclosure.{name}": f"verification.disclosure.{name}"
+        for name in ("choices", "constants", "fields", "properties", "report")
+    },
+    **{name: f"proving.{name}" for name in ("disclosure", "planner", "project", "vault")},
+    **{
+        f"statements.{name}": f"proving.{name}"
+        for name in ("bound_table", "claim", "claims", "inference", "row_local")
+    },
+    "statements.arguments": "proving.claims.arguments",
+    "benchmark": "cli.benchmark",
+    "deploy": "server.deploy",
+    "page": "notebook.page",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
 
+_CLAIMS: Final = tuple(
+    f"proving.claims.{name}" for name in ("columns", "conversions", "groups", "joins", "rows", "windows")
+)
 
-def current_name(module: str) -> str:
-    """The name that a module of an earlier release has now."""
+SPLIT: Final = {
+    "statements": (
+        "circuits.statement", "circuits.programs.program", "proving.bound_table", "proving.claim",
+        "proving.claims.arguments", "proving.statements.conjunctions", "proving.inference.direct",
+        "proving.inference.origin", "proving.inference.paths",
+    ),
+    "proving.claims.changes": _CLAIMS,
+    "proving.claims.rewrites": _CLAIMS,
+}  # fmt: skip
+"""Modules whose names are now in several others."""
+
+_RENAMED: Final = {"Subject": "BoundTable"}
+
+_STATEMENTS: Final = ("circuits", "legacy", "proving.statements")
+"""The packages into which the modules of `statements` were divided."""
+
+
+def current_names(module: str) -> tuple[str, ...]:
+    """The modules that hold what a module of an earlier release held."""
+    name = module.removeprefix("zkp_nb.")
     for old, new in MOVED.items():
-        if f"{module}.".startswith(f"zkp_nb.{old}."):
-            module = f"zkp_nb.{new}{module.removeprefix(f'zkp_nb.{old}')}"
-    return module
+        if f"{name}.".startswith(f"{old}."):
+            name = new + name.removeprefix(old)
+    names = SPLIT.get(name, (name,))
+    if name.startswith("statements."):
+        names = tuple(filter(_exists, (package + name.removeprefix("statements") for package in _STATEMENTS)))
+    return tuple(f"zkp_nb.{name}" for name in names)
+
+
+def _exists(name: str) -> bool:
+    path = Path(__file__).parent.joinpath(*name.split("."))
+    return path.with_suffix(".py").is_file() or (path / "__init__.py").is_file()
 
 
 class _Aliases(MetaPathFinder, Loader):
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        is_moved = name.startswith("zkp_nb.") and current_name(name) != name
-        return ModuleSpec(name, self) if is_moved else None
+        if not name.startswith("zkp_nb.") or (names := current_names(name)) in ((), (name,)):
+            return None
+        if len(names) > 1:
+            return ModuleSpec(name, self, is_package=True)
+        real = find_spec(names[0])
+        return real and ModuleSpec(
+            name, self, origin=real.origin, is_package=bool(real.submodule_search_locations)
+        )
 
     def exec_module(self, module: ModuleType) -> None:
-        # The import system returns what it finds here afterwards, so both names share one module.
-        sys.modules[module.__name__] = import_module(current_name(module.__name__))
+        names = current_names(module.__name__)
+        if len(names) == 1:
+            # The import system returns what it finds here afterwards, so both names share one module.
+            sys.modules[module.__name__] = import_module(names[0])
+            return
+
+        def attribute(name: str) -> Any:
+            for part in () if name.startswith("__") else map(import_module, names):
+                if (value := vars(part).get(_RENAMED.get(name, name), part)) is not part:
+                    return value
+            raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+
+        vars(module)["__getattr__"] = attribute
+
+    def get_code(self, name: str) -> CodeType:
+        """For `python -m` with an old path."""
+        real: Any = find_spec(current_names(name)[0])
+        code: CodeType = real.loader.get_code(real.name)
+        return code
 
 
 def keep_old_paths() -> None:

@@ -29,6 +29,11 @@ _PACKAGES: Final = (
     "zkp_nb.proving.project",
     "zkp_nb.verification.results",
     "zkp_nb.circuits",
+    "zkp_nb.formats.cells",
+    "zkp_nb.proving.claims",
+    "zkp_nb.proving.inference",
+    "zkp_nb.proving.statements",
+    "zkp_nb.verification.disclosure",
     "zkp_nb.table",
 )
 _MODULES: Final = ("zkp_nb.verification.verifiers.native",)

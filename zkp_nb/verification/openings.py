@@ -14,7 +14,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final, Literal, TypeAlias
 
-import numpy as np
 from pydantic import Field, ValidationError
 
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, TableError
@@ -26,6 +25,7 @@ from zkp_nb.formats.records import (
     first_complaint,
     sha256_hex,
 )
+from zkp_nb.util.arrays import np
 from zkp_nb.util.files import beginning, save
 from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
 

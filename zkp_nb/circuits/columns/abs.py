@@ -8,8 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
-import numpy as np
-
 from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
@@ -20,6 +18,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 _KINDS = ("int", "decimal", "duration")
 

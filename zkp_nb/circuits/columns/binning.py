@@ -11,7 +11,6 @@ from functools import partial
 from itertools import pairwise
 from typing import Annotated, Any, ClassVar, Final, NamedTuple
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name
@@ -34,6 +33,7 @@ from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 MAX_BINS: Final = 12
 """Bins of one statement: the degree of the product over them."""

@@ -11,14 +11,12 @@ from functools import partial
 from typing import Final, NamedTuple, TypeAlias, TypeGuard, get_args
 from typing import Literal as OneOf
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np, npt
 
 DatePart = OneOf["year", "quarter", "month", "day", "yearday"]
 MonthStart = OneOf["month-start"]

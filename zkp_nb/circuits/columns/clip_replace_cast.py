@@ -10,7 +10,6 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, Names, distinct
@@ -46,6 +45,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import scaled
+from zkp_nb.util.arrays import np
 
 MAX_PAIRS: Final = MAX_MEMBERS
 """Pairs of a public dictionary."""

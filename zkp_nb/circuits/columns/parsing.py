@@ -13,7 +13,6 @@ from functools import partial, reduce
 from operator import add
 from typing import Annotated, Any, ClassVar, NamedTuple
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
@@ -33,6 +32,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import Places, places
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.srs import table_depth
+from zkp_nb.util.arrays import np
 
 Text = Annotated[str, Field(max_length=80)]
 

@@ -12,7 +12,6 @@ from functools import partial
 from math import isqrt
 from typing import Annotated, ClassVar, NamedTuple
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
@@ -31,6 +30,7 @@ from zkp_nb.circuits.statement import Records, register
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+from zkp_nb.util.arrays import np
 
 
 class _Factors(NamedTuple):

@@ -15,8 +15,6 @@ from math import lcm
 from typing import Annotated, Any, ClassVar, Final, TypeAlias
 from typing import Literal as OneOf
 
-import numpy as np
-import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
@@ -38,6 +36,7 @@ from zkp_nb.circuits.statement import DocumentModel, Records, Statement, registe
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
+from zkp_nb.util.arrays import np, npt
 
 Rule = OneOf["nearest", "down", "up", "remainder"]
 

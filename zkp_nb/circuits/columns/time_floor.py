@@ -10,9 +10,6 @@ from collections.abc import Mapping
 from typing import ClassVar, Final, NamedTuple
 from typing import Literal as OneOf
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.circuits.columns.time_part import column_with
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
@@ -26,6 +23,7 @@ from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np, npt
 
 TimeUnit = OneOf["week", "day", "hour", "minute", "second"]
 Month = OneOf["month"]

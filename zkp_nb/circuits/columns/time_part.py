@@ -11,8 +11,6 @@ from collections.abc import Mapping, Sequence
 from typing import Annotated, ClassVar, Final, NamedTuple, Self, get_args
 from typing import Literal as OneOf
 
-import numpy as np
-import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.columns.calendar import (
@@ -35,6 +33,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np, npt
 
 TimePart = OneOf["year", "quarter", "month", "day", "yearday", "weekday", "hour", "minute", "second"]
 

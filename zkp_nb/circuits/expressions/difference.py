@@ -10,8 +10,6 @@ from dataclasses import dataclass
 from math import prod
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.expressions import polynomials
 from zkp_nb.circuits.expressions.formula import Formula, Reference, formula_text, references
 from zkp_nb.circuits.expressions.polynomials import Monomial, Polynomial, Variable
@@ -24,6 +22,7 @@ from zkp_nb.circuits.programs.witness import Words, inverses, words
 from zkp_nb.circuits.programs.words import tail_terms
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells
+from zkp_nb.util.arrays import np
 
 _EXACT: Final = 2.0**62
 """Of smaller integers the highest of 64 bits is the sign."""

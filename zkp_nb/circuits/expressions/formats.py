@@ -16,14 +16,13 @@ from functools import lru_cache, partial
 from math import ceil, floor, inf, trunc
 from typing import Any, Final, NamedTuple, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.literals import Literal, exact_number, number_literal, value_of
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, hash_scalar, wide_from_ints
 from zkp_nb.formats.cells.packed import pack_scalar
 from zkp_nb.formats.cells.types import UNITS, ColumnType
 from zkp_nb.table.repacking import TEXT
+from zkp_nb.util.arrays import np
 
 MAX_LISTED: Final = 2**14
 """Texts of one rule: whoever verifies a proof hashes each of them."""

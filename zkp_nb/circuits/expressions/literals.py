@@ -14,13 +14,12 @@ from decimal import Context, Decimal, InvalidOperation
 from fractions import Fraction
 from typing import Any, Final
 
-import numpy as np
-
 from zkp_nb.circuits.decimals import decimal_number, decimal_text
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.scalars import plain
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import SAFE_INTEGER
+from zkp_nb.util.arrays import np
 
 Literal = bool | int | float | str
 

@@ -10,8 +10,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.difference import Difference, difference
 from zkp_nb.circuits.expressions.formula import (
     And,
@@ -32,6 +30,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
+from zkp_nb.util.arrays import np
 
 MAX_MEMBERS: Final = 12
 """Constants in one membership: the degree of its constraint allows no more."""

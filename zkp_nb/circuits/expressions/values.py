@@ -5,9 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.expressions.literals import Literal, literal, value_of
 from zkp_nb.circuits.expressions.resolved import Member, interval, parts_of
 from zkp_nb.circuits.programs.compare import Mask
@@ -16,6 +13,7 @@ from zkp_nb.circuits.programs.witness import words
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import Cells, to_ints, wide_from_ints
+from zkp_nb.util.arrays import np, npt
 
 
 def cell_of(document: object, column: SourceColumn) -> int:

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Annotated, ClassVar
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name, Names, distinct
@@ -23,6 +22,7 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 
 @register

@@ -11,7 +11,6 @@ from functools import partial
 from itertools import pairwise
 from typing import Annotated, Any, ClassVar, Final, Self, TypeAlias
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Fact, Name
@@ -37,6 +36,7 @@ from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 MAX_LISTED: Final = 1_000
 """Values or bins in one statement."""

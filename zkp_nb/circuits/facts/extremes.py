@@ -10,8 +10,6 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any, ClassVar
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.columns import Fact, Name, distinct
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cell_of, cells_of, marked, present_of
@@ -25,6 +23,7 @@ from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 
 class Extreme(DocumentModel):

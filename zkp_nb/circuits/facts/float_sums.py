@@ -10,8 +10,6 @@ from fractions import Fraction
 from functools import cache, lru_cache
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.decimals import decimal_number
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
@@ -24,6 +22,7 @@ from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
 from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.srs import table_depth
+from zkp_nb.util.arrays import np
 
 _LOW_BITS: Final = 48
 _CODE_OF_ZERO: Final = 1 << 63

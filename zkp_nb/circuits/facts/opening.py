@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Names
@@ -19,6 +18,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import name_of, quoted, value_text
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 
 class Opened(DocumentModel):

@@ -13,7 +13,6 @@ from math import prod
 from operator import mul
 from typing import Annotated, ClassVar, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Fact, Names, distinct
@@ -27,6 +26,7 @@ from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 
 @register

@@ -10,7 +10,6 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Annotated, Any, ClassVar, Final, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Fact, Name
@@ -34,6 +33,7 @@ from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, to_ints, wide_from_ints
+from zkp_nb.util.arrays import np
 
 MAX_ABSENT: Final = 100
 """Rows in one statement of absence."""

@@ -14,7 +14,6 @@ from math import ceil, floor
 from typing import Annotated, Any, ClassVar, Final
 from typing import Literal as OneOf
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Name
@@ -28,6 +27,7 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 SHARE: Final = r"^(0|1|0\.[0-9]{0,30}[1-9])$"
 """A number between 0 and 1 as text."""

@@ -6,7 +6,6 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import ClassVar, Final, Self
 
-import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
@@ -23,6 +22,7 @@ from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import to_ints
+from zkp_nb.util.arrays import np
 
 MAX_COLUMNS: Final = 8
 """Columns of one statement. A receipt that needs one of them carries the proofs of all."""

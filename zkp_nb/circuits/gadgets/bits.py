@@ -10,9 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.expressions.resolved import (
     All,
     AtLeast,
@@ -41,6 +38,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.circuits.programs.words import folded, tail_terms
 from zkp_nb.formats.cells.encoding import Cells, blocks
+from zkp_nb.util.arrays import np, npt
 
 _HEAD: Final = 0
 

@@ -12,8 +12,6 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.gadgets.matching import active, present
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
@@ -22,6 +20,7 @@ from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_
 from zkp_nb.circuits.programs.witness import Words
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import Places, neighbours, places
+from zkp_nb.util.arrays import np
 
 Terms: TypeAlias = list[tuple[Expr, Cell]]
 SLOTS: Final = 4

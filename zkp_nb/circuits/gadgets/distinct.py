@@ -13,9 +13,6 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import Final
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.gadgets.matching import active, present
@@ -26,6 +23,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import Words, words
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells, blocks
+from zkp_nb.util.arrays import np, npt
 
 _HEAD_BITS: Final = 64
 

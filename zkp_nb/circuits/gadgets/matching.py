@@ -12,8 +12,6 @@ from collections.abc import Sequence
 from typing import Final, TypeAlias
 from weakref import ref
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
@@ -24,15 +22,13 @@ from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import Places, Words, known, occurrences, taken
 from zkp_nb.table import Table
+from zkp_nb.util.arrays import np
 
 __all__ = [
-    "SIDE",
     "Places",
     "absent",
     "active",
-    "different",
     "found_among",
-    "key_table",
     "keyed",
     "known_in",
     "marked_keys",

@@ -9,8 +9,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.gadgets.matching import keyed, occurrences, present
@@ -21,6 +19,7 @@ from zkp_nb.circuits.programs.sources import SourceColumn, common_units
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 Columns = Sequence[SourceColumn]
 

@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from functools import cached_property, partial
 from typing import Annotated, Any, ClassVar
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Name, Names, distinct
@@ -37,6 +36,7 @@ from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, to_ints
+from zkp_nb.util.arrays import np
 
 
 class GroupRange(DocumentModel):

@@ -12,9 +12,6 @@ from collections.abc import Sequence
 from fractions import Fraction
 from functools import cache, partial
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.columns.quotients import Rounding
 from zkp_nb.circuits.columns.scaling import MAX_DIGITS
 from zkp_nb.circuits.expressions.resolved import interval
@@ -28,6 +25,7 @@ from zkp_nb.circuits.programs.sources import Cell, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, to_ints, wide_from_ints
+from zkp_nb.util.arrays import np, npt
 
 Columns = Sequence[SourceColumn]
 

@@ -14,8 +14,6 @@ from fractions import Fraction
 from functools import cache, cached_property, partial
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.columns.quotients import Rounding
 from zkp_nb.circuits.columns.scaling import MAX_DIGITS
 from zkp_nb.circuits.expressions.resolved import interval
@@ -32,6 +30,7 @@ from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import Places
+from zkp_nb.util.arrays import np
 
 Columns = Sequence[SourceColumn]
 

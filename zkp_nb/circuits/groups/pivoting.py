@@ -11,7 +11,6 @@ from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, ClassVar
 from typing import Literal as OneOf
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.columns.one_hot import text_number, text_value
@@ -32,6 +31,7 @@ from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.util.arrays import np
 
 Function = OneOf["sum", "count", "size"]
 

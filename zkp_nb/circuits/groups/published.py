@@ -11,7 +11,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from fractions import Fraction
 from typing import Annotated, Any, ClassVar
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Fact, Name, check_numeric, distinct
@@ -31,6 +30,7 @@ from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_tex
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells, to_ints
+from zkp_nb.util.arrays import np
 
 Names = tuple[Name, ...]
 

@@ -12,7 +12,6 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Annotated, ClassVar, Final
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
@@ -30,6 +29,7 @@ from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 MAX_CELLS: Final = 100
 """Columns of one statement."""

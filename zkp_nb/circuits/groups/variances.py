@@ -12,8 +12,6 @@ from fractions import Fraction
 from functools import partial
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.columns.quotients import Rounding
 from zkp_nb.circuits.columns.scaling import MAX_DIGITS
 from zkp_nb.circuits.expressions.resolved import interval
@@ -27,6 +25,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import Words
+from zkp_nb.util.arrays import np
 
 Columns = Sequence[SourceColumn]
 

@@ -12,7 +12,6 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import ClassVar, Final, Self
 
-import numpy as np
 from pydantic import model_validator
 
 from zkp_nb.circuits.expressions.literals import Literal
@@ -34,6 +33,7 @@ from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import argsort
+from zkp_nb.util.arrays import np
 
 BIT: Final = ColumnType("bool")
 _MOMENT: Final = ColumnType.integer(64)

@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TypeAlias
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.programs.sources import SourceColumn, common_units
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np, npt
 
 Moments: TypeAlias = "npt.NDArray[np.int64]"
 

@@ -14,7 +14,6 @@ from functools import cached_property
 from itertools import combinations_with_replacement
 from typing import Annotated, ClassVar, Final, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.decimals import Digits, decimal_number
@@ -31,6 +30,7 @@ from zkp_nb.circuits.programs.witness import Words, inverses
 from zkp_nb.circuits.statement import ColumnSum, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 MAX_ON: Final = 40
 """Columns that explain another one: whoever reads the statement solves as many equations."""

@@ -10,8 +10,6 @@ from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from typing import Any, ClassVar, NamedTuple, Self
 
-import numpy.typing as npt
-
 from zkp_nb.circuits.decimals import Digits, decimal_number
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, root, shown
@@ -24,6 +22,7 @@ from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.util.arrays import npt
 
 
 @register

@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Annotated, ClassVar, Final, NamedTuple, Self
 
-import numpy as np
 from pydantic import Field, JsonValue, model_validator
 
 from zkp_nb.circuits.partitions.checksums import Challenges, folded
@@ -46,6 +45,7 @@ from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Unsupported, columns_of
 from zkp_nb.formats.records import Layout
+from zkp_nb.util.arrays import np
 
 MAX_TERMS: Final = 2**53
 """No sum over all partitions has more terms."""

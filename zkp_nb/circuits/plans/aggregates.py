@@ -9,8 +9,6 @@ from fractions import Fraction
 from functools import cache, partial
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.calls import evaluate
 from zkp_nb.circuits.plans.frames import Frame
@@ -28,6 +26,7 @@ from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import Measure
 from zkp_nb.formats.plan.ties import reads_ties
+from zkp_nb.util.arrays import np
 
 RANKS: Final = ("row_number", "rank", "dense_rank")
 SUMS: Final = ("count", "sum", "avg", "var_samp", "var_pop")

@@ -12,8 +12,6 @@ from functools import cached_property, partial
 from hashlib import sha256
 from typing import Any, Final, Literal, TypeAlias, TypeVar, cast
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Nonnegative, Side, Zero, cells_of
 from zkp_nb.circuits.plans.integers import Integers
@@ -25,6 +23,7 @@ from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.table import Table
+from zkp_nb.util.arrays import np
 
 Version: TypeAlias = Literal[1, 2]
 

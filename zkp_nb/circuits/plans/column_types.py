@@ -12,8 +12,6 @@ from fractions import Fraction
 from math import inf
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import SMALL, Circuit
 from zkp_nb.circuits.plans.constraints import Zero, wires_of
 from zkp_nb.circuits.plans.floats.gadgets import ranged
@@ -28,6 +26,7 @@ from zkp_nb.circuits.programs.usage import FLOAT_CODES, Property, required
 from zkp_nb.formats.plan.copies import uses_of
 from zkp_nb.formats.plan.operators import Plan
 from zkp_nb.srs import MAX_SMALL_ROWS
+from zkp_nb.util.arrays import np
 
 WINDOWED: Final = ("int", "decimal", "date", "timestamp", "duration")
 """The kinds of column that can have a window."""

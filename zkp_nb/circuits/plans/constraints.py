@@ -7,8 +7,6 @@ from dataclasses import dataclass
 from functools import cache, cached_property, lru_cache
 from typing import Final, NamedTuple, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words, lift
@@ -19,6 +17,7 @@ from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Table
+from zkp_nb.util.arrays import np
 
 _FEW: Final = 32
 """A table is small beside one with this many times its rows."""

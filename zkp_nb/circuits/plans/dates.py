@@ -9,8 +9,6 @@ from functools import cache
 from itertools import accumulate
 from typing import Any, Final, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import Lookup, constants
@@ -18,6 +16,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import Term, lift, select
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 _CYCLE: Final = 146_097
 """The days of 400 years."""

@@ -6,8 +6,6 @@ from collections.abc import Callable, Sequence
 from functools import cache, cached_property, partial
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import look_up
@@ -16,6 +14,7 @@ from zkp_nb.circuits.plans.ordering import Order
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 MAX_LISTED: Final = 1 << 22
 """Rows times the length of their frames, where a measure needs every frame written out."""

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.rows import Rows
@@ -15,6 +13,7 @@ from zkp_nb.circuits.plans.values import Value, of_column, unified
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 
 class Guide:

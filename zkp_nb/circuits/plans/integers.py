@@ -7,12 +7,10 @@ from functools import reduce
 from math import prod
 from typing import Any, Final, TypeAlias
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.programs.witness import Words, words
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, to_ints, wide_from_ints
+from zkp_nb.util.arrays import np, npt
 
 Integers: TypeAlias = "npt.NDArray[Any]"
 Places: TypeAlias = "npt.NDArray[np.int64]"

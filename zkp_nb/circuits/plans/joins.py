@@ -13,8 +13,6 @@ from functools import cache
 from itertools import permutations
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import SMALL
 from zkp_nb.circuits.plans.integers import Places
@@ -38,6 +36,7 @@ from zkp_nb.circuits.plans.values import Value, are_inexact, key_of, of_literal,
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Unsupported, columns_of
 from zkp_nb.srs import MAX_ROWS
+from zkp_nb.util.arrays import np
 from zkp_nb.util.memory import available_memory
 
 _PAIR_BYTES: Final = 1_024

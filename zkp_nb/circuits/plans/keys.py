@@ -7,8 +7,6 @@ from dataclasses import dataclass
 from functools import cache, cached_property, partial
 from typing import NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import Circuit, Space
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, PublicRows
@@ -16,6 +14,7 @@ from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, lift
 from zkp_nb.errors import StatementFalse
+from zkp_nb.util.arrays import np
 
 
 class Key(NamedTuple):

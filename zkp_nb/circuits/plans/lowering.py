@@ -8,8 +8,6 @@ from functools import partial, reduce
 from itertools import chain, repeat
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.aggregates import Picking, aggregate, check_measure, grouped
 from zkp_nb.circuits.plans.circuit import SMALL, Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
@@ -42,6 +40,7 @@ from zkp_nb.formats.plan.expressions import (
 from zkp_nb.formats.plan.operators import Plan, expressions_of, inputs_of, names_of
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.ties import numbered
+from zkp_nb.util.arrays import np
 
 MAX_JOINED: Final = 16
 """Tables in one inner join. Choosing their order takes cubic time."""

@@ -6,8 +6,6 @@ from collections.abc import Callable, Sequence
 from functools import cached_property, partial
 from typing import TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import Groups, Key, Lookup, key_ranks
@@ -16,6 +14,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, lift, select
 from zkp_nb.circuits.plans.ties import Site, Ties, ties_between, varying
 from zkp_nb.circuits.plans.values import Value
+from zkp_nb.util.arrays import np
 
 TieBreak: TypeAlias = Callable[[], Sequence[Integers]]
 """Further sort keys that the prover uses among ties, the most significant first."""

@@ -7,8 +7,6 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from functools import cache
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats.decisions import Blur, blurred
 from zkp_nb.circuits.plans.floats.leeway import Decision
@@ -24,6 +22,7 @@ from zkp_nb.circuits.plans.values import Value, described, rebuilt, terms_of
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import SortKey
+from zkp_nb.util.arrays import np
 
 
 def ascending(rows: Rows, value: Value) -> tuple[list[Value] | None, Blur | None]:

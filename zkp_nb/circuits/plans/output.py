@@ -8,8 +8,6 @@ from dataclasses import replace
 from functools import cache
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats import compact, reals
 from zkp_nb.circuits.plans.floats.emulation import emulated
@@ -26,6 +24,7 @@ from zkp_nb.circuits.plans.values import Value, of_column, rebuilt, terms_of, un
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 _SPREAD: Final = 16
 """Values that are less than this many times the observed error apart may belong to either row."""

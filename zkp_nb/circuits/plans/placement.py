@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import cache
 
-import numpy as np
-
 from zkp_nb.circuits.plans.constraints import Copy, Zero
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import copied
@@ -16,6 +14,7 @@ from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, Wire
 from zkp_nb.circuits.plans.ties import Site
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.errors import StatementFalse
+from zkp_nb.util.arrays import np
 
 
 class Placement:

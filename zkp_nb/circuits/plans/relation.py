@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
 
-import numpy as np
-
 from zkp_nb.circuits.plans.calls import evaluate
 from zkp_nb.circuits.plans.floats.reals import fixed
 from zkp_nb.circuits.plans.functions import is_true
@@ -16,6 +14,7 @@ from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, select
 from zkp_nb.circuits.plans.values import Value, are_inexact, of_literal, rebuilt, terms_of, unified
 from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque, Unsupported
 from zkp_nb.srs import MAX_ROWS
+from zkp_nb.util.arrays import np
 
 
 class Relation:

@@ -8,8 +8,6 @@ from functools import cached_property, partial
 from itertools import accumulate, combinations
 from typing import Any, Final, TypeVar, cast
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import SMALL, Space, TooNarrow
 from zkp_nb.circuits.plans.constraints import IsZero, Nonnegative, Side, Zero
@@ -20,6 +18,7 @@ from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.size_classes import limb_bits
 from zkp_nb.errors import StatementFalse
+from zkp_nb.util.arrays import np
 
 _ROOM: Final = 2**200
 """Factors of a larger product are range-checked first, which leaves room for sums and changes of unit."""

@@ -6,14 +6,13 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.leaks import Leak
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import Term
 from zkp_nb.circuits.plans.values import Value
+from zkp_nb.util.arrays import np
 
 
 class Ties(IntEnum):

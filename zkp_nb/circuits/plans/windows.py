@@ -6,8 +6,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-import numpy as np
-
 from zkp_nb.circuits.plans.aggregates import (
     PICKS,
     RANKS,
@@ -30,6 +28,7 @@ from zkp_nb.circuits.plans.values import Value, key_of
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.operators import Measure, SortKey
 from zkp_nb.formats.plan.ties import reads_ties
+from zkp_nb.util.arrays import np
 
 
 def windowed(

@@ -10,14 +10,13 @@ from functools import cache, lru_cache
 from typing import Final
 from zoneinfo import ZoneInfo
 
-import numpy as np
-
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import constants, look_up
 from zkp_nb.circuits.plans.leaks import Leak
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import Term, lift
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 _DAY: Final = 86_400
 _MAX_DAYS: Final = 84_000

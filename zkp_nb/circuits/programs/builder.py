@@ -15,8 +15,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.programs.draft import Draft
 from zkp_nb.circuits.programs.expr import Entry, Expr
 from zkp_nb.circuits.programs.families import Family
@@ -31,6 +29,7 @@ from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.srs import MAX_DEPTH
 from zkp_nb.table import Table
+from zkp_nb.util.arrays import np
 
 LARGEST: Final = MAX_DEPTH
 """No program is deeper than a table of this depth."""

@@ -8,12 +8,11 @@ from __future__ import annotations
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
-import numpy as np
-
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.helpers import Fraction
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.programs.witness import Limb
+from zkp_nb.util.arrays import np
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.programs.draft import Draft

@@ -10,8 +10,6 @@ from collections.abc import Callable, Collection, Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
-import numpy as np
-
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.helpers import Fraction
 from zkp_nb.circuits.programs.pool import POOL_CELLS, POOLED_ROWS, Check, Pool
@@ -20,6 +18,7 @@ from zkp_nb.circuits.programs.sources import Placed
 from zkp_nb.circuits.programs.witness import LIMB_BITS, MAX_LIMB_BITS, Limb, Words, limbs, multiplicities
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.programs.builder import Builder

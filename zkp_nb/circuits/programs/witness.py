@@ -9,13 +9,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, blocks, to_ints
 from zkp_nb.formats.cells.vectors import Limb, Words, inverses, limbs, tally
 from zkp_nb.formats.cells.vectors import dot as integer_dot
+from zkp_nb.util.arrays import np, npt
 
 __all__ = [
     "LIMB_BITS",

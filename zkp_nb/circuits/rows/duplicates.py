@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cache
 from typing import Annotated, ClassVar, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, Names, distinct
@@ -30,6 +29,7 @@ from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 
 @register

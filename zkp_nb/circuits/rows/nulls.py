@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Final
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name, Names, distinct
@@ -22,6 +21,7 @@ from zkp_nb.circuits.rows.subsets import RowsStatement
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.util.arrays import np
 
 _SINGLE: Final = 4
 """Nullable columns up to which each null companion is an operand of its own."""

@@ -7,7 +7,6 @@ from hashlib import shake_256
 from struct import unpack
 from typing import Annotated, ClassVar, Final
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.values import marked
@@ -19,6 +18,7 @@ from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import count_of, name_of
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.claims.arguments import checked
+from zkp_nb.util.arrays import np
 
 _LABEL: Final = b"zkp-nb/sample/1\x00"
 MAX_SEED: Final = 200

@@ -11,8 +11,6 @@ from fractions import Fraction
 from functools import partial
 from typing import Annotated, ClassVar, TypeAlias
 
-import numpy as np
-import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name
@@ -28,6 +26,7 @@ from zkp_nb.circuits.rows.subsets import SPLIT_LIMITS, Splitting
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np, npt
 
 Counts: TypeAlias = "npt.NDArray[np.int64]"
 

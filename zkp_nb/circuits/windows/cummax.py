@@ -8,8 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
-import numpy as np
-
 from zkp_nb.circuits.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
@@ -25,6 +23,7 @@ from zkp_nb.circuits.windows.shifting import meet
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.vectors import Places
+from zkp_nb.util.arrays import np
 
 
 @register

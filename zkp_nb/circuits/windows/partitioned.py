@@ -10,7 +10,6 @@ from collections.abc import Mapping, Sequence
 from typing import Annotated, ClassVar, Final, Self
 from typing import Literal as OneOf
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
@@ -30,6 +29,7 @@ from zkp_nb.circuits.windows.partitioned_fill import fill_nulls, keep_values, ne
 from zkp_nb.circuits.windows.shifting import as_counted, as_lengths, whole
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 Function = OneOf["lag", "lead", "difference", "fill", "fill-back", "running-sum", "running-count"]
 _BACK: Final = ("lead", "fill-back")

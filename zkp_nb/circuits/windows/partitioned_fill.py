@@ -8,8 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.gadgets.chains import SLOTS, ChainPayload, Chains
 from zkp_nb.circuits.gadgets.equations import Equations
@@ -19,6 +17,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.windows.shifting import nearest
 from zkp_nb.formats.cells.vectors import Places, argsort
+from zkp_nb.util.arrays import np
 
 
 def keep_values(builder: Builder, theirs: SourceColumn, ours: SourceColumn, there: Expr) -> None:

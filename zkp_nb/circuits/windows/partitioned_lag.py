@@ -10,8 +10,6 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cache, partial
 from typing import Annotated, ClassVar, Final
 
-import numpy as np
-import numpy.typing as npt
 from pydantic import Field
 
 from zkp_nb.circuits.columns.one_column import OneColumn
@@ -28,6 +26,7 @@ from zkp_nb.circuits.statement import Records, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import Places, Words, occurrences, places
+from zkp_nb.util.arrays import np, npt
 
 _ODD: Final = 0x9E3779B97F4A7C15
 

@@ -6,9 +6,6 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import Literal, TypeVar
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.gadgets.matching import active
@@ -18,6 +15,7 @@ from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.vectors import Places, Words
+from zkp_nb.util.arrays import np, npt
 
 Element = TypeVar("Element", bound="np.generic")
 

@@ -12,7 +12,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Annotated, ClassVar, Final, NamedTuple, Self
 
-import numpy as np
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name
@@ -33,6 +32,7 @@ from zkp_nb.circuits.windows.rank_order import Method, Order
 from zkp_nb.circuits.windows.shifting import whole
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.util.arrays import np
 
 _EQUAL: Final[dict[Method, str]] = {
     "first": "are ranked in the order of their rows",

@@ -11,8 +11,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Annotated, Any, ClassVar, Self
 
-import numpy as np
-import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.columns.one_column import OneColumn
@@ -29,6 +27,7 @@ from zkp_nb.circuits.wording import count_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
 from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.util.arrays import np, npt
 
 MAX_PERIODS = 2**24
 

@@ -6,13 +6,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, cast
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.encoding import Cells, hash_scalar
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.types import Label as Label
+from zkp_nb.util.arrays import np, npt
 
 
 @dataclass(frozen=True, eq=False)

@@ -6,8 +6,7 @@ from collections.abc import Iterable, Iterator
 from hashlib import sha256
 from typing import Any, Final, TypeAlias
 
-import numpy as np
-import numpy.typing as npt
+from zkp_nb.util.arrays import np, npt
 
 Cells: TypeAlias = "npt.NDArray[Any]"
 Bytes: TypeAlias = "npt.NDArray[np.uint8]"

@@ -10,10 +10,9 @@ from functools import cache
 from hashlib import sha256
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells, blocks
 from zkp_nb.formats.cells.vectors import hash_values
+from zkp_nb.util.arrays import np
 
 WORD: Final = 31
 """Symbols in one cell."""

@@ -11,11 +11,10 @@ from typing import TYPE_CHECKING
 from uuid import UUID
 from zoneinfo import ZoneInfo
 
-import numpy as np
-
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, hash_scalar, signed
 from zkp_nb.formats.cells.packed import pack_scalar
+from zkp_nb.util.arrays import np
 from zkp_nb.util.float_codes import code_of, float_of
 
 if TYPE_CHECKING:

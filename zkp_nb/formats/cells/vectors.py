@@ -11,10 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, TypeVar
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.errors import SetupError
+from zkp_nb.util.arrays import np, npt
 
 if TYPE_CHECKING:
     from types import ModuleType

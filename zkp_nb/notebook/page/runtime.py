@@ -92,8 +92,8 @@ def parts() -> list[Part]:
 def own_files() -> Files:
     """Returns this package's files that a page needs, by their path in it."""
     return {
-        f"page/{path.relative_to(HERE.parents[1]).as_posix()}": path.read_bytes()
-        for path in _walk(HERE.parent)
+        f"page/{path.relative_to(HERE.parents[2]).as_posix()}": path.read_bytes()
+        for path in _walk(HERE.parents[1])
     }
 
 

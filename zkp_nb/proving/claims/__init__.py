@@ -20,7 +20,6 @@ from zkp_nb.proving.claims.auditing import (
     lacks,
     mean_between,
     opening,
-    rows_without,
     stratified_split,
     sum_between,
 )
@@ -29,7 +28,6 @@ from zkp_nb.proving.claims.basic import (
     conforms,
     correlation,
     covariance,
-    derive,
     filter,
     histogram,
     in_key,
@@ -57,31 +55,27 @@ from zkp_nb.proving.claims.basic import (
     variance,
     weighted_mean,
 )
-from zkp_nb.proving.claims.changes import (
-    anti_join,
-    append,
-    asof_join,
-    class_balance,
-    concat,
-    disjoint_keys,
-    drop_duplicates,
-    drop_nulls,
-    flag_known,
-    group_by,
-    grouped,
-    inner_join,
-    labelled_concat,
-    left_join,
-    melt,
-    outer_join,
-    pivot,
-    right_join,
-    sample,
-    semi_join,
-    side_by_side,
-    slice,
-    unstack,
-    with_totals,
+from zkp_nb.proving.claims.columns import (
+    absolute,
+    cast,
+    choose,
+    clip,
+    cut,
+    derive,
+    fill_nulls,
+    flag,
+    replace,
+)
+from zkp_nb.proving.claims.conversions import (
+    codes,
+    parsed,
+    quotient,
+    remainder,
+    root,
+    rounded,
+    scaled,
+    time_floor,
+    time_part,
 )
 from zkp_nb.proving.claims.evaluating import (
     auc,
@@ -92,37 +86,44 @@ from zkp_nb.proving.claims.evaluating import (
     t_test,
 )
 from zkp_nb.proving.claims.familiar import accuracy, count, disjoint, max, min
+from zkp_nb.proving.claims.groups import group_by, grouped, melt, pivot, unstack, with_totals
+from zkp_nb.proving.claims.joins import (
+    anti_join,
+    asof_join,
+    disjoint_keys,
+    flag_known,
+    inner_join,
+    left_join,
+    outer_join,
+    right_join,
+    semi_join,
+)
 from zkp_nb.proving.claims.predicting import predicted
 from zkp_nb.proving.claims.queries import query
-from zkp_nb.proving.claims.rewrites import (
-    absolute,
+from zkp_nb.proving.claims.rows import (
+    append,
+    class_balance,
+    concat,
+    drop_duplicates,
+    drop_nulls,
+    labelled_concat,
+    rows_without,
+    sample,
+    side_by_side,
+    slice,
+)
+from zkp_nb.proving.claims.windows import (
     bfill,
-    cast,
-    choose,
-    clip,
-    codes,
-    cut,
     difference,
     ffill,
-    fill_nulls,
-    flag,
     lag,
-    parsed,
     place_lag,
-    quotient,
     rank,
-    remainder,
-    replace,
     rolling_sum,
-    root,
-    rounded,
     running_count,
     running_max,
     running_min,
     running_sum,
-    scaled,
-    time_floor,
-    time_part,
 )
 from zkp_nb.proving.statements.columns.flags import one_hot
 

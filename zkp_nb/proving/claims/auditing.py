@@ -18,24 +18,9 @@ from zkp_nb.proving.statements.facts.opening import state_opening
 from zkp_nb.proving.statements.facts.presence import state_rows
 from zkp_nb.proving.statements.groups.extremes import state_group_extremes
 from zkp_nb.proving.statements.groups.rates import state_group_rates
-from zkp_nb.proving.statements.rows.anti_join_rows import state_without
 from zkp_nb.proving.statements.rows.folds import state_folds
 from zkp_nb.proving.statements.rows.stratified import state_stratified
 from zkp_nb.proving.statements.rows.subsets import is_split
-
-__all__ = [
-    "contains",
-    "determines",
-    "folds",
-    "group_extremes",
-    "group_rates",
-    "lacks",
-    "mean_between",
-    "opening",
-    "rows_without",
-    "stratified_split",
-    "sum_between",
-]
 
 
 def group_extremes(by: Keys, values: Keys, *, known: Mapping[str, Iterable[object]] | None = None) -> Claim:
@@ -181,29 +166,6 @@ def opening(rows: int | Sequence[int], *columns: str) -> Claim:
     """
     numbers = (rows,) if isinstance(rows, int) else tuple(rows)
     return Claim(call("opening", rows, *columns), lambda subject: state_opening(subject, numbers, columns))
-
-
-def rows_without(other: object) -> Claim:
-    """Claims that the frame has the rows of its parent that do not occur in another frame.
-
-    Whole rows are compared, and null equals null. Duplicates are kept, as in an anti join on all columns; for SQL's
-    EXCEPT, add a `drop_duplicates` step. If `other` is a subset of the parent and one or two columns are a unique key
-    of the parent, the sentence says so and the proof needs no witness table.
-
-    Examples:
-        >>> df = pd.DataFrame({"id": [1, 2, 3, 4]})
-        >>> test = df.iloc[[1]]
-        >>> out = df.drop(test.index)
-        >>> out.zkp.prove(zkp.rows_without(test), parents=df).status
-        'proven'
-    """
-
-    def state(subject: BoundTable) -> Statement:
-        right = resolved(subject, other)
-        parents = [each for each in subject.parent() if each.dataset_id != right.dataset_id]
-        return first_that_holds(parents, subject, lambda left, child: state_without(left, right, child))
-
-    return Claim("rows_without(<frame>)", state)
 
 
 def stratified_split(label: str, *others: object, tolerance: object) -> Claim:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 
 from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions.formula import Col, Formula, Predicate
+from zkp_nb.circuits.expressions.formula import Predicate
 from zkp_nb.circuits.facts import (
     extremes,
     moments,
@@ -14,11 +14,11 @@ from zkp_nb.circuits.facts import (
 )
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.proving.claims.auditing import of_parts
 from zkp_nb.proving.claims.pandera_schemas import PanderaSchema, state_schema
-from zkp_nb.proving.statements.columns.derive import calculate, state_derive
+from zkp_nb.proving.statements.columns.derive import state_derive
 from zkp_nb.proving.statements.expressions import parser as reading
 from zkp_nb.proving.statements.facts import profile as profiles
 from zkp_nb.proving.statements.facts.association import state_correlations, state_covariances
@@ -452,44 +452,6 @@ def filter(predicate: str | Predicate) -> Claim:
     return Claim(call("filter", text), state, predicate=read)
 
 
-def derive(column: str | None = None, formula: str | Col | None = None, /, **formulas: str | Col) -> Claim:
-    """Claims that the frame is its parent, row by row, with columns computed, renamed or dropped.
-
-    Args:
-        column, formula: one column and its formula, for a name that is not a Python identifier.
-        formulas: for each column, a string such as `"price * quantity - 2.5"` or an expression built with `col`. A bare
-            column name is a rename. Columns not mentioned must equal the parent's. What is calculated from floats
-            is proven within a tolerance that the receipt states.
-
-    Examples:
-        >>> df = pd.DataFrame({"price": [10, 20], "units": [3, 1]})
-        >>> out = df.assign(total=df.price * df.units)
-        >>> out.zkp.prove(zkp.derive(total="price * units"), parents=df).status
-        'proven'
-    """
-    if (column is None) != (formula is None):
-        raise StatementError(
-            "A calculated column needs a name and a formula.", todo='Write derive(total="a + b").'
-        )
-    given = {} if column is None or formula is None else {column: formula}
-    read = {name: _formula(each) for name, each in (given | formulas).items()}
-    texts = {name: trees.formula_text(each) for name, each in read.items()}
-    text = call("derive", **texts) if all(map(str.isidentifier, texts)) else f"derive(**{texts!r})"
-    state = of_a_parent(lambda parent, child: state_derive(parent, child, read))
-    makes = None
-    if len(read) == 1:
-        ((name, only),) = read.items()
-        makes = lambda table: calculate(source_of(table), name, only)  # noqa: E731
-
-    def as_plan(parent: BoundTable, child: BoundTable) -> Statement:
-        # Imported on first use: most claims need no plan.
-        from zkp_nb.proving.claims.float_columns import of_formula, state_columns
-
-        return state_columns(parent, child, {name: of_formula(each) for name, each in read.items()})
-
-    return Claim(text, state, formulas=read, changes=tuple(read), makes=makes, of_floats=of_a_parent(as_plan))
-
-
 def select() -> Claim:
     """Claims that the frame has some of its parent's columns, with the same rows in the same order.
 
@@ -517,7 +479,3 @@ def split(*others: object) -> Claim:
         'proven'
     """
     return Claim(f"split(<{len(others)} other frames>)", of_parts(others, state_split))
-
-
-def _formula(given: str | Col) -> Formula:
-    return given.formula if isinstance(given, Col) else reading.read_formula(given)

@@ -20,6 +20,8 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 from zkp_nb.proving.claim import Claim, of_a_parent
+from zkp_nb.proving.claims.columns import choose, flag
+from zkp_nb.proving.claims.conversions import scaled
 from zkp_nb.proving.claims.data_dependent import by_table, made_of, stated_of, to_its_digits
 from zkp_nb.proving.claims.estimators import (
     Feature,
@@ -31,7 +33,6 @@ from zkp_nb.proving.claims.estimators import (
     parts_of,
     weights_of,
 )
-from zkp_nb.proving.claims.rewrites import choose, flag, scaled
 from zkp_nb.proving.inference.direct import tried
 from zkp_nb.proving.statements.columns.derive import calculate, state_derive
 

@@ -1,4 +1,1 @@
-"""What may become public, and what a receipt has made public (docs/disclosure.md).
-
-`gate` decides, before anything is logged. `report` lists what a receipt discloses, and needs no data.
-"""
+"""What may become public. `gate` decides it before anything is logged (docs/disclosure.md)."""

@@ -6,8 +6,6 @@ from dataclasses import replace
 from fractions import Fraction
 from math import floor, isqrt
 
-import numpy as np
-
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.decisions import away_from_zero, lower_bound, signs, whole_signs
 from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, big, flag, ranged, sign_and_size
@@ -28,6 +26,7 @@ from zkp_nb.circuits.plans.leaks import either
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit
 from zkp_nb.circuits.plans.values import Value
+from zkp_nb.util.arrays import np
 
 
 def sign_of(rows: Rows, value: Value) -> Term:

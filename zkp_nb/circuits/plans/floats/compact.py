@@ -9,8 +9,6 @@ from functools import cache, partial
 from math import ceil
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import Nonnegative
 from zkp_nb.circuits.plans.floats.decoding import (
@@ -37,6 +35,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import LIMIT, Term, too_large
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.errors import StatementFalse
+from zkp_nb.util.arrays import np
 
 LARGE: Final = 2**14
 """Rows from which on the prover uses them. Below, their public tables cost more than they save."""

@@ -13,8 +13,6 @@ from functools import cache
 from math import ceil, floor
 from typing import Final, Literal, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.gadgets import (
@@ -37,6 +35,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, lift
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.errors import StatementFalse
+from zkp_nb.util.arrays import np
 
 Guide = Callable[[], Integers]
 """What floating point decides on each row; NaN where that is not known."""

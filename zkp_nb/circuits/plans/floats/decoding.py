@@ -7,8 +7,6 @@ from functools import cache, partial
 from math import isinf
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans.constraints import Zero
 from zkp_nb.circuits.plans.floats.gadgets import STEP, flag, others, pick, ranged
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
@@ -20,6 +18,7 @@ from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, lift
 from zkp_nb.circuits.plans.values import Approximation, Value
 from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.formats.cells.encoding import float_codes, float_values
+from zkp_nb.util.arrays import np
 from zkp_nb.util.float_codes import code_of, float_of
 
 FRACTION_BITS: Final = 52

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.floats.decoding import floats_of
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic
 from zkp_nb.circuits.plans.floats.reals import nearest_floats, origin_of
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.values import Value
+from zkp_nb.util.arrays import np
 
 
 def _digits(constant: Integers) -> int:

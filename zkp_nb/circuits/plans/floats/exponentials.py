@@ -10,8 +10,6 @@ from functools import cache
 from math import inf
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.floats import compact, reals
 from zkp_nb.circuits.plans.floats.arithmetic import divide, integer_power, multiply, sqrt
 from zkp_nb.circuits.plans.floats.decisions import away_from_zero
@@ -59,6 +57,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 from zkp_nb.util.float_codes import code_of
 
 _DECIMALS: Final = Context(prec=60)

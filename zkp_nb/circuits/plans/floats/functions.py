@@ -10,8 +10,6 @@ from math import inf
 from struct import pack, unpack
 from typing import Final, Literal, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.plans.floats import arithmetic, decisions, exponentials, reals
 from zkp_nb.circuits.plans.floats.emulation import ARITHMETIC, DECISIONS, called
 from zkp_nb.circuits.plans.floats.gadgets import sign_and_size
@@ -22,6 +20,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, TooLarge, all_bits, any_bit, lift, select
 from zkp_nb.circuits.plans.values import Origin, Value, unified
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 from zkp_nb.util.float_codes import code_of
 
 Function: TypeAlias = Callable[..., Value]

@@ -7,8 +7,6 @@ from fractions import Fraction
 from functools import partial
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import Nonnegative
 from zkp_nb.circuits.plans.integers import Integers
@@ -20,6 +18,7 @@ from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.size_classes import limb_bits
 from zkp_nb.errors import StatementFalse
+from zkp_nb.util.arrays import np
 
 STEP: Final = 8
 """Public bit counts and exponents are multiples of this, so they tell a magnitude only to a factor of 256."""

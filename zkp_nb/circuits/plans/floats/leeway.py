@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Annotated, Final, Literal, TypeAlias
 
-import numpy as np
 from pydantic import Field
 
 from zkp_nb.circuits.freedom import Bound, number_text, power_of_ten
@@ -16,6 +15,7 @@ from zkp_nb.circuits.statement import DocumentModel
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.formats.plan import expressions
 from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of
+from zkp_nb.util.arrays import np
 
 Arithmetic: TypeAlias = Literal["numpy", "python", "float32"]
 """How the user's library may have computed. Python differs from numpy only in how it rounds to digits."""

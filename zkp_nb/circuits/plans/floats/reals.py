@@ -11,8 +11,6 @@ from fractions import Fraction
 from math import ceil, gcd, lcm
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.floats.decoding import decoded
 from zkp_nb.circuits.plans.floats.gadgets import (
     STEP,
@@ -30,6 +28,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bit, lift, too_large
 from zkp_nb.circuits.plans.values import Addend, Approximation, Origin, Value, as_number
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 ROOM: Final = 200
 """Bits of the largest number. More would leave no room for a sum over all rows."""

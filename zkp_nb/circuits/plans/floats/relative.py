@@ -8,8 +8,6 @@ from functools import cache
 from math import floor
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import WIDTHS
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, big, flag
@@ -21,6 +19,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import Term
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.util.arrays import np
 
 RELATIVE: Final = (-9, -7, -5)
 """The exponents of the relative tolerances that a prover chooses from."""

@@ -9,8 +9,6 @@ from functools import cache
 from math import floor
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats import compact, reals
 from zkp_nb.circuits.plans.floats.decoding import codes, decoded, floats_of
@@ -42,6 +40,7 @@ from zkp_nb.circuits.plans.terms import ONE, ZERO
 from zkp_nb.circuits.plans.values import Addend, Value, as_number
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.errors import StatementFalse
+from zkp_nb.util.arrays import np
 
 DIGITS: Final = 9
 """Digits of a column's magnitude that are proven by default."""

@@ -8,8 +8,6 @@ from functools import cache
 from math import ceil, floor
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import WIDTHS, TooNarrow
 from zkp_nb.circuits.plans.floats.decoding import BIAS, TOP_EXPONENT
@@ -21,6 +19,7 @@ from zkp_nb.circuits.plans.leaks import LARGEST, Leak
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import Term, lift
 from zkp_nb.circuits.plans.values import Addend, Value
+from zkp_nb.util.arrays import np
 
 LOOSEST: Final = 5
 """A tolerance is at most 10^-5 of the largest value, which is what a few float32 operations allow..."""

@@ -6,8 +6,6 @@ from collections import defaultdict
 from functools import cache, lru_cache, partial
 from typing import Final, NamedTuple, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import constants
 from zkp_nb.circuits.plans.rows import Rows
@@ -16,6 +14,7 @@ from zkp_nb.circuits.plans.strings.symbols import Symbols
 from zkp_nb.circuits.plans.strings.transducers import Automaton
 from zkp_nb.circuits.plans.terms import Term, lift
 from zkp_nb.circuits.plans.values import Value
+from zkp_nb.util.arrays import np
 
 MAX_STATES: Final = 96
 """Of one acceptor."""

@@ -6,8 +6,6 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.keys import constants
 from zkp_nb.circuits.plans.leaks import either
@@ -15,6 +13,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.lookups import Query, column, look_up_all
 from zkp_nb.circuits.plans.strings.symbols import Symbols
 from zkp_nb.circuits.plans.values import Value
+from zkp_nb.util.arrays import np
 
 _ASCII: Final = bytes(range(128))
 _TOGETHER: Final = 7

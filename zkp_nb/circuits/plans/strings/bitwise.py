@@ -11,8 +11,6 @@ from functools import cache, partial
 from itertools import pairwise
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import Space
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.keys import constants
@@ -20,6 +18,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.lookups import Query, column, look_up_all
 from zkp_nb.circuits.plans.strings.sha256_trace import Words, majority, rotated
 from zkp_nb.circuits.plans.terms import ZERO, Term, lift
+from zkp_nb.util.arrays import np
 
 _WIDTH: Final = 11
 _THIRDS: Final = (0, 11, 22)

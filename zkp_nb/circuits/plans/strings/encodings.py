@@ -7,8 +7,6 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import constants
@@ -31,6 +29,7 @@ from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
 from zkp_nb.circuits.plans.values import NOMINAL, Value, packed_literals
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.formats.cells import packed
+from zkp_nb.util.arrays import np
 
 _LABELS: Final = "packed labels"
 

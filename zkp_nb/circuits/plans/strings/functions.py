@@ -9,8 +9,6 @@ from functools import cache, lru_cache, partial
 from inspect import signature
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.leaks import rounded_up
@@ -26,6 +24,7 @@ from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift
 from zkp_nb.circuits.plans.values import DAY, Value, described
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 MAX_CONSTANT: Final = 1000
 """Characters of a pattern, a separator or a replacement."""

@@ -6,8 +6,6 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import Circuit, Space
 from zkp_nb.circuits.plans.constraints import Side, Zero
 from zkp_nb.circuits.plans.integers import Integers, Places
@@ -16,6 +14,7 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, Term
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 Texts: TypeAlias = Callable[[], Sequence[bytes]]
 """Distinct strings, for the prover."""

@@ -7,8 +7,6 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import cache, partial
 from typing import ClassVar, Final, NamedTuple, Self
 
-import numpy as np
-
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Integers, Places
@@ -20,6 +18,7 @@ from zkp_nb.circuits.plans.terms import ZERO, Term
 from zkp_nb.circuits.plans.values import NOMINAL, Value
 from zkp_nb.formats.cells.encoding import hash_scalar
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 MAX_BYTES: Final = 65_536
 """The longest string that is opened."""

@@ -9,8 +9,6 @@ from itertools import pairwise
 from os.path import commonprefix
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.leaks import either
@@ -24,6 +22,7 @@ from zkp_nb.circuits.plans.strings.transducers import Automaton, Steps, Transiti
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 _LESS: Final = Automaton(
     (0, *[1] * 256),

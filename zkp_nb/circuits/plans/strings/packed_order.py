@@ -6,8 +6,6 @@ from collections.abc import Callable, Sequence
 from functools import cache, partial
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import copied
 from zkp_nb.circuits.plans.rows import Rows
@@ -17,6 +15,7 @@ from zkp_nb.circuits.plans.strings.memory import on_live_rows
 from zkp_nb.circuits.plans.terms import ZERO, Term
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.formats.cells import packed
+from zkp_nb.util.arrays import np
 
 _PIECE: Final = 7
 """Symbols that are compared as one number. The difference of two fits a range check of 64 bits."""

@@ -7,8 +7,6 @@ from functools import cache, partial
 from itertools import accumulate
 from typing import Final, NamedTuple
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import Space
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import constants
@@ -27,6 +25,7 @@ from zkp_nb.circuits.plans.strings.memory import Memory, on_live_rows
 from zkp_nb.circuits.plans.strings.sha256 import GAP
 from zkp_nb.circuits.plans.strings.transducers import Automaton, Steps, Transition
 from zkp_nb.circuits.plans.terms import ZERO, Term, lift
+from zkp_nb.util.arrays import np
 
 MAX_STEPS: Final = 2**23
 """Transitions that are taken in one plan."""

@@ -7,12 +7,10 @@ from functools import cache
 from math import isqrt
 from typing import Final, NamedTuple, TypeAlias
 
-import numpy as np
-import numpy.typing as npt
-
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.strings.lookups import ramps
 from zkp_nb.formats.cells.encoding import HASH_TAGS
+from zkp_nb.util.arrays import np, npt
 
 Words: TypeAlias = "npt.NDArray[np.uint32]"
 

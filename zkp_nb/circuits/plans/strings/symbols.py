@@ -11,8 +11,6 @@ from collections.abc import Callable, Sequence
 from functools import cache, partial
 from typing import Final
 
-import numpy as np
-
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.leaks import rounded_up
@@ -23,6 +21,7 @@ from zkp_nb.circuits.plans.terms import ONE, ZERO, Term
 from zkp_nb.circuits.plans.values import NOMINAL, Value
 from zkp_nb.formats.cells import packed
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.arrays import np
 
 MAX_SYMBOLS: Final = 2**26
 """Cells of one table of symbols. The prover needs about 60 bytes of memory for each."""

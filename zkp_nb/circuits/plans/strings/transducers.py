@@ -11,12 +11,11 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias
 
-import numpy as np
-
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.strings import machines
 from zkp_nb.circuits.plans.strings.lookups import ramps
 from zkp_nb.circuits.plans.strings.machines import END, Machine, Piece, too_complex
+from zkp_nb.util.arrays import np
 
 MAX_TRANSITIONS: Final = 24_576
 

@@ -1,0 +1,30 @@
+"""numpy, imported on first use.
+
+A circuit describes its witness beside its constraints, in functions that only the prover calls. Modules that a
+verifier imports take numpy from here, and use nothing of it at import time, so verifying works without it.
+"""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+__all__ = ["np", "npt"]
+
+
+class _Lazy:
+    def __init__(self, module: str) -> None:
+        self._module = module
+
+    def __getattr__(self, name: str) -> object:
+        if name.startswith("__"):  # asked by tools that inspect a module's globals
+            raise AttributeError(name)
+        value = vars(self)[name] = getattr(import_module(self._module), name)
+        return value
+
+
+if TYPE_CHECKING:
+    import numpy as np
+    import numpy.typing as npt
+else:
+    np, npt = _Lazy("numpy"), _Lazy("numpy.typing")

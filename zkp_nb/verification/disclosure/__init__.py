@@ -1,0 +1,1 @@
+"""What a receipt makes public, read from the receipt alone (docs/disclosure.md)."""
