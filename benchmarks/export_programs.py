@@ -16,9 +16,9 @@ from pathlib import Path
 
 import numpy as np
 
+from zkp_nb import Project
 from zkp_nb.benchmark.cases import CASES, numbers
 from zkp_nb.progress import Progress
-from zkp_nb.project import Project
 from zkp_nb.proving import LocalProver, Task
 from zkp_nb.table.cells import Cells
 

@@ -27,9 +27,9 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 import zkp_nb as zkp
+from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.proving import LocalProver
 from zkp_nb.srs import MAX_DEPTH
-from zkp_nb.statements.programs.program import Extent
 from zkp_nb.table.readers.options import DataFile
 from zkp_nb.table.streams import Files, Stream
 

@@ -53,7 +53,7 @@ def table(rows: int) -> pd.DataFrame:
 def ours(file: str, statement: str) -> dict[str, Any]:
     """This package: commit; the sum and the bounds in one receipt, or the filter and the sum of what is left."""
     import zkp_nb as zkp
-    from zkp_nb.project import Project
+    from zkp_nb import Project
 
     frame = pd.read_csv(file, names=["age", "price"])
     with tempfile.TemporaryDirectory() as folder:

@@ -58,7 +58,8 @@ def test_the_file_that_ships_has_every_key_and_its_default(secrets: dict[str, st
 def read_by_nodes() -> set[tuple[str, str]]:
     """(section, key) of every `section.key` in a node's code; the section is "settings" where one was passed on."""
     found = set()
-    for path in (ROOT / "zkp_nb" / "server").rglob("*.py"):
+    server = ROOT / "zkp_nb" / "server"
+    for path in {*server.rglob("*.py")} - {*server.glob("deploy/**/*.py")}:
         for each in ast.walk(ast.parse(path.read_text())):
             if isinstance(each, ast.Attribute):
                 whose = getattr(each.value, "attr", getattr(each.value, "id", ""))
