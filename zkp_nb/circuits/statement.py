@@ -153,6 +153,8 @@ class Statement(DocumentModel):
     """The lower, the more a statement says about how a table came to be."""
     shape: ClassVar[tuple[int, int, int] | None] = (1, 0, 0)
     """How many inputs, and the least and greatest number of outputs; None where that is not fixed."""
+    about_partitions: ClassVar[bool] = False
+    """Whether it is valid only as a `partitioned` statement or a proof of one, and never as a claim of its own."""
 
     inputs: tuple[DatasetId, ...]
     outputs: tuple[DatasetId, ...] = ()

@@ -6,7 +6,6 @@ import hashlib
 from collections.abc import Mapping, Sequence, Sized
 from typing import Final, Literal
 
-from zkp_nb.circuits.kinds import MODULE_OF
 from zkp_nb.circuits.overflow import check_no_overflow
 from zkp_nb.circuits.programs.usage import Properties
 from zkp_nb.circuits.sentences import sentence_with_notes
@@ -29,7 +28,6 @@ from zkp_nb.verification.edges import ordered, read
 from zkp_nb.verification.verifiers import Claim, Verifier, verify_all
 
 _MAX_REMEMBERED: Final = 100_000
-_PARTITIONS: Final = "zkp_nb.circuits.partitions."
 
 _logged_type_proofs: Final[set[bytes]] = set()
 """Digests of the type proofs that `verify_entry` has accepted: later entries about a table carry the same ones."""
@@ -123,7 +121,7 @@ def _parts(
     Raises:
         StatementError: they are not those that prove the entry's statement.
     """
-    if any(MODULE_OF[each.kind].startswith(_PARTITIONS) for each in statement.parts):
+    if any(part.about_partitions for part in statement.parts):
         raise StatementError("A statement about partitions is not valid in this place.")
     if statement.kind != "partitioned":
         if entry.parts:

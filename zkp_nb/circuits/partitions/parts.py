@@ -77,6 +77,7 @@ class Part(Statement):
     """
 
     shape: ClassVar[tuple[int, int, int] | None] = None
+    about_partitions = True
 
     seed: DatasetId
     row: Natural

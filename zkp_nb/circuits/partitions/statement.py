@@ -225,6 +225,7 @@ class Partitioned(Statement):
     """
 
     kind: ClassVar[str] = "partitioned"
+    about_partitions = True
     shape: ClassVar[tuple[int, int, int] | None] = None
 
     claims: Annotated[tuple[Proof, ...], Field(min_length=1, max_length=MAX_CLAIMS)]
