@@ -21,6 +21,7 @@ from zkp_nb.notebook.accessors import of, register_accessors
 from zkp_nb.util.lazy_imports import defer_missing_libraries
 
 if TYPE_CHECKING:
+    from zkp_nb.circuits.arguments import col
     from zkp_nb.circuits.rows.sampling import sample_rows
     from zkp_nb.errors import ZkpError
     from zkp_nb.notebook import load_ipython_extension
@@ -28,7 +29,6 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.proving.claims import *  # noqa: F403
-    from zkp_nb.proving.claims.arguments import col
     from zkp_nb.proving.disclosure.source import RevealedSource
     from zkp_nb.proving.distributed import Distributed
     from zkp_nb.proving.project import Project
@@ -52,7 +52,7 @@ _HOMES = {
     "Verdict": "zkp_nb.verification.verdict",
     "ZkpError": "zkp_nb.errors",
     "audit": "zkp_nb.verification.auditing",
-    "col": "zkp_nb.proving.claims.arguments",
+    "col": "zkp_nb.circuits.arguments",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
     "report": "zkp_nb.notebook.reporting",

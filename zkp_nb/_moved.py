@@ -86,7 +86,6 @@ MOVED: Final = {
         f"statements.{name}": f"proving.{name}"
         for name in ("bound_table", "claim", "claims", "inference", "row_local")
     },
-    "statements.arguments": "proving.claims.arguments",
     "benchmark": "cli.benchmark",
     "deploy": "server.deploy",
     "page": "notebook.page",
@@ -100,7 +99,7 @@ _CLAIMS: Final = tuple(
 SPLIT: Final = {
     "statements": (
         "circuits.statement", "circuits.programs.program", "proving.bound_table", "proving.claim",
-        "proving.claims.arguments", "proving.statements.conjunctions", "proving.inference.direct",
+        "circuits.arguments", "proving.statements.conjunctions", "proving.inference.direct",
         "proving.inference.origin", "proving.inference.paths",
     ),
     "proving.claims.changes": _CLAIMS,

@@ -18,9 +18,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from psycopg_pool import ConnectionPool
 
 from tests.server.conftest import make_record
-from zkp_nb.formats.note import Signer
+from zkp_nb.formats.note import Signer, local_name
 from zkp_nb.ledger import DatasetEntry, Ledger
-from zkp_nb.ledger.identity import local_name
 from zkp_nb.ledger.rows import SCHEMA
 from zkp_nb.server.backups.programs import environment, find, run
 from zkp_nb.server.cluster.log import ClusterStore

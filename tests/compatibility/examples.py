@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 import numpy as np
 import pandas as pd
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.rows.sampling import sample_rows
 from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.claims.arguments import col
 
 VARIANTS = ("plain", "nullable", "narrow")
 

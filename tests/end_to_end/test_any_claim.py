@@ -16,11 +16,11 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.statement import DocumentModel
 from zkp_nb.errors import ZkpError
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.claims.arguments import col
 from zkp_nb.proving.project import Project
 
 

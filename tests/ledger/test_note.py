@@ -12,9 +12,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zkp_nb.formats.note import MAX_NOTE_BYTES, Signer, open_note
+from zkp_nb.formats.note import MAX_NOTE_BYTES, Signer, check_local_name, local_name, open_note
 from zkp_nb.ledger import Checkpoint, NoteError, VerifierKey
-from zkp_nb.ledger.identity import check_local_name, local_name
 
 GO: list[dict[str, Any]] = json.loads((Path(__file__).parent / "vectors" / "merkle.json").read_bytes())[
     "notes"

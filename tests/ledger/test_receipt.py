@@ -16,7 +16,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.errors import ReceiptError
-from zkp_nb.formats.note import Signer
+from zkp_nb.formats.note import Signer, local_name
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, VERSION, NewerReceipt
 from zkp_nb.formats.records import dataset_leaf, sha256_hex
 from zkp_nb.ledger import (
@@ -28,7 +28,6 @@ from zkp_nb.ledger import (
     Verifier,
     canonical_json,
 )
-from zkp_nb.ledger.identity import local_name
 
 MakeRecord = Callable[..., DatasetRecord]
 Json = dict[str, Any]

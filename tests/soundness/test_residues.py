@@ -9,6 +9,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.columns.derive import Derive, Derived
 from zkp_nb.circuits.decimals import RESULT_LIMIT
 from zkp_nb.circuits.groups.aggregates import Aggregate
@@ -21,7 +22,6 @@ from zkp_nb.formats.cells.encoding import wide_from_ints
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.claims.arguments import col
 from zkp_nb.table import Column, ColumnType, Table
 
 from ..statements.frames import Case, committed

@@ -13,11 +13,10 @@ import zkp_nb as zkp
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.formats.plan.operators import Scan
-from zkp_nb.proving.disclosure.arguments import NOUNS
 from zkp_nb.proving.disclosure.plans import private_argument
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
-from zkp_nb.verification.disclosure.constants import constants_of
+from zkp_nb.verification.disclosure.constants import NOUNS, constants_of
 from zkp_nb.verification.disclosure.fields import Role, is_model, key_of, leaf_types, role_of
 from zkp_nb.verification.disclosure.properties import DESCRIPTIONS
 

@@ -63,7 +63,7 @@ def sentence_with_notes(
         about = [each for each in claims if dataset in each.inputs]
         columns = {name: digits for each in about for name, digits in _rounded(each, dataset, records)}
         if columns:
-            notes.append(f"{name_of(names, dataset)} was committed with {_listed(columns)}.")
+            notes.append(f"{name_of(names, dataset)} was committed with {rounding_text(columns)}.")
         if nullable := {column.name for column in records[dataset].columns if column.nullable}:
             notes += _null_notes(about, dataset, nullable)
     return " ".join([*(claim.sentence_for(records, names) for claim in claims), *dict.fromkeys(notes)])
@@ -117,11 +117,16 @@ def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple
     These are the columns that the claim compares or calculates with. If cells are only carried over, the frames may
     still differ when an output holds exact numbers under the same name.
     """
-    rounded = {name: digits for name, digits in _digits(records[dataset]).items() if digits is not None}
+    rounded = {
+        name: digits for name, digits in rounded_digits(records[dataset]).items() if digits is not None
+    }
     if not rounded or claim.kind in _OF_NULLS:
         return
     exact = {
-        name for each in claim.outputs for name, digits in _digits(records[each]).items() if digits is None
+        name
+        for each in claim.outputs
+        for name, digits in rounded_digits(records[each]).items()
+        if digits is None
     }
     named = exact | _named(claim, exact)
     yield from ((name, digits) for name, digits in rounded.items() if name in named)
@@ -140,7 +145,7 @@ def _named(claim: Statement, exact: Container[str]) -> set[str]:
     return {*_texts(parameters), *_texts(document["results"])}
 
 
-def _digits(record: DatasetRecord) -> Mapping[str, int | None]:
+def rounded_digits(record: DatasetRecord) -> Mapping[str, int | None]:
     """The decimal places to which columns were rounded; None for those that were not."""
     types = {each.name: ColumnType.from_json(each.type) for each in record.columns}
     return {name: type_.scale if type_.rounded else None for name, type_ in types.items()}
@@ -158,7 +163,7 @@ def _texts(document: object) -> Iterator[str]:
             yield from _texts(value)
 
 
-def _listed(columns: Mapping[str, int]) -> str:
+def rounding_text(columns: Mapping[str, int]) -> str:
     """`a and b rounded to the nearest multiple of 0.01`."""
     by_digits = groupby(sorted(columns, key=columns.__getitem__), key=columns.__getitem__)
     return listed(

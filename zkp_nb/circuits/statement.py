@@ -46,10 +46,10 @@ from zkp_nb.formats.records import (
     first_complaint,
     is_canonical_json_of,
 )
-from zkp_nb.table import Table
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
+    from zkp_nb.table import Table
 
 VERSION: Final = 1
 
@@ -57,7 +57,7 @@ ROLES: Final = ("inputs", "outputs", "witnesses")
 
 FormatVersion = Literal[1, 4, 5]
 Records = Mapping[str, DatasetRecord]
-Tables = Mapping[str, Table]
+Tables = Mapping[str, "Table"]
 
 
 def _read_integer(value: object) -> object:

@@ -231,3 +231,22 @@ def decode_base64(text: str, what: str) -> bytes:
     if data is None or base64.b64encode(data).decode() != text:
         raise NoteError(f"The base64 text of {what} is damaged.")
     return data
+
+
+LOCAL_PREFIX: Final = "zkp-nb.local/"
+"""Beginning of the name of every embedded log."""
+
+
+def local_name(public: bytes) -> str:
+    """Name of the embedded log with this Ed25519 public key (32 bytes)."""
+    return LOCAL_PREFIX + hashlib.sha256(public).digest()[:8].hex()
+
+
+def check_local_name(key: VerifierKey) -> None:
+    """Rejects a key that uses the name of another key's embedded log.
+
+    Raises:
+        NoteError: the name begins like an embedded log's and is not this key's.
+    """
+    if key.name.startswith(LOCAL_PREFIX) and key.name != local_name(key.public):
+        raise NoteError(f"The log name {key.name} does not belong to the key that is given with it.")

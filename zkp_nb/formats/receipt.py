@@ -21,7 +21,7 @@ from pydantic_core import from_json
 from zkp_nb.errors import LedgerError, ReceiptError
 from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp
 from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
-from zkp_nb.formats.note import Checkpoint, VerifierKey, decode_base64
+from zkp_nb.formats.note import Checkpoint, VerifierKey, check_local_name, decode_base64
 from zkp_nb.formats.records import (
     AssertedEntry,
     DatasetEntry,
@@ -38,7 +38,6 @@ from zkp_nb.formats.records import (
     sha256_hex,
     without_witness_tables,
 )
-from zkp_nb.ledger.identity import check_local_name
 
 SUFFIX: Final = ".zkp"
 """File name suffix of a receipt."""

@@ -7,35 +7,15 @@ is bound to the log. Logs of a service carry the name that their operator chose.
 
 from __future__ import annotations
 
-import hashlib
 import os
 from pathlib import Path
-from typing import Final
 
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.formats.note import NoteError, Signer, VerifierKey
-
-LOCAL_PREFIX: Final = "zkp-nb.local/"
-"""Beginning of the name of every embedded log."""
-
-
-def local_name(public: bytes) -> str:
-    """Name of the embedded log with this Ed25519 public key (32 bytes)."""
-    return LOCAL_PREFIX + hashlib.sha256(public).digest()[:8].hex()
-
-
-def check_local_name(key: VerifierKey) -> None:
-    """Rejects a key that uses the name of another key's embedded log.
-
-    Raises:
-        NoteError: the name begins like an embedded log's and is not this key's.
-    """
-    if key.name.startswith(LOCAL_PREFIX) and key.name != local_name(key.public):
-        raise NoteError(f"The log name {key.name} does not belong to the key that is given with it.")
+from zkp_nb.formats.note import Signer, VerifierKey, local_name
 
 
 def create_signer(ledger: Path) -> Signer:

@@ -26,10 +26,11 @@ from zkp_nb.formats.cells.encoding import (
     to_ints,
     wide_from_ints,
 )
-from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
+from zkp_nb.formats.cells.rounding import how_exact
+from zkp_nb.formats.cells.types import MAX_SCALE, TEXT, UNITS, ColumnType
 from zkp_nb.table.mixed import MIXED, as_mixed
-from zkp_nb.table.repacking import TEXT, as_hashed, as_packed
-from zkp_nb.table.rounding import how_exact, rounded
+from zkp_nb.table.repacking import as_hashed, as_packed
+from zkp_nb.table.rounding import rounded
 
 _I64: Final = (-(2**63), 2**63 - 1)
 _PROBE: Final = 4096  # rows looked at before a whole column is: most refusals come at once

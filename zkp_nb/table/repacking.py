@@ -13,10 +13,8 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.cells import packed
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells, blocks
-from zkp_nb.formats.cells.types import ColumnType
+from zkp_nb.formats.cells.types import TEXT, ColumnType
 from zkp_nb.formats.cells.vectors import Places, groups, hash_values, repeated
-
-TEXT: Final = ColumnType("text")
 
 _origins: Final[WeakKeyDictionary[Column, Column]] = WeakKeyDictionary()
 """Each packed column with the hashes that it was made from. A frame is read again for every claim about it."""

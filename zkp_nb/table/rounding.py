@@ -6,7 +6,6 @@ is not. A column's type records that it is rounded (docs/tables.md).
 
 from __future__ import annotations
 
-import json
 from dataclasses import replace
 from typing import Final
 
@@ -16,18 +15,14 @@ import numpy.typing as npt
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import (
-    FLOAT_MAX_SCALE,
     Cells,
     blocks,
     float_codes,
     float_limit,
     float_values,
 )
+from zkp_nb.formats.cells.rounding import decimal_places, how_exact, largest_magnitude
 from zkp_nb.formats.cells.types import MAX_SCALE, ColumnType
-
-DIGITS: Final = 7
-"""That the largest number of a column keeps. Errors of floating point are so much smaller that they hardly ever decide
-how a number is rounded, and quotients of so few digits take half the time."""
 
 _SURE: Final = 13
 """Digits that some sums and products leave right: of `price * 1.19` they show the last one."""
@@ -39,25 +34,14 @@ def fitting(column: Column, most: int = MAX_SCALE) -> ColumnType:
     """
     values = float_values(column.data[0])
     values = values[np.isfinite(values)]  # nulls are no numbers
-    scale = _digits(values, _SURE)
+    scale = decimal_places(values, _SURE)
     cells, last = _nearest(values, scale), scale
     while last and cells is not None and not (cells % 10).any():
         cells, last = cells // 10, last - 1
     if last > scale - 3:
-        last = _digits(values)
+        last = decimal_places(values)
     last = min(last, most)
-    return ColumnType.rounded_to(last, 32 if _largest(values) * 10**last < 2**31 - 1 else 64)
-
-
-def _digits(values: npt.NDArray[np.float64], of_all: int = DIGITS, most: int = FLOAT_MAX_SCALE) -> int:
-    """Digits after the point, of so many that the largest number keeps."""
-    largest = _largest(values)
-    before = int(np.floor(np.log10(largest))) + 1 if largest else 0
-    return min(max(of_all - before, 0), most)
-
-
-def _largest(values: npt.NDArray[np.float64]) -> float:
-    return float(np.abs(values).max(initial=0))
+    return ColumnType.rounded_to(last, 32 if largest_magnitude(values) * 10**last < 2**31 - 1 else 64)
 
 
 def rounded(column: Column, target: ColumnType) -> Column:
@@ -105,7 +89,7 @@ def lost(column: Column) -> npt.NDArray[np.bool_]:
     values = float_values(column.floats)
     there = np.isfinite(values)
     error = np.abs(values - column.data[0] / 10.0 ** (column.type.scale or 0))
-    found: npt.NDArray[np.bool_] = there & (error > _largest(values[there]) / 10**_SURE)
+    found: npt.NDArray[np.bool_] = there & (error > largest_magnitude(values[there]) / 10**_SURE)
     return found
 
 
@@ -118,23 +102,3 @@ def _nearest(values: npt.NDArray[np.float64], scale: int) -> Cells | None:
             return None
         cells[block] = scaled
     return cells
-
-
-def how_exact(name: str, codes: Cells | None, digits: int | None = None) -> str:
-    """What makes numbers with a last digit of a column of floats.
-
-    Args:
-        codes: its cells; None where they are not at hand.
-        digits: after the point; by default as many as fit.
-    """
-    values = float_values(np.zeros(0, np.uint64) if codes is None else codes)
-    values = values[~np.isnan(values)]
-    infinite = int(np.isinf(values).sum())
-    if infinite:
-        return f"Replace its {infinite:,} infinite value{'s' if infinite > 1 else ''} by null first."
-    if (np.abs(values) >= float_limit(0)).any():
-        return "Commit it in a larger unit: so large numbers have too many digits."
-    if values.any() and _largest(values) < 10.0**-MAX_SCALE:
-        return f"Commit it in a smaller unit: a scale is at most {MAX_SCALE}."
-    scale = _digits(values, most=MAX_SCALE) if digits is None else digits
-    return f"Commit it rounded: df.zkp.commit(scales={json.dumps({name: scale}, ensure_ascii=False)})."

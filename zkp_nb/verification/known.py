@@ -15,9 +15,8 @@ from typing import Final, Protocol
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.merkle import MerkleProofError, verify_consistency
-from zkp_nb.formats.note import Checkpoint, VerifierKey, open_checkpoint
+from zkp_nb.formats.note import Checkpoint, VerifierKey, check_local_name, open_checkpoint
 from zkp_nb.formats.records import utc_now
-from zkp_nb.ledger.identity import check_local_name
 from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
 from zkp_nb.util.files import data_folder

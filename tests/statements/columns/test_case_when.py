@@ -8,12 +8,12 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.columns.case_when import Choice
 from zkp_nb.circuits.expressions.formula import Constant, Or
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.claims.arguments import col
 
 from ..frames import Case, committed, edited
 

@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
-from zkp_nb.proving.claims.arguments import col
 
 from ..frames import Case, committed, edited
 

@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.expressions.formula import Predicate
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
 from zkp_nb.proving import claims
-from zkp_nb.proving.claims.arguments import col
 
 from ..forging import forged
 from ..frames import Case, committed, edited

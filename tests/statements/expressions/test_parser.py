@@ -6,9 +6,9 @@ from collections.abc import Callable
 
 import pytest
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.expressions.formula import Predicate, formula_text, predicate_text
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.claims.arguments import col
 from zkp_nb.proving.statements.expressions.parser import read_formula, read_predicate
 
 SAME = [

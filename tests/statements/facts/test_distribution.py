@@ -12,11 +12,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.expressions.number_format import percent_of
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, Histogram, Share, ValueCount, ValueCounts
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
-from zkp_nb.proving.claims.arguments import col
 
 from ..forging import write_numbers
 from ..frames import Case, committed, edited

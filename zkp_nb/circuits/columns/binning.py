@@ -165,14 +165,19 @@ class Cut(Statement):
         present = builder.negated(null)
         bounds = [
             builder.bound(
-                source, x, _widest(bins), present, partial(_bounds, theirs, bins, side), lower=side == "first"
+                source,
+                x,
+                _widest(bins),
+                present,
+                partial(bin_bounds, theirs, bins, side),
+                lower=side == "first",
             )
             for side in sides
         ]
         halves = [(present, bins)]
         if len(bins) > _WHOLE:
             half = -(-len(bins) // 2)
-            upper = builder.bit(source, "bin/upper", lambda: _places(theirs, bins) >= half)
+            upper = builder.bit(source, "bin/upper", lambda: bin_numbers(theirs, bins) >= half)
             halves = [
                 (builder.both(present, builder.negated(upper)), bins[:half]),
                 (builder.both(present, upper), bins[half:]),
@@ -217,7 +222,7 @@ def _floor(column: SourceColumn, edge: object) -> tuple[int, bool]:
         raise StatementError(error.what, why=error.why, todo=error.todo) from None
 
 
-def _places(column: SourceColumn, bins: Sequence[Bin]) -> Cells:
+def bin_numbers(column: SourceColumn, bins: Sequence[Bin]) -> Cells:
     """The number of each value's bin; any number where it lies in none."""
     cells = cells_of(column)
     kind = np.int64 if cells.dtype == np.int64 else np.uint64
@@ -226,8 +231,8 @@ def _places(column: SourceColumn, bins: Sequence[Bin]) -> Cells:
     return np.clip(places, 0, None)
 
 
-def _bounds(column: SourceColumn, bins: Sequence[Bin], side: str) -> Cells:
+def bin_bounds(column: SourceColumn, bins: Sequence[Bin], side: str) -> Cells:
     kind = np.int64 if cells_of(column).dtype == np.int64 else np.uint64
     bounds = np.array([_end(each, side) for each in bins], kind)
-    found: Cells = np.where(present_of(column), bounds[_places(column, bins)], 0).astype(kind)
+    found: Cells = np.where(present_of(column), bounds[bin_numbers(column, bins)], 0).astype(kind)
     return found

@@ -84,7 +84,7 @@ class Codes(Statement):
         source, output, known = (
             builder.table(each) for each in (*self.inputs, *self.outputs, *self.witnesses)
         )
-        keys, ours = distinct(source, self.by), _numbers(output, self.into, nulls=self.unknown)
+        keys, ours = distinct(source, self.by), code_column(output, self.into, nulls=self.unknown)
         if len(known.columns) != len(keys):
             raise StatementError("The table of keys has other columns than the key.")
         equations = Equations(builder, source, output)
@@ -110,7 +110,7 @@ class Codes(Statement):
         family.among(known, right + free * builder.index(known), "occurrences", counts)
 
 
-def _numbers(output: Source, name: str, *, nulls: bool) -> SourceColumn:
+def code_column(output: Source, name: str, *, nulls: bool) -> SourceColumn:
     """The column, if it can hold numbers of keys."""
     column = output.column(name)
     if column.type.kind not in ("int", "decimal") or column.unit != 1:

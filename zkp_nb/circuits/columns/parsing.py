@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import partial, reduce
 from operator import add
-from typing import Annotated, Any, ClassVar, NamedTuple
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import Field, model_validator
 
@@ -30,9 +30,11 @@ from zkp_nb.circuits.statement import DocumentModel, FormatVersion, Statement, r
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import Places, places
-from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.srs import table_depth
 from zkp_nb.util.arrays import np
+
+if TYPE_CHECKING:
+    from zkp_nb.proving.bound_table import BoundTable
 
 Text = Annotated[str, Field(max_length=80)]
 
@@ -76,7 +78,7 @@ class Parsed(DocumentModel):
 
     def holds(self, parent: BoundTable, child: BoundTable) -> bool:
         """Whether it is true of every row; raises as `sides`."""
-        return not self.sides(source_of(parent), source_of(child)).wrong().any()
+        return not self.sides(parent.source, child.source).wrong().any()
 
     def __str__(self) -> str:
         rule = self.rule

@@ -20,8 +20,7 @@ from zkp_nb.circuits.expressions.literals import Literal, exact_number, number_l
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, hash_scalar, wide_from_ints
 from zkp_nb.formats.cells.packed import pack_scalar
-from zkp_nb.formats.cells.types import UNITS, ColumnType
-from zkp_nb.table.repacking import TEXT
+from zkp_nb.formats.cells.types import TEXT, UNITS, ColumnType
 from zkp_nb.util.arrays import np
 
 MAX_LISTED: Final = 2**14

@@ -72,13 +72,13 @@ def _segments(scale: int) -> list[_Segment]:
     return [_Segment(*row, places.get(at, 0)) for at, row in enumerate(sorted(found))]
 
 
-def _codes(column: Column) -> Words:
+def filled_codes(column: Column) -> Words:
     """Its codes, with that of 0 on its nulls."""
     codes = words(column.data[0])
     return codes if column.null is None else codes + words(column.null) * np.uint64(_CODE_OF_ZERO)
 
 
-def _totals(codes: Words, scale: int) -> _Totals:
+def segment_totals(codes: Words, scale: int) -> _Totals:
     """Floats outside of all segments are left out."""
     tops, wanted = (codes >> np.uint64(_LOW_BITS)).astype(np.intp), [it.top for it in _segments(scale)]
 
@@ -120,9 +120,9 @@ def require_sum(builder: Builder, column: SourceColumn, text: str) -> None:
     @cache
     def codes() -> Words:
         assert source.table is not None
-        return _codes(source.table.columns[column.number])
+        return filled_codes(source.table.columns[column.number])
 
-    totals = cache(lambda: _totals(codes(), scale))
+    totals = cache(lambda: segment_totals(codes(), scale))
 
     def limbs() -> Cells:
         remainder = rounded(totals(), scale)[1]

@@ -232,7 +232,7 @@ def _inverted(numbers: Sequence[int], roots: Sequence[int]) -> Cells:
 # -- from the data ----------------------------------------------------------------------------------
 
 
-def _found(columns: Sequence[SourceColumn], members: Sequence[Members]) -> list[int | None]:
+def first_rows(columns: Sequence[SourceColumn], members: Sequence[Members]) -> list[int | None]:
     """The first row with the values of each; None where there is none."""
     vectors = [data_of(column).data for column in columns]
     present = [present_of(column) for column in columns]
@@ -259,5 +259,5 @@ def _found(columns: Sequence[SourceColumn], members: Sequence[Members]) -> list[
 
 def _places(columns: Sequence[SourceColumn], members: Sequence[Members]) -> Cells:
     """A row for each."""
-    rows = [row for row in _found(columns, members) if row is not None]
+    rows = [row for row in first_rows(columns, members) if row is not None]
     return marked(columns[0].source.extent.rows, np.array(rows, np.int64))

@@ -181,7 +181,7 @@ class Conforms(Fact):
     def _allowed(self, rule: Rule, builder: Builder) -> None:
         """Each value is one of a group; a bit for each group but the last says of which."""
         column, null = self._column(builder, rule)
-        source, groups = column.source, _groups(column, rule.allowed or ())
+        source, groups = column.source, member_groups(column, rule.allowed or ())
         x = _told_apart(builder, column)
         rest = builder.negated(null)
         for at, group in enumerate(groups):
@@ -211,7 +211,7 @@ def _told(builder: Builder, member: Member) -> Expr:
     return member[0] + builder.challenge("delta") * folded(member[1:], builder.challenge("delta"))
 
 
-def _groups(column: SourceColumn, allowed: Sequence[object]) -> list[tuple[Member, ...]]:
+def member_groups(column: SourceColumn, allowed: Sequence[object]) -> list[tuple[Member, ...]]:
     members = [member_of(each, column) for each in allowed]
     if len(set(members)) != len(members):
         raise StatementError("A schema names an allowed value twice.")

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
-from typing import Final, TypeAlias
+from typing import TYPE_CHECKING, Final, TypeAlias
 from weakref import ref
 
 from zkp_nb.circuits.expressions.values import present_of
@@ -21,8 +21,10 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import Places, Words, known, occurrences, taken
-from zkp_nb.table import Table
 from zkp_nb.util.arrays import np
+
+if TYPE_CHECKING:
+    from zkp_nb.table import Table
 
 __all__ = [
     "Places",
@@ -159,7 +161,7 @@ def known_in(columns: Sequence[SourceColumn], others: Sequence[SourceColumn]) ->
     return found
 
 
-_Identity: TypeAlias = tuple[tuple[ref[Table], int, ColumnType], ...]
+_Identity: TypeAlias = "tuple[tuple[ref[Table], int, ColumnType], ...]"
 
 _lately: Final[deque[tuple[tuple[_Identity, _Identity], Mask]]] = deque(maxlen=4)
 """What was asked, and the answer, which takes a byte for each row."""

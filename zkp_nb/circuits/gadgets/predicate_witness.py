@@ -58,7 +58,7 @@ def answered(
 
     def at_once(builder: Builder) -> None:
         source = builder.table(statement.inputs[0])
-        tree = _asked(predicates, source)
+        tree = resolve_separately(predicates, source)
         conclude(builder, Bits(builder, source, tree, near=near), *tree.terms)
 
     if not statement.witnesses:
@@ -67,7 +67,7 @@ def answered(
     def apart(builder: Builder) -> tuple[Source, All, list[tuple[Atom, SourceColumn]]]:
         """The table, the predicates without intervals, and their tests with the columns of the bits."""
         source, witness = (builder.table(each) for each in (statement.inputs[0], statement.witnesses[0]))
-        tree = _apart(_asked(predicates, source))
+        tree = without_intervals(resolve_separately(predicates, source))
         asked = questions(tree)
         if len(asked) > MAX_QUESTIONS:
             raise StatementError(
@@ -94,13 +94,13 @@ def answered(
     return [*(partial(answer, at) for at in range(len(asked))), follow]
 
 
-def _asked(predicates: Sequence[Predicate], source: Source) -> All:
+def resolve_separately(predicates: Sequence[Predicate], source: Source) -> All:
     """All predicates, each resolved on its own: none is simplified using another."""
     check_size(predicates)
     return All(tuple(resolve(each, source) for each in predicates))
 
 
-def _apart(trees: All) -> All:
+def without_intervals(trees: All) -> All:
     """The same predicates without intervals."""
     return All(tuple(map(split_intervals, trees.terms)))
 

@@ -55,7 +55,7 @@ def rounded_mean(
     front, back, over = check_mean(column, total, digits)
     family = builder.family()
     theirs, ours = builder.fingerprints([by, keys], family.alpha)
-    groups = cache(partial(_groups, by, keys, column, total, digits))
+    groups = cache(partial(counts_and_remainders, by, keys, column, total, digits))
     count = builder.aux(output, "values", lambda: groups()[0])
     inverse = builder.aux(output, "inverse/values", lambda: inverses(words(groups()[0]), True, [0]))
     builder.require(output, count * inverse - 1)
@@ -85,7 +85,7 @@ def whole_quotient(builder: Builder, total: SourceColumn, *, negative: bool) -> 
     builder.nonnegative(total.source, builder.column(total) - least, (high - least).bit_length())
 
 
-def _groups(
+def counts_and_remainders(
     by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, digits: int
 ) -> tuple[npt.NDArray[np.int64], Cells]:
     """For each key of the output: its number of input values, and the remainder of their sum after the mean."""

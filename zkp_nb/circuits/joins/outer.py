@@ -148,7 +148,7 @@ class _KeepingJoin(Join):
     def _joined(self, builder: Builder) -> None:
         """Covers all rows: an auxiliary bit, private to this task, marks those without a left row."""
         tables = JoinTables(self, builder)
-        alone = builder.bit(tables.output, "alone", lambda: _alone(tables))
+        alone = builder.bit(tables.output, "alone", lambda: unmatched_right(tables))
         self._with_left(builder, tables, alone)
         self._with_right(builder, tables, alone)
 
@@ -223,7 +223,7 @@ class _KeepingJoin(Join):
 
         def counts() -> Cells:
             rows, its = hash_rows([ours, theirs])
-            looked_up = rows[~_alone(tables) & active(tables.output_key)]
+            looked_up = rows[~unmatched_right(tables) & active(tables.output_key)]
             if lost:
                 known, left = hash_rows([theirs[: len(lost)], lost])
                 missing = ~known_in(tables.left_key, tables.right_key)
@@ -311,7 +311,7 @@ def _null_powers(builder: Builder, columns: Sequence[SourceColumn], alpha: Expr)
     return [powers[end - 1] for end in accumulate(len(each.parts) + 1 for each in columns)]
 
 
-def _alone(tables: JoinTables) -> Mask:
+def unmatched_right(tables: JoinTables) -> Mask:
     """The rows of the output that hold a row of the right table without a match."""
     keys = right_keys(tables)
     return known_in(keys, tables.right_key) & ~known_in(keys, tables.left_key)

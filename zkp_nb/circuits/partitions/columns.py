@@ -119,7 +119,7 @@ def as_cells(column: Computed, type_: ColumnType, factor: int, like: Source, row
     """
     ratio = Fraction(1)
     if column.value.kind != "null":
-        ratio = column.value.unit * factor / _unit(column, type_, like, rows)
+        ratio = column.value.unit * factor / type_unit(column, type_, like, rows)
     if ratio.denominator != 1:
         raise StatementFalse(f"Column {column.name!r} has fewer digits than the plan gives.")
     is_amount = column.function == "sum" and rows.circuit.version > 1
@@ -129,7 +129,7 @@ def as_cells(column: Computed, type_: ColumnType, factor: int, like: Source, row
     return slots
 
 
-def _unit(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> Fraction:
+def type_unit(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> Fraction:
     """The unit of a type that can hold the column."""
     shown = of_column(SourceColumn(like, 0, column.name, type_, False), rows.space)
     with about_column(column.name):

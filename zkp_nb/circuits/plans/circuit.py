@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from functools import cached_property, partial
-from hashlib import sha256
-from typing import Any, Final, Literal, TypeAlias, TypeVar, cast
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypeVar, cast
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Nonnegative, Side, Zero, cells_of
@@ -22,8 +21,10 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.table import Table
 from zkp_nb.util.arrays import np
+
+if TYPE_CHECKING:
+    from zkp_nb.table import Table
 
 Version: TypeAlias = Literal[1, 2]
 
@@ -50,18 +51,6 @@ T = TypeVar("T")
 
 class TooNarrow(StatementError):
     """A compared number needs a wider range check."""
-
-
-class _WitnessTable(Table):
-    """Its cells are any field elements, so it is recognized by them and not by their values."""
-
-    @cached_property
-    def digest(self) -> bytes:
-        state = sha256(b"zkp_nb/witness/v1\x00%d\x00" % self.n_rows)
-        for column in self.columns:
-            state.update(column.type.kind.encode())
-            state.update(column.data[0].data)
-        return state.digest()
 
 
 class Circuit:
@@ -222,8 +211,8 @@ class Circuit:
         """Those of the inputs and the output, for the prover."""
         return [column for table in self._tables.values() for column in table.columns]
 
-    def witness_tables(self) -> list[Table]:
-        """The witness tables, for the prover. Their types depend on the plan alone, so they tell nothing."""
+    def witness_columns(self) -> dict[int, tuple[Column, ...]]:
+        """The prover's witness columns by number of rows. Their types depend on the plan alone, so reveal nothing."""
 
         def column(rows: int, number: int, type_: ColumnType) -> Column:
             numbers = self._cells[Wire("", rows, number)]
@@ -231,10 +220,10 @@ class Circuit:
             cells = integers.to_field(numbers) if type_.wide else numbers.astype(dtype, copy=False)
             return Column.of(f"w{number}", type_, [np.ascontiguousarray(cells)], None)
 
-        return [
-            _WitnessTable(rows, tuple(column(rows, *each) for each in enumerate(types)))
+        return {
+            rows: tuple(column(rows, *each) for each in enumerate(types))
             for rows, types in self.witness_types.items()
-        ]
+        }
 
 
 class Space:

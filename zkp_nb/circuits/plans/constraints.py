@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property, lru_cache
-from typing import Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers
@@ -16,8 +16,10 @@ from zkp_nb.circuits.programs.sources import Cell, Source
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.srs import MAX_SMALL_ROWS
-from zkp_nb.table import Table
 from zkp_nb.util.arrays import np
+
+if TYPE_CHECKING:
+    from zkp_nb.table import Table
 
 _FEW: Final = 32
 """A table is small beside one with this many times its rows."""

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.programs.draft import Draft
 from zkp_nb.circuits.programs.expr import Entry, Expr
@@ -28,8 +28,10 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.srs import MAX_DEPTH
-from zkp_nb.table import Table
 from zkp_nb.util.arrays import np
+
+if TYPE_CHECKING:
+    from zkp_nb.table import Table
 
 LARGEST: Final = MAX_DEPTH
 """No program is deeper than a table of this depth."""

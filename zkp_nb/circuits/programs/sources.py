@@ -5,18 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.programs.usage import Property, TypeUsage, required
 from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+from zkp_nb.formats.cells.rounding import how_exact
 from zkp_nb.formats.cells.types import UNITS, ColumnType
 from zkp_nb.formats.records import SAFE_INTEGER, DatasetRecord
 from zkp_nb.srs import MAX_ROWS, table_depth
-from zkp_nb.table import Table
-from zkp_nb.table.rounding import how_exact
 from zkp_nb.util.suggestions import column_advice
+
+if TYPE_CHECKING:
+    from zkp_nb.table import Table
 
 
 class Placed(Protocol):

@@ -9,6 +9,7 @@ from typing import Annotated, ClassVar, Final
 
 from pydantic import Field
 
+from zkp_nb.circuits.arguments import checked
 from zkp_nb.circuits.expressions.values import marked
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
 from zkp_nb.circuits.naming import spelled
@@ -17,7 +18,6 @@ from zkp_nb.circuits.rows.subsets import RowsStatement
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.wording import count_of, name_of
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.claims.arguments import checked
 from zkp_nb.util.arrays import np
 
 _LABEL: Final = b"zkp-nb/sample/1\x00"

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 import pandas as pd
 
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.rows.sampling import sample_rows
 from zkp_nb.cli.benchmark.tables import SEED
 from zkp_nb.proving import claims as zkp
-from zkp_nb.proving.claims.arguments import col
 
 if TYPE_CHECKING:
     from zkp_nb.proving.claim import Claim

@@ -309,3 +309,7 @@ class ColumnType:
             TableError: text and bytes, whose cells are hashes; a cell that encodes nothing.
         """
         return scalars.decode_cell(self, cell)
+
+
+TEXT: Final = ColumnType("text")
+"""Strings that are committed as hashes."""

@@ -9,8 +9,8 @@ returns the statement to prove. The examples in the docstrings run in tests/test
 
 from __future__ import annotations
 
+from zkp_nb.circuits.arguments import checked
 from zkp_nb.proving.claim import Claim as Claim
-from zkp_nb.proving.claims.arguments import checked
 from zkp_nb.proving.claims.auditing import (
     contains,
     determines,

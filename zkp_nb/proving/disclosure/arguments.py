@@ -7,22 +7,7 @@ from fractions import Fraction
 from typing import Final
 
 from zkp_nb.proving.disclosure.written import Written
-from zkp_nb.verification.disclosure.constants import Use
-
-NOUNS: Final = {
-    "Aggregate.share": "quantile",
-    "Measure.fraction": "quantile",
-    "Measure.frame": "window frame",
-    "Measure.offset": "shift",
-    "PlaceLag.periods": "shift",
-    "RunningSum.window": "window",
-    "Shift.periods": "shift",
-    "Slice.end": "limit",
-    "Slice.start": "offset",
-    "Sort.limit": "limit",
-    "Sort.offset": "offset",
-}
-"""What each field with the role `ARGUMENT` is called in reports."""
+from zkp_nb.verification.disclosure.constants import NOUNS, Use
 
 _POSITIONS: Final = ("limit", "offset")
 _QUARTILES: Final = (Fraction(1, 4), Fraction(1, 2), Fraction(3, 4))

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from zkp_nb.proving.disclosure import arguments
 from zkp_nb.proving.disclosure.screen import Screen
 from zkp_nb.proving.disclosure.written import Written
-from zkp_nb.verification.disclosure.constants import Use, uses_in
+from zkp_nb.verification.disclosure.constants import NOUNS, Use, uses_in
 from zkp_nb.verification.disclosure.fields import Role
 from zkp_nb.verification.disclosure.report import Basis
 
@@ -33,7 +33,7 @@ def private_argument(planned: Planned, written: Written) -> str:
     for use in uses_in(planned.plan):
         if use.role is Role.ARGUMENT:
             if not _argument_basis(use, planned, written):
-                return arguments.NOUNS[use.key]
+                return NOUNS[use.key]
         elif use.key != "Literal.value" and use.value not in written:
             return f"value of {use.key}"
     return ""

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.types import TEXT
 from zkp_nb.formats.records import (
     MADE_FOR_A_PROOF,
     AssertedEntry,
@@ -39,7 +40,7 @@ from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
 from zkp_nb.table.hidden_names import as_recorded
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
-from zkp_nb.table.repacking import TEXT, can_pack
+from zkp_nb.table.repacking import can_pack
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.verification.openings import typed
 

@@ -13,6 +13,7 @@ from functools import cache
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.formats.cells.packed import MAX_LENGTH
+from zkp_nb.formats.cells.types import TEXT
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
@@ -20,7 +21,6 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.proving.statements.sentences import stated
 from zkp_nb.table import ColumnType, Table
-from zkp_nb.table.repacking import TEXT
 
 Types = Mapping[str, ColumnType]
 Commit = Callable[[Table, str], BoundTable]

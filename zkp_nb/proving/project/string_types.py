@@ -13,8 +13,9 @@ from weakref import WeakKeyDictionary
 import numpy as np
 
 from zkp_nb.formats.cells import packed, vectors
+from zkp_nb.formats.cells.types import TEXT
 from zkp_nb.table import Column, ColumnType, Table
-from zkp_nb.table.repacking import TEXT, Dictionary, as_hashed, as_packed, can_pack, dictionary_of
+from zkp_nb.table.repacking import Dictionary, as_hashed, as_packed, can_pack, dictionary_of
 
 MAX_DISTINCT: Final = 2**16
 """The most distinct values of a column that is packed for its own sake."""

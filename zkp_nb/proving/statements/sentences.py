@@ -6,7 +6,7 @@ import re
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.programs.sources import FloatColumn
-from zkp_nb.circuits.sentences import _digits, _listed
+from zkp_nb.circuits.sentences import rounded_digits, rounding_text
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse
 
@@ -26,11 +26,11 @@ def stated(claim: Claim, subject: BoundTable) -> Statement:
         for each in (subject, *subject.parents):
             columns = {
                 name: digits
-                for name, digits in _digits(each.record).items()
+                for name, digits in rounded_digits(each.record).items()
                 if digits is not None and re.search(rf"(?<!\w){re.escape(name)}(?!\w)", claim.text)
             }
             if columns:
-                note = f"`{each.name}` was committed with {_listed(columns)}, and claims are about those numbers."
+                note = f"`{each.name}` was committed with {rounding_text(columns)}, and claims are about those numbers."
                 error.why = f"{error.why} {note}".strip()
                 break
         raise

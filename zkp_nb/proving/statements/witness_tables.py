@@ -2,14 +2,34 @@
 
 from __future__ import annotations
 
+from functools import cached_property
+from hashlib import sha256
 from typing import TypeVar
 
+from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.table import Table
 
 S = TypeVar("S", bound=Statement)
+
+
+class _WitnessTable(Table):
+    """Its cells are any field elements, so it is recognized by them and not by their values."""
+
+    @cached_property
+    def digest(self) -> bytes:
+        state = sha256(b"zkp_nb/witness/v1\x00%d\x00" % self.n_rows)
+        for column in self.columns:
+            state.update(column.type.kind.encode())
+            state.update(column.data[0].data)
+        return state.digest()
+
+
+def witness_tables_of(circuit: Circuit) -> list[Table]:
+    """The witness tables of a circuit that was built with the data."""
+    return [_WitnessTable(rows, columns) for rows, columns in circuit.witness_columns().items()]
 
 
 class WitnessTables:

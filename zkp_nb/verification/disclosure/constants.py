@@ -84,3 +84,19 @@ def _references(formula: object) -> Iterator[str]:
     for name in ("left", "right", "of"):
         if isinstance(inner := getattr(formula, name, None), BaseModel):
             yield from _references(inner)
+
+
+NOUNS: Final = {
+    "Aggregate.share": "quantile",
+    "Measure.fraction": "quantile",
+    "Measure.frame": "window frame",
+    "Measure.offset": "shift",
+    "PlaceLag.periods": "shift",
+    "RunningSum.window": "window",
+    "Shift.periods": "shift",
+    "Slice.end": "limit",
+    "Slice.start": "offset",
+    "Sort.limit": "limit",
+    "Sort.offset": "offset",
+}
+"""What each field with the role `ARGUMENT` is called in reports."""

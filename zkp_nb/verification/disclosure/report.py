@@ -12,8 +12,7 @@ from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import count_of, listed, names_of, quoted
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry, without_witness_tables
-from zkp_nb.proving.disclosure.arguments import NOUNS
-from zkp_nb.verification.disclosure.constants import constants_of
+from zkp_nb.verification.disclosure.constants import NOUNS, constants_of
 from zkp_nb.verification.disclosure.properties import Properties
 
 FEW_ROWS: Final = 10

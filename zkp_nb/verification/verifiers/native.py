@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from zkp_nb.errors import ProofRejected
+from zkp_nb.util.arrays import np
 
 if TYPE_CHECKING:
     from zkp_nb.verification.verifiers import OpenedTable
@@ -68,8 +69,6 @@ def _verify(
 
 def check_table(verification_key: bytes, table: OpenedTable, opening: bytes) -> None:
     """Check an opening; see `zkp_nb.verification.verifiers.check_table`."""
-    import numpy as np
-
     from zkp_nb import _core
 
     columns = [_core.Column(np.ascontiguousarray(cells)) for cells in table.columns]

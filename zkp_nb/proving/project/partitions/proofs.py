@@ -42,6 +42,7 @@ from zkp_nb.proving.project.recorder import PROVER
 from zkp_nb.proving.statements.partitions.checksums import checksum
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.statement import state_plan
+from zkp_nb.proving.statements.witness_tables import witness_tables_of
 from zkp_nb.receipt import Receipt
 from zkp_nb.srs import MAX_DEPTH, MAX_SMALL_ROWS
 from zkp_nb.table import ColumnType, Table
@@ -288,7 +289,7 @@ class PartitionedProof:
         cells[: len(sums)] = sums
         circuit.space(len(cells)).wire(0, 0, lambda: cells)
         (subject, *_) = (*outline.claim.outputs, *outline.claim.inputs)
-        checksums = self._logged(circuit.witness_tables()[0], subject, "checksums")
+        checksums = self._logged(witness_tables_of(circuit)[0], subject, "checksums")
         proof = Proof(
             claim=outline.claim.document(),
             checksums=checksums,

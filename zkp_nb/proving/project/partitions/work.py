@@ -38,6 +38,7 @@ from zkp_nb.proving.project.partitions.tables import Partition, loaded, release
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, added, groups_of
 from zkp_nb.proving.statements.partitions.checksums import Cells, checksum
 from zkp_nb.proving.statements.partitions.columns import least_factor, totals_types
+from zkp_nb.proving.statements.witness_tables import witness_tables_of
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.table import ColumnType, Table
 
@@ -313,7 +314,7 @@ def prove_part(part: Part, tables: Tables, large: str, least: Choices, proving: 
     chosen = {"width": circuit.width, "choices": tuple(circuit.choices)}
     witnesses = [
         committed(each, "witness", proving.prover, proving.progress, is_witness=True)
-        for each in circuit.witness_tables()
+        for each in witness_tables_of(circuit)
     ]
     del circuit
     # Their own times would show how long each partition took, and so how many of its rows are live.

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from zkp_nb.circuits.columns.binning import MAX_BINS, Cut, _bounds, _places
+from zkp_nb.circuits.columns.binning import MAX_BINS, Cut, bin_bounds, bin_numbers
 from zkp_nb.circuits.expressions.values import (
     cells_of,
     data_of,
@@ -52,8 +52,10 @@ def state_cut(
     )
     statement.programs(records_of(parent, child))
     _, _, bins = statement.bins(source, output)
-    cells, present, places = cells_of(theirs), present_of(theirs), _places(theirs, bins)
-    outside = present & ((cells < _bounds(theirs, bins, "first")) | (cells > _bounds(theirs, bins, "last")))
+    cells, present, places = cells_of(theirs), present_of(theirs), bin_numbers(theirs, bins)
+    outside = present & (
+        (cells < bin_bounds(theirs, bins, "first")) | (cells > bin_bounds(theirs, bins, "last"))
+    )
     advice = "Add bins for them, with None as the outermost edges."
     _refuse(outside, f"of column {name!r} of `{parent.name}`", "outside of all bins", advice)
     wrong: Mask = present != present_of(ours)

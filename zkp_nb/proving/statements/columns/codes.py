@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from zkp_nb.circuits.columns.codes import Codes, _numbers
+from zkp_nb.circuits.columns.codes import Codes, code_column
 from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
 from zkp_nb.circuits.gadgets.equations import aligned
@@ -31,7 +31,7 @@ def state_codes(parent: BoundTable, child: BoundTable, by: Sequence[str], into: 
     """
     source, output = source_of(parent), source_of(child)
     aligned(source, output)
-    keys, ours = distinct(source, by), _numbers(output, into, nulls=False)
+    keys, ours = distinct(source, by), code_column(output, into, nulls=False)
     there, codes = active(keys), cells_of(ours).astype(np.int64)
     if not there.any():
         raise StatementError(f"Every row of `{parent.name}` has a null in {listed(map(quoted, by))}.")

@@ -10,7 +10,7 @@ from zkp_nb.circuits.expressions.values import (
     document_of,
 )
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
-from zkp_nb.circuits.facts.presence import MAX_ABSENT, Contains, Lacks, Row, _found
+from zkp_nb.circuits.facts.presence import MAX_ABSENT, Contains, Lacks, Row, first_rows
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
@@ -48,7 +48,7 @@ def state_rows(cls: type[R], subject: BoundTable, given: Sequence[Mapping[str, o
     rows = tuple(dict.fromkeys(rows))
     statement = cls(inputs=(subject.dataset_id,), columns=tuple(column.name for column in columns), rows=rows)
     statement.programs(records_of(subject))
-    wrong = sum((row is None) == (cls is Contains) for row in _found(columns, statement.members(columns)))
+    wrong = sum((row is None) == (cls is Contains) for row in first_rows(columns, statement.members(columns)))
     if wrong:
         raise StatementFalse(
             f"{count_of(wrong, 'row')} of those named {'is' if wrong == 1 else 'are'} "

@@ -10,7 +10,7 @@ import numpy as np
 from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.values import cells_of, data_of, document_of, present_of
 from zkp_nb.circuits.facts.bounds import bounds_of
-from zkp_nb.circuits.facts.schema import Conforms, NotNull, Rule, _groups, is_one
+from zkp_nb.circuits.facts.schema import Conforms, NotNull, Rule, is_one, member_groups
 from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.wording import count_of
@@ -90,7 +90,7 @@ def _check(column: SourceColumn, rule: Rule) -> None:
         wrong |= (cells_of(column) < low) | (cells_of(column) > high)
     if rule.allowed is not None:
         among = np.zeros(len(wrong), np.bool_)
-        for group in _groups(column, rule.allowed):
+        for group in member_groups(column, rule.allowed):
             among |= is_one(column, group)
         wrong |= ~among
     _refuse(column, int(np.count_nonzero(wrong & present_of(column))), "not what the schema allows")

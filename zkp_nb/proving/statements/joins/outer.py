@@ -13,7 +13,7 @@ from zkp_nb.circuits.gadgets.matching import (
     known_in,
 )
 from zkp_nb.circuits.joins.left import InnerJoin, Join, JoinTables, LeftJoin
-from zkp_nb.circuits.joins.outer import OuterJoin, RightJoin, _alone, right_keys
+from zkp_nb.circuits.joins.outer import OuterJoin, RightJoin, right_keys, unmatched_right
 from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
@@ -113,7 +113,7 @@ def _check(tables: JoinTables, kept: Mask) -> None:
     Args:
         kept: which rows of the left table it should have.
     """
-    alone, rest = _alone(tables), ~known_in(tables.right_key, tables.left_key)
+    alone, rest = unmatched_right(tables), ~known_in(tables.right_key, tables.left_key)
     check_left(tables, kept, ~alone)
     check_right(tables, ~alone)
     whole, held = hash_rows([[*tables.right_key, *tables.right], [*right_keys(tables), *tables.output_right]])

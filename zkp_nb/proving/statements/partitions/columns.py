@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from zkp_nb.circuits.partitions.columns import Computed, _unit
+from zkp_nb.circuits.partitions.columns import Computed, type_unit
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.values import DAY
 from zkp_nb.circuits.programs.sources import Source
@@ -15,7 +15,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 def least_factor(column: Computed, type_: ColumnType, like: Source, rows: Rows) -> int:
     """The least number that cells of the type must be multiplied by for the column's values to be whole."""
     return (
-        (column.value.unit / _unit(column, type_, like, rows)).denominator
+        (column.value.unit / type_unit(column, type_, like, rows)).denominator
         if column.value.kind != "null"
         else 1
     )

@@ -17,7 +17,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.operators import Plan, tables_of
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
-from zkp_nb.proving.statements.witness_tables import WitnessTables
+from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
 from zkp_nb.table import Table
 
 
@@ -103,7 +103,7 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
             "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
             "hides_magnitudes": circuit.hides_magnitudes,
         }  # fmt: skip
-        found = Evaluation(circuit.witness_tables(), fields)
+        found = Evaluation(witness_tables_of(circuit), fields)
         known = _EVALUATED[output.table] = asked, found
     return known[1]
 

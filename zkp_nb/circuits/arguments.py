@@ -14,13 +14,12 @@ from numbers import Integral, Real
 from types import NoneType, UnionType
 from typing import Annotated, Any, Final, Literal, ParamSpec, TypeVar, Union, get_args, get_origin
 
-import numpy as np
-
 from zkp_nb.circuits.expressions import formula
 from zkp_nb.circuits.expressions.formula import Col
 from zkp_nb.circuits.statement import DocumentModel
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.scalars import is_numpy
+from zkp_nb.util.arrays import np
 
 P = ParamSpec("P")
 T = TypeVar("T")
