@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from zkp_nb.circuits.exactness import ORDER_OF
-from zkp_nb.circuits.statement import parse
+from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.verification.auditing.flow.catalogue import RULES, catalogue_flow
 from zkp_nb.verification.auditing.flow.model import union
@@ -16,7 +15,7 @@ RELEASED = Path(__file__).parents[1] / "compatibility"
 
 
 def test_every_kind_of_step_has_a_rule():
-    assert {*RULES, "plan"} == {*ORDER_OF}
+    assert {*RULES, "plan"} == {kind for kind, cls in kinds().items() if cls.row_order}
 
 
 def test_the_flows_of_released_steps_fit_their_tables():

@@ -10,9 +10,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.circuits.exactness import ORDER_OF
 from zkp_nb.circuits.expressions.columns import Fact
-from zkp_nb.circuits.statement import kinds
+from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.cli import run
 from zkp_nb.notebook.views.cards import LogView, dataset_bundle, log_bundle, receipt_bundle, verdict_bundle
 from zkp_nb.notebook.views.graph import graph_of
@@ -40,7 +39,13 @@ def test_every_kind_of_step_is_classified() -> None:
         kind for kind, cls in kinds().items() if issubclass(cls, Fact) or (cls.shape and not cls.shape[2])
     }
     no_steps = {"all", "class-balance", "partitioned", "rows-checksum", "totals-checksum"}
-    assert kinds().keys() - facts - no_steps == ORDER_OF.keys()
+    assert kinds().keys() - facts - no_steps == {kind for kind, cls in kinds().items() if cls.row_order}
+
+
+def test_no_kind_inherits_a_property_that_its_circuit_must_justify() -> None:
+    for cls in kinds().values():
+        for name in ("row_order", "dependence", "row_local", "additive"):
+            assert name in vars(cls) or getattr(cls, name) == getattr(Statement, name), (cls.kind, name)
 
 
 @pytest.mark.parametrize(

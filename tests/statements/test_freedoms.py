@@ -14,7 +14,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.circuits.columns.scaling import can_tie
-from zkp_nb.circuits.exactness import ORDER_OF, Chain
+from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.notebook.views.graph import graph_of
@@ -67,12 +67,11 @@ def assert_both_accepted(first: Case, second: Case) -> None:
 
 
 def test_every_kind_with_outputs_declares_its_freedom_or_is_known_to_have_none() -> None:
-    declaring = {
-        kind
-        for kind, cls in kinds().items()
-        if kind in ORDER_OF and (cls.freedoms, cls.bounds) != (Statement.freedoms, Statement.bounds)
+    defaults = (Statement.freedoms, Statement.bounds)
+    silent = {
+        kind for kind, cls in kinds().items() if cls.row_order and (cls.freedoms, cls.bounds) == defaults
     }
-    assert ORDER_OF.keys() - declaring == {*DETERMINED.split()}
+    assert silent == {*DETERMINED.split()}
 
 
 @pytest.mark.parametrize(

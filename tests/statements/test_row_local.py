@@ -9,10 +9,11 @@ import pytest
 from tests.compatibility.examples import EXAMPLES, VARIANTS
 from tests.soundness.search.target import Target
 from zkp_nb.circuits.programs.ranges import has_multiplicities
+from zkp_nb.circuits.statement import kinds
 from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
 from zkp_nb.proving.distributed.worker import LocalRows, with_rows, witness_of_rows
-from zkp_nb.proving.row_local import ROW_LOCAL, is_row_local, of_all_rows
+from zkp_nb.proving.row_local import is_row_local, of_all_rows
 from zkp_nb.proving.statements.type_safety import type_statements
 from zkp_nb.table import Table
 
@@ -37,7 +38,8 @@ def elements(cells):
 
 
 def test_every_kind_has_an_example():
-    assert {target_of(name, "nullable").statement.kind for name in NAMES} == ROW_LOCAL - {"column-types"}
+    row_local = {kind for kind, cls in kinds().items() if cls.row_local}
+    assert {target_of(name, "nullable").statement.kind for name in NAMES} == row_local - {"column-types"}
 
 
 @pytest.mark.parametrize("variant", VARIANTS)

@@ -10,41 +10,16 @@ Everything here reads statements that were verified.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from enum import Enum, auto
-from typing import Any, Final
+from typing import Any
 
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.statement import Records, Statement, parse
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.unique_keys import UniqueKeys
 from zkp_nb.circuits.wording import listed, name_of, names_of, quoted
 from zkp_nb.formats.records import ProofEntry
 
 Document = Mapping[str, Any]
-
-
-class Order(Enum):
-    """What a kind of step does with the order of rows."""
-
-    KEPT = auto()
-    """The order of the output follows from that of the inputs."""
-    OPEN = auto()
-    """The output may be in any order."""
-    READ = auto()
-    """The order is kept, and the values or rows of the output depend on it."""
-
-
-_KINDS: Final = {
-    Order.KEPT: """append asof-join cast choice clip codes concat cut derive fill-nulls flagged key-flagged
-        labelled-concat magnitude melt one-hot parsed place-lag quotient rank replace root scaled time-floor
-        time-part with-totals""",
-    Order.OPEN: """drop-duplicates drop-nulls filter folds group-table inner-join left-join many-to-many-join
-        outer-join pivot plan right-join rows-of rows-without same-rows sample semi-join split stratified-split
-        unstack""",
-    Order.READ: "extreme-in-groups fill-along in-groups running-extreme running-sum shift side-by-side slice",
-}
-
-ORDER_OF: Final = {kind: order for order, kinds in _KINDS.items() for kind in kinds.split()}
-"""Every kind of statement that has outputs. One that is missing here counts as weak."""
 
 
 def parts_of(document: Document) -> Sequence[Document]:
@@ -69,37 +44,11 @@ def picks_rows(freedoms: Iterable[Freedom]) -> bool:
     return any(freedom.cause is Cause.ROWS for freedom in freedoms)
 
 
-def order_read_by(step: Statement, records: Records) -> Collection[str]:
-    """The inputs on whose row order the rows or values of a step depend."""
-    if step.kind == "plan":
-        return _positions(step, records)[0]
-    breaks_ties = step.kind == "rank" and dict(step)["method"] == "first"
-    reads = breaks_ties or step.kind == "sample" or ORDER_OF.get(step.kind) is Order.READ
-    return step.inputs if reads else ()
-
-
-def order_taken_from(step: Statement, records: Records) -> Collection[str] | None:
-    """The inputs whose row order determines that of the output; None if the step leaves it open anyway."""
-    if step.kind == "plan":
-        return _positions(step, records)[1]
-    if ORDER_OF.get(step.kind, Order.OPEN) is Order.OPEN or dict(step).get("ordered") is False:
-        return None
-    return step.inputs if step.kind in ("concat", "labelled-concat", "side-by-side") else step.inputs[:1]
-
-
-def _positions(step: Statement, records: Records) -> tuple[Collection[str], Collection[str] | None]:
-    # Imported here: building the classes of plans takes time, and most receipts have none.
-    from zkp_nb.circuits.plans.statement import PlanStatement
-
-    assert isinstance(step, PlanStatement)
-    return step.positions(records)
-
-
 class Chain:
     """Follows steps from the sources on, and knows of which tables the prover chose the order.
 
     Args:
-        facts: what is proven of the tables; only `sorted` and `unique` matter.
+        facts: what is proven of the tables; only sort keys and unique keys matter.
         records, names: of the tables, by id.
     """
 
@@ -149,9 +98,8 @@ class Chain:
         return found
 
     def _of_rows(self, step: Statement, declared: Collection[str]) -> Iterator[Freedom]:
-        kind = step.kind
         output, source = self._called(step.outputs), self._called(step.inputs)
-        if kind not in ORDER_OF:
+        if step.row_order is None:
             yield Freedom(Cause.ROWS, f"It is not known whether {source} determines {output}.")
         is_untied = self._unique.exclude_ties(step)
         for freedom in step.freedoms(self._records, self._names):
@@ -161,7 +109,7 @@ class Chain:
             yield from self._coarse.get(table, ())
         if unordered := self._unordered(step, declared):
             yield Freedom(
-                Cause.SPLIT if kind == "sample" else Cause.ORDER,
+                Cause.SPLIT if step.row_order is RowOrder.SAMPLED else Cause.ORDER,
                 f"{output} depends on the row order of {self._called(unordered)}, which is not proven: "
                 "the prover could pick it.",
             )
@@ -192,20 +140,20 @@ class Chain:
         firsts = {table: self._open.get(table, table if table in declared else None) for table in step.inputs}
         if not any(firsts.values()):
             return []
-        if step.kind == "side-by-side" and len({*firsts.values()}) == 1:
+        if step.row_order is RowOrder.ALIGNED and len({*firsts.values()}) == 1:
             return []  # All are in the same order, whichever it is.
-        read = order_read_by(step, self._records)
+        read = step.order_read(self._records)
         return [table for table, first in firsts.items() if first and table in read]
 
     def _opened(self, step: Statement, output: str) -> str | None:
         """The first table that was in the unproven order of an output; None if its order is determined."""
         if self._rows(output) <= 1 or output in self._sorted:
             return None
-        sources = order_taken_from(step, self._records)
+        sources = step.order_sources(self._records)
         if sources is None:
             return output
         firsts = [self._open[table] for table in sources if table in self._open]
-        keeps_rows = step.kind not in ("plan", "concat", "labelled-concat")
+        keeps_rows = step.row_order in (RowOrder.KEPT, RowOrder.READ, RowOrder.ALIGNED)
         return (firsts[0] if keeps_rows else output) if firsts else None
 
     def _rows(self, table: str) -> int:
@@ -225,7 +173,7 @@ def _totally_sorted(facts: Iterable[Statement], unique: UniqueKeys, records: Rec
         is_unique = any(key <= present for key in unique.of(table))
         return is_unique or keys >= {column.name for column in columns}
 
-    sorts = ((fact.inputs[0], {*dict(fact)["columns"]}) for fact in facts if fact.kind == "sorted")
+    sorts = ((fact.inputs[0], {*fact.sort_key}) for fact in facts if fact.sort_key)
     return {table for table, keys in sorts if is_total(table, keys)}
 
 

@@ -9,22 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple, TypeAlias
 
-from zkp_nb.circuits.exactness import ORDER_OF, Order, order_read_by
 from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.circuits.traits import Dependence
 
 Cell: TypeAlias = tuple[str, str]
 """A dataset id and the name of one of its columns."""
 
 _ORDER: Final = ""
 """As in `plan.lineage`."""
-
-_BY_NAME: Final = frozenset(
-    """concat filter folds inner-join left-join many-to-many-join outer-join right-join same-rows sample semi-join
-    slice split stratified-split""".split()  # noqa: SIM905
-)
-"""Kinds whose choice of rows depends only on the columns that their parameters name."""
-
-_MIXING: Final = ("append", "asof-join", "labelled-concat", "melt", "side-by-side", "with-totals")
 
 
 class Step(NamedTuple):
@@ -34,27 +26,20 @@ class Step(NamedTuple):
     outputs: tuple[str, ...]
 
 
-def columns_read(statement: Statement, records: Records) -> dict[Cell, frozenset[Cell] | None]:
-    """For each output column, the input columns that it depends on; None if the step does not prove it."""
-    found = _dependencies(statement, records).items()
-    return {
-        cell: read and frozenset(it for it in read if it[1] != _ORDER)
-        for cell, read in found
-        if cell[1] != _ORDER
-    }
-
-
 def _dependencies(statement: Statement, records: Records) -> dict[Cell, frozenset[Cell] | None]:
-    """The same, with the row order of each table as one more column: sorting by a column passes on its taint."""
+    """For each output column, the input columns that it depends on; None if the step does not prove it.
+
+    The row order of each table counts as one more column: sorting by a column passes on its taint.
+    """
     if statement.kind == "plan":
         return _of_plan(statement, records)
     inputs, outputs = frozenset(_cells(statement.inputs, records)), _cells(statement.outputs, records)
-    is_row_wise = ORDER_OF.get(statement.kind) is Order.KEPT and statement.kind not in _MIXING
-    if not is_row_wise and statement.kind not in _BY_NAME:
+    if statement.dependence is Dependence.ALL:
         return dict.fromkeys(outputs, inputs)
+    is_row_wise = statement.dependence is Dependence.ROW_WISE
     named, kept = {*strings_in(statement.document()["parameters"])}, {name for _, name in outputs}
     known = {name for _, name in inputs}
-    named |= {_ORDER} if order_read_by(statement, records) else set()
+    named |= {_ORDER} if statement.order_read(records) else set()
 
     def read(name: str) -> frozenset[Cell]:
         if name == _ORDER and not is_row_wise:

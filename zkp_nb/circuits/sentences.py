@@ -8,43 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator, Mapping, Sequence, Set
 from itertools import groupby
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any
 
 from zkp_nb.circuits.expressions.number_format import unit_text
 from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import listed, name_of, names_of, quoted
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import DatasetRecord
-
-if TYPE_CHECKING:
-    pass
-
-_OF_NULLS: Final = ("null-count", "not-null", "drop-nulls")
-"""Statements that no value has a part in."""
-
-_OF_CELLS: Final = (
-    *("same-rows", "rows-of", "rows-without", "split", "sample", "concat", "append", "labelled-concat"),
-    *("fill-nulls", "fill-along", "clip", "cast"),
-)
-"""Changes that only put cells elsewhere: whether rounded before or after, they are the same."""
-
-_COMPLETE_ROWS: Final = (
-    *(
-        "covariance",
-        "correlation",
-        "regression",
-        "prediction-errors",
-        "t-test",
-        "chi-squared",
-        "weighted-mean",
-    ),
-)
-"""Statistics of several columns that skip a row with a null in one of them."""
-
-_MATCHING: Final = (
-    *("left-join", "inner-join", "right-join", "outer-join", "many-to-many-join", "asof-join", "semi-join"),
-)
-"""Joins. In pandas a null key matches another one; here, as in SQL, it does not."""
 
 
 def sentence_with_notes(
@@ -73,13 +44,13 @@ def _null_notes(claims: Sequence[Statement], dataset: str, nullable: Set[str]) -
     """How claims treat the nulls of an input, where their sentences could be read otherwise."""
     compared, skipped, keys = set[str](), set[str](), set[str]()
     for claim in claims:
-        # Whoever leaves labels out can make a score look better.
+        # Missing labels can make a score look better.
         compared |= claim.outcomes
-        if claim.kind in _COMPLETE_ROWS:
+        if claim.null_rule is Nulls.SKIPPED:
             skipped |= _named(claim, ())
-        elif claim.kind in _MATCHING and dataset == claim.inputs[0]:
+        elif claim.null_rule is Nulls.UNMATCHED and dataset == claim.inputs[0]:
             keys.update(claim.document()["parameters"]["on"])
-        elif claim.kind in ("filter", "share", "flagged", "choice"):
+        elif claim.null_rule is Nulls.FALSE:
             compared |= _negated(claim.document()["parameters"])
     if columns := sorted(nullable & compared):
         yield f"Comparisons of nulls, of which {listed(map(quoted, columns))} may have some, count as no."
@@ -112,7 +83,7 @@ def _terms(document: object) -> Iterator[Mapping[str, Any]]:
 
 
 def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple[str, int]]:
-    """Columns of an input of which a claim says more than their cells tell, and the digits that these have.
+    """The rounded columns of an input whose rounding can affect a claim, with their decimal places.
 
     These are the columns that the claim compares or calculates with. If cells are only carried over, the frames may
     still differ when an output holds exact numbers under the same name.
@@ -120,7 +91,7 @@ def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple
     rounded = {
         name: digits for name, digits in rounded_digits(records[dataset]).items() if digits is not None
     }
-    if not rounded or claim.kind in _OF_NULLS:
+    if not rounded or claim.reads_only_nulls:
         return
     exact = {
         name
@@ -134,7 +105,7 @@ def _rounded(claim: Statement, dataset: str, records: Records) -> Iterator[tuple
 
 def _named(claim: Statement, exact: Container[str]) -> set[str]:
     """Columns that are compared or calculated with; strings that are not column names are harmless."""
-    if claim.kind in _OF_CELLS:
+    if claim.commutes_with_rounding:
         return set()
     if (compared := claim.compares(exact)) is not None:
         return {*compared}

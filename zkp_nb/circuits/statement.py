@@ -8,7 +8,7 @@ The names of `decimals` and `wording` are re-exported because released programs 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from functools import cached_property
 from importlib import import_module
@@ -28,6 +28,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import MAX_PROOF, Program, elements_of
 from zkp_nb.circuits.programs.usage import TypeUsage
+from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import count_of as count_of
 from zkp_nb.circuits.wording import listed as listed
 from zkp_nb.circuits.wording import name_of as name_of
@@ -58,6 +59,8 @@ ROLES: Final = ("inputs", "outputs", "witnesses")
 FormatVersion = Literal[1, 4, 5]
 Records = Mapping[str, DatasetRecord]
 Tables = Mapping[str, "Table"]
+KeysOf = Callable[[str], Collection[frozenset[str]]]
+"""Gives the unique keys that are known of a table."""
 
 
 def _read_integer(value: object) -> object:
@@ -155,6 +158,23 @@ class Statement(DocumentModel):
     """How many inputs, and the least and greatest number of outputs; None where that is not fixed."""
     about_partitions: ClassVar[bool] = False
     """Whether it is valid only as a `partitioned` statement or a proof of one, and never as a claim of its own."""
+    row_order: ClassVar[RowOrder | None] = None
+    """Every kind with outputs declares it; a step that does not is weak."""
+    dependence: ClassVar[Dependence] = Dependence.ALL
+    copying: ClassVar[Copying | None] = None
+    """None: no column counts as a copy, so none keeps an error bound."""
+    numbers_ties: ClassVar[bool] = False
+    """Whether it may number equal values by their position."""
+    null_rule: ClassVar[Nulls | None] = None
+    reads_only_nulls: ClassVar[bool] = False
+    """Whether it tests cells only for being null."""
+    commutes_with_rounding: ClassVar[bool] = False
+    """Whether its output is the same if the columns are rounded before or after it."""
+    row_local: ClassVar[bool] = False
+    """Whether its aux columns have a cell for each input row, computed from that row alone. The multiplicities of
+    range checks are the exception, and add up."""
+    additive: ClassVar[bool] = False
+    """Whether its results for a table are the sums of those for the table's parts."""
 
     inputs: tuple[DatasetId, ...]
     outputs: tuple[DatasetId, ...] = ()
@@ -276,6 +296,25 @@ class Statement(DocumentModel):
     def bounds(self, records: Records) -> Mapping[str, Bound]:
         """The output columns that it proves only approximately, and how closely."""
         return {}
+
+    def order_read(self, records: Records) -> Collection[str]:
+        """The inputs on whose row order its rows or values depend."""
+        return self.inputs if self.row_order in (RowOrder.READ, RowOrder.ALIGNED, RowOrder.SAMPLED) else ()
+
+    def order_sources(self, records: Records) -> Collection[str] | None:
+        """The inputs whose row order determines that of the output; None if it leaves that open anyway."""
+        if self.row_order in (None, RowOrder.OPEN, RowOrder.SAMPLED) or dict(self).get("ordered") is False:
+            return None
+        return self.inputs if self.row_order in (RowOrder.STACKED, RowOrder.ALIGNED) else self.inputs[:1]
+
+    @property
+    def sort_key(self) -> Sequence[str]:
+        """For a fact, the columns by which it proves its input to be sorted."""
+        return ()
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        """The keys that it proves unique in its output; for a fact, in its input. Rows with a null do not count."""
+        return ()
 
     @property
     def outcomes(self) -> frozenset[str]:

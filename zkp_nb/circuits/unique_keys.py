@@ -25,20 +25,8 @@ class UniqueKeys:
 
     def add(self, statement: Statement) -> None:
         """Notes the keys that a fact or a step proves. Steps must come after those that made their inputs."""
-        fields = dict(statement)
-        match statement.kind:
-            case "unique":
-                self._keys[statement.inputs[0]].add(frozenset(fields["columns"]))
-            case "group-table":
-                self._keys[statement.outputs[0]].add(frozenset(fields["by"]))
-            case "drop-duplicates" if fields["key"]:
-                self._keys[statement.outputs[0]].add(frozenset(fields["key"]))
-            case "in-groups" | "place-lag":
-                # Both keep the rows, and all columns other than `into`.
-                keys = {key for key in self._keys[statement.inputs[0]] if fields["into"] not in key}
-                if fields.get("function") == "running-count":
-                    keys.add(frozenset({*fields["by"], fields["into"]}))
-                self._keys[statement.outputs[0]] |= keys
+        for key in [*statement.unique_keys(self.of)]:
+            self._keys[(statement.outputs or statement.inputs)[0]].add(frozenset(key))
 
     def of(self, table: str) -> Collection[frozenset[str]]:
         """The unique keys of a table."""

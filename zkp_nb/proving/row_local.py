@@ -3,33 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, Final
+from typing import Any
 
 from zkp_nb.circuits.decimals import decimal_number, decimal_text
 from zkp_nb.circuits.statement import Statement, parse
 
-_ADDITIVE: Final = frozenset({"sum", "mean", "variance", "null-count"})
-"""Their results for a table are the sums of those for its parts."""
-
-ROW_LOCAL: Final = _ADDITIVE | {
-    *("between", "column-types", "conforms", "not-null"),
-    *("drop-nulls", "filter"),
-    *("cast", "choice", "clip", "cut", "derive", "fill-nulls", "flagged", "magnitude", "one-hot", "quotient"),
-    *("replace", "root", "scaled", "time-floor", "time-part"),
-}
-"""Their aux columns have a cell for each row of the input, computed from that row alone. The multiplicities of range
-checks are the exception, and add up."""
-
 
 def is_row_local(statement: Statement) -> bool:
-    """Whether all of its claims are. A rounded sum is not."""
-    return all(part.kind in ROW_LOCAL and part.rounding is None for part in statement.parts)
+    """Whether all of its claims are row-local. A rounded sum is not."""
+    return all(part.row_local and part.rounding is None for part in statement.parts)
 
 
 def of_all_rows(statements: Sequence[Statement]) -> Statement | None:
     """What follows for a table from one statement about each of its parts; None if that is not known."""
     first = statements[0]
-    if first.kind in _ADDITIVE and all(each.kind == first.kind for each in statements):
+    if first.additive and all(each.kind == first.kind for each in statements):
         by_column = zip(*(each.document()["results"]["columns"] for each in statements), strict=True)
         totals = [
             {name: _total([it[name] for it in each]) for name in each[0] if name != "column"}
@@ -41,11 +29,7 @@ def of_all_rows(statements: Sequence[Statement]) -> Statement | None:
         return parse(document)
     first, *_ = statements = [each.in_common_with(statements) for each in statements]
     same = all(each.canonical() == first.canonical() for each in statements)
-    return (
-        first
-        if same and is_row_local(first) and _ADDITIVE.isdisjoint(it.kind for it in first.parts)
-        else None
-    )
+    return first if same and is_row_local(first) and not any(part.additive for part in first.parts) else None
 
 
 def _total(results: Sequence[Any]) -> int | str:

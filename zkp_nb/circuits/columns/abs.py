@@ -16,6 +16,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.util.arrays import np
@@ -28,6 +29,9 @@ class Abs(OneColumn):
     """The absolute value of a number; nulls stay null."""
 
     kind: ClassVar[str] = "magnitude"
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    row_local = True
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}

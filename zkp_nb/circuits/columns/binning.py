@@ -30,6 +30,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import LIMB_BITS
 from zkp_nb.circuits.programs.words import folded
 from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.encoding import Cells
@@ -68,6 +69,10 @@ class Cut(Statement):
     kind: ClassVar[str] = "cut"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.EXTENDED
+    row_local = True
 
     column: Name
     into: Name

@@ -26,6 +26,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -58,6 +59,11 @@ class Choice(Statement):
     kind: ClassVar[str] = "choice"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.EXTENDED
+    null_rule = Nulls.FALSE
+    row_local = True
 
     into: Name
     cases: Annotated[tuple[Chosen, ...], Field(max_length=MAX_CASES)]

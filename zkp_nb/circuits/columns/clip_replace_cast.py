@@ -40,6 +40,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -102,6 +103,11 @@ class Clip(Rewriting):
     """Values beyond a bound are replaced by the bound; nulls stay null."""
 
     kind: ClassVar[str] = "clip"
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.REWRITTEN
+    commutes_with_rounding = True
+    row_local = True
 
     columns: Annotated[tuple[Clipped, ...], Field(min_length=1)]
 
@@ -211,6 +217,10 @@ class Replace(Rewriting):
     """
 
     kind: ClassVar[str] = "replace"
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.REWRITTEN
+    row_local = True
 
     column: Name
     pairs: Annotated[tuple[Replacement, ...], Field(min_length=1, max_length=MAX_PAIRS)]
@@ -314,6 +324,11 @@ class Cast(Rewriting):
 
     kind: ClassVar[str] = "cast"
     strength: ClassVar[int] = 11
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.REWRITTEN
+    commutes_with_rounding = True
+    row_local = True
 
     columns: Names
     types: Annotated[tuple[tuple[str, str], ...], Field(min_length=1)]

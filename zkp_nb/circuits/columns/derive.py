@@ -26,6 +26,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
@@ -59,6 +60,10 @@ class Derive(Statement):
     kind: ClassVar[str] = "derive"
     strength: ClassVar[int] = 10
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.DERIVED
+    row_local = True
 
     columns: Annotated[tuple[Derived, ...], Field(min_length=1)]
 

@@ -33,6 +33,7 @@ from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import Words
 from zkp_nb.circuits.statement import DocumentModel, Records, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
@@ -198,6 +199,10 @@ class Scaling(Statement):
     kind: ClassVar[str] = "scaled"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.EXTENDED
+    row_local = True
 
     columns: Annotated[tuple[Scaled, ...], Field(min_length=1, max_length=64)]
 

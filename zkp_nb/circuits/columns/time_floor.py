@@ -21,6 +21,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.util.arrays import np, npt
@@ -57,6 +58,9 @@ class TimeFloor(OneColumn):
     """
 
     kind: ClassVar[str] = "time-floor"
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    row_local = True
 
     unit: TimeUnit
 

@@ -23,6 +23,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -146,6 +147,7 @@ class Covariances(Association):
     """
 
     kind: ClassVar[str] = "covariance"
+    null_rule = Nulls.SKIPPED
 
     ddof: Annotated[int, Field(ge=0, le=1)]
 
@@ -169,6 +171,7 @@ class Correlations(Association):
     """Pearson correlations of every pair of columns, from exact sums."""
 
     kind: ClassVar[str] = "correlation"
+    null_rule = Nulls.SKIPPED
 
     def sentence(self, names: Mapping[str, str]) -> str:
         parts = [

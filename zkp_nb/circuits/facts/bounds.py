@@ -27,6 +27,7 @@ class Between(Statement):
     """
 
     kind: ClassVar[str] = "between"
+    row_local = True
 
     column: str
     low: Any

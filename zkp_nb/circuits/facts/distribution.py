@@ -33,6 +33,7 @@ from zkp_nb.circuits.programs.expr import Entry, Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, register
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.encoding import Cells
@@ -273,6 +274,7 @@ class Share(Fact):
 
     kind: ClassVar[str] = "share"
     result_fields: ClassVar[frozenset[str]] = frozenset({"count", "rows"})
+    null_rule = Nulls.FALSE
 
     predicate: Predicate
     count: Count

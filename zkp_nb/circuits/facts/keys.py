@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Annotated, ClassVar
 
 from pydantic import Field
@@ -14,7 +14,7 @@ from zkp_nb.circuits.gadgets.matching import keyed, present
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.statement import KeysOf, Statement, register
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
@@ -40,6 +40,9 @@ class Unique(Fact):
             return f"No value of {quoted(self.columns[0])} occurs twice in {table}, nulls aside."
         columns = listed(map(quoted, self.columns))
         return f"No two rows of {table} have the same {columns}, rows with a null there aside."
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        return [self.columns]
 
     def compile(self, builder: Builder) -> None:
         source, columns = self.columns_of(builder, self.columns)

@@ -56,6 +56,10 @@ class Sorted(Fact):
         )
         return f"The rows of {name_of(names, self.inputs[0])} are in {order}, nulls last."
 
+    @property
+    def sort_key(self) -> tuple[str, ...]:
+        return self.columns
+
     def compile(self, builder: Builder) -> None:
         source = builder.table(self.inputs[0])
         columns = distinct(source, self.columns)

@@ -39,6 +39,8 @@ class NotNull(Fact):
 
     kind: ClassVar[str] = "not-null"
     result_fields: ClassVar[frozenset[str]] = frozenset()
+    reads_only_nulls = True
+    row_local = True
 
     columns: tuple[Name, ...]
 
@@ -116,6 +118,7 @@ class Conforms(Fact):
 
     kind: ClassVar[str] = "conforms"
     result_fields: ClassVar[frozenset[str]] = frozenset()
+    row_local = True
 
     rules: Annotated[tuple[Rule, ...], Field(min_length=1)]
 

@@ -171,6 +171,8 @@ class Sums(_Summed):
     """Sums of columns."""
 
     kind: ClassVar[str] = "sum"
+    row_local = True
+    additive = True
 
     columns: tuple[Total, ...]
 
@@ -188,6 +190,8 @@ class Means(_Summed):
     """Means of columns, as sums and numbers of values."""
 
     kind: ClassVar[str] = "mean"
+    row_local = True
+    additive = True
 
     columns: tuple[Average, ...]
 
@@ -209,6 +213,9 @@ class NullCounts(Fact):
     """Numbers of nulls of columns."""
 
     kind: ClassVar[str] = "null-count"
+    reads_only_nulls = True
+    row_local = True
+    additive = True
 
     columns: tuple[NullCount, ...]
 
@@ -240,6 +247,8 @@ class Variances(Fact):
     """
 
     kind: ClassVar[str] = "variance"
+    row_local = True
+    additive = True
 
     measure: OneOf["variance", "standard deviation"]
     ddof: Annotated[int, Field(ge=0, le=1)]

@@ -41,6 +41,7 @@ class ColumnTypes(Statement):
     """
 
     kind: ClassVar[str] = "column-types"
+    row_local = True
 
     columns: tuple[Name, ...]
     null_flags: tuple[Name, ...]

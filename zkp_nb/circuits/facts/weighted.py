@@ -16,6 +16,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_COLUMNS
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -55,6 +56,7 @@ class WeightedMeans(Fact):
     """
 
     kind: ClassVar[str] = "weighted-mean"
+    null_rule = Nulls.SKIPPED
 
     weight: Name
     columns: Annotated[tuple[Weighted, ...], Field(max_length=MAX_COLUMNS)]

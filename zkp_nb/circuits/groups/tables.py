@@ -6,7 +6,7 @@ medians are proven separately (`bounds`, `medians`).
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from typing import Annotated, ClassVar, Self
 
@@ -46,7 +46,8 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn
 from zkp_nb.circuits.programs.witness import inverses, words
-from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.statement import KeysOf, Records, Statement, register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -103,6 +104,7 @@ class GroupTable(Statement):
     kind: ClassVar[str] = "group-table"
     strength: ClassVar[int] = 24
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.OPEN
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
     aggregates: Annotated[tuple[Aggregate, ...], Field(min_length=1)]
@@ -159,6 +161,9 @@ class GroupTable(Statement):
 
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         return totalled(self.aggregates, tables[self.inputs[0]])
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        return [self.by]
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         totals = Totals(self, builder)

@@ -26,6 +26,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Cell, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -52,6 +53,7 @@ class Unstack(Statement):
     kind: ClassVar[str] = "unstack"
     strength: ClassVar[int] = 24
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.OPEN
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
     across: Name

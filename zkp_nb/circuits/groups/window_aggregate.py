@@ -22,6 +22,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -39,6 +40,7 @@ class WithTotals(Statement):
     kind: ClassVar[str] = "with-totals"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
     aggregates: Annotated[tuple[Aggregate, ...], Field(min_length=1)]

@@ -29,6 +29,7 @@ from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.programs.sources import SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import Words
 from zkp_nb.circuits.statement import Records, register
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
@@ -56,6 +57,8 @@ class AsofJoin(Join):
 
     kind: ClassVar[str] = "asof-join"
     strength: ClassVar[int] = 14
+    row_order = RowOrder.KEPT
+    null_rule = Nulls.UNMATCHED
 
     forward: bool
     exact: bool

@@ -14,6 +14,7 @@ from zkp_nb.circuits.joins.semi import Keyed
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 
 
@@ -30,6 +31,9 @@ class KeyFlagged(Keyed):
     kind: ClassVar[str] = "key-flagged"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.EXTENDED
 
     into: Name
     anti: bool

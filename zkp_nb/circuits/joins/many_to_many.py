@@ -22,6 +22,7 @@ from zkp_nb.circuits.programs.families import Family
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -45,6 +46,10 @@ class ManyJoin(Join):
 
     kind: ClassVar[str] = "many-to-many-join"
     strength: ClassVar[int] = 14
+    row_order = RowOrder.OPEN
+    dependence = Dependence.NAMED
+    copying = Copying.JOINED
+    null_rule = Nulls.UNMATCHED
 
     keeps_left: bool
 

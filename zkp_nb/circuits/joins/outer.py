@@ -32,6 +32,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -260,6 +261,10 @@ class RightJoin(_KeepingJoin):
     strength: ClassVar[int] = 14
     keeps_left: ClassVar[bool] = False
     called: ClassVar[str] = "right"
+    row_order = RowOrder.OPEN
+    dependence = Dependence.NAMED
+    copying = Copying.JOINED
+    null_rule = Nulls.UNMATCHED
 
 
 @register
@@ -270,6 +275,10 @@ class OuterJoin(_KeepingJoin):
     strength: ClassVar[int] = 14
     keeps_left: ClassVar[bool] = True
     called: ClassVar[str] = "outer"
+    row_order = RowOrder.OPEN
+    dependence = Dependence.NAMED
+    copying = Copying.JOINED
+    null_rule = Nulls.UNMATCHED
 
 
 def _apart(tables: JoinTables) -> tuple[SourceColumn, SourceColumn] | None:

@@ -26,6 +26,7 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.rows.subsets import compared
 from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -96,6 +97,10 @@ class SemiJoin(Keyed):
     kind: ClassVar[str] = "semi-join"
     strength: ClassVar[int] = 29
     shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
+    row_order = RowOrder.OPEN
+    dependence = Dependence.NAMED
+    copying = Copying.SELECTED
+    null_rule = Nulls.UNMATCHED
 
     anti: bool
     columns: Annotated[tuple[str, ...], Field(min_length=1)] | None = None

@@ -26,6 +26,7 @@ from zkp_nb.circuits.models.pvalues import of_chi_squared, p_text
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, register
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 
@@ -150,6 +151,7 @@ class ChiSquared(Contingency):
     """Pearson's chi-squared test of the independence of two columns, over the rows that have both."""
 
     kind: ClassVar[str] = "chi-squared"
+    null_rule = Nulls.SKIPPED
 
     @model_validator(mode="after")
     def _several(self) -> Self:

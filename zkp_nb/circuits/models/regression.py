@@ -28,6 +28,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import Words, inverses
 from zkp_nb.circuits.statement import ColumnSum, register
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.util.arrays import np
@@ -71,6 +72,7 @@ class Regression(Fact):
 
     kind: ClassVar[str] = "regression"
     result_fields: ClassVar[frozenset[str]] = frozenset({"count", "sums", "products"})
+    null_rule = Nulls.SKIPPED
 
     target: Name
     on: Annotated[tuple[Name, ...], Field(min_length=1, max_length=MAX_ON)]

@@ -21,6 +21,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.util.arrays import npt
 
@@ -36,6 +37,7 @@ class PredictionErrors(Association):
 
     kind: ClassVar[str] = "prediction-errors"
     result_fields: ClassVar[frozenset[str]] = frozenset({"pairs", "absolute"})
+    null_rule = Nulls.SKIPPED
 
     columns: tuple[Name, Name]
     absolute: Digits | None

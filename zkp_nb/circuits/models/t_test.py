@@ -28,6 +28,7 @@ from zkp_nb.circuits.groups.published import key_slots, key_text
 from zkp_nb.circuits.models.pvalues import of_t, p_text
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.statement import ColumnSum, DocumentModel, register
+from zkp_nb.circuits.traits import Nulls
 from zkp_nb.circuits.wording import count_of, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -64,6 +65,7 @@ class TTest(Fact):
 
     kind: ClassVar[str] = "t-test"
     result_fields: ClassVar[frozenset[str]] = frozenset({"groups"})
+    null_rule = Nulls.SKIPPED
 
     column: Name
     by: Name

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 from itertools import groupby
@@ -34,6 +34,7 @@ from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF
 from zkp_nb.circuits.programs.size_classes import SizedTask, size_class
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import FormatVersion, Records, Statement, register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import MAX_SCALE
@@ -70,6 +71,7 @@ class PlanStatement(Statement):
     kind: ClassVar[str] = "plan"
     strength: ClassVar[int] = 10
     shape: ClassVar[tuple[int, int, int] | None] = None
+    row_order = RowOrder.OPEN
 
     plan: Plan
     width: int
@@ -149,6 +151,12 @@ class PlanStatement(Statement):
         sites = ties_in_order(self.plan, schemas) if is_total else ()
         is_total &= not sites or {numbered(self.plan)[site] for site in sites} <= {*self.ties}
         return content, order if is_total else None
+
+    def order_read(self, records: Records) -> Collection[str]:
+        return self.positions(records)[0]
+
+    def order_sources(self, records: Records) -> Collection[str] | None:
+        return self.positions(records)[1]
 
     def _schemas(self, records: Records) -> Schemas:
         tables = zip(tables_of(self.plan), self.inputs, strict=True)

@@ -23,6 +23,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.rows.subsets import compile_same
 from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -44,6 +45,8 @@ class RowsWithout(Statement):
     kind: ClassVar[str] = "rows-without"
     strength: ClassVar[int] = 28
     shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
+    row_order = RowOrder.OPEN
+    commutes_with_rounding = True
 
     key: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
 

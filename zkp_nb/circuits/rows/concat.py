@@ -17,6 +17,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -98,6 +99,10 @@ class Concat(Several):
     """
 
     kind: ClassVar[str] = "concat"
+    row_order = RowOrder.STACKED
+    dependence = Dependence.ROW_WISE
+    copying = Copying.SELECTED
+    commutes_with_rounding = True
 
     ordered: bool
 
@@ -133,6 +138,8 @@ class Append(Together):
     kind: ClassVar[str] = "append"
     strength: ClassVar[int] = 35
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
+    commutes_with_rounding = True
 
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])

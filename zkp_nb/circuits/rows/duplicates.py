@@ -7,7 +7,7 @@ output rows agree.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from typing import Annotated, ClassVar, Self
 
@@ -24,7 +24,8 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.rows.subsets import compared
-from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.statement import KeysOf, Records, Statement, register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells import vectors
@@ -46,6 +47,7 @@ class DropDuplicates(Statement):
     kind: ClassVar[str] = "drop-duplicates"
     strength: ClassVar[int] = 26
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.OPEN
 
     subset: Names | None
     key: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)] | None
@@ -81,6 +83,9 @@ class DropDuplicates(Statement):
         elif dropped and self.subset is not None and len(self.subset) < len(kept.columns):
             why = f"Which row of {source} was kept for each key is not proven: the prover could pick it."
             yield Freedom(Cause.TIES, why)
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        return [self.key] if self.key else []
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         first: list[Task] = [] if self.key is None else [self._distinct]

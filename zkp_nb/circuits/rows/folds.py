@@ -21,6 +21,7 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.rows.partition import MAX_PARTS, column_names, partition, rests
 from zkp_nb.circuits.rows.subsets import NOT_RANDOM, SPLIT_LIMITS, Splitting, compile_same
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -42,6 +43,9 @@ class Folds(Splitting):
     kind: ClassVar[str] = "folds"
     strength: ClassVar[int] = 30
     shape: ClassVar[tuple[int, int, int] | None] = (1, 2, 2 * MAX_PARTS)
+    row_order = RowOrder.OPEN
+    dependence = Dependence.NAMED
+    copying = Copying.SELECTED
 
     count: Annotated[int, Field(ge=2, le=MAX_PARTS)]
     key: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)] | None = None

@@ -18,6 +18,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.rows.concat import Several, check_rows, reduced, row_tag
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -33,6 +34,8 @@ class Labelled(Several):
     """
 
     kind: ClassVar[str] = "labelled-concat"
+    row_order = RowOrder.STACKED
+    commutes_with_rounding = True
 
     into: Name
     labels: tuple[Any, ...]

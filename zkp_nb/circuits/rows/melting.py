@@ -24,6 +24,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.positional import Side, Stretch, block_bits
 from zkp_nb.circuits.programs.sources import Cell, common_units
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 
@@ -63,6 +64,7 @@ class Melt(Statement):
     kind: ClassVar[str] = "melt"
     strength: ClassVar[int] = 15
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
 
     kept: tuple[Name, ...]
     melted: Annotated[tuple[Melted, ...], Field(min_length=1, max_length=MAX_MELTED)]

@@ -19,6 +19,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.rows.subsets import RowsStatement
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.util.arrays import np
@@ -38,6 +39,10 @@ class DropNulls(RowsStatement):
     kind: ClassVar[str] = "drop-nulls"
     strength: ClassVar[int] = 28
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.OPEN
+    copying = Copying.SELECTED
+    reads_only_nulls = True
+    row_local = True
 
     subset: Names
 
@@ -116,6 +121,11 @@ class FillNulls(Statement):
     kind: ClassVar[str] = "fill-nulls"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.REWRITTEN
+    commutes_with_rounding = True
+    row_local = True
 
     filled: Annotated[tuple[Filled, ...], Field(min_length=1)]
 

@@ -12,6 +12,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask, chosen, hash_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import ColumnMissing, StatementError
 
@@ -85,6 +86,10 @@ class SameRows(RowsStatement):
     kind: ClassVar[str] = "same-rows"
     strength: ClassVar[int] = 20
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.OPEN
+    dependence = Dependence.NAMED
+    copying = Copying.SELECTED
+    commutes_with_rounding = True
 
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
@@ -101,6 +106,9 @@ class RowsOf(RowsStatement):
     kind: ClassVar[str] = "rows-of"
     strength: ClassVar[int] = 40
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.OPEN
+    copying = Copying.SELECTED
+    commutes_with_rounding = True
 
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
@@ -137,6 +145,10 @@ class Split(Splitting):
     kind: ClassVar[str] = "split"
     strength: ClassVar[int] = 30
     shape: ClassVar[tuple[int, int, int] | None] = (1, 2, MAX_SPLIT)
+    row_order = RowOrder.OPEN
+    dependence = Dependence.NAMED
+    copying = Copying.SELECTED
+    commutes_with_rounding = True
 
     def sentence(self, names: Mapping[str, str]) -> str:
         parts = listed(name_of(names, each) for each in self.outputs)

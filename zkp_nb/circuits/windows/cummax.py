@@ -19,6 +19,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import Words, words
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.windows.shifting import meet
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.formats.cells.encoding import Cells
@@ -35,6 +36,7 @@ class RunningExtreme(OneColumn):
     """
 
     kind: ClassVar[str] = "running-extreme"
+    row_order = RowOrder.READ
 
     greatest: bool
 

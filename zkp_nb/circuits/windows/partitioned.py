@@ -6,7 +6,7 @@ Each row is related to the previous row with the same key along that key's chain
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Annotated, ClassVar, Final, Self
 from typing import Literal as OneOf
 
@@ -24,7 +24,8 @@ from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
-from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.statement import KeysOf, Statement, register
+from zkp_nb.circuits.traits import Copying, RowOrder
 from zkp_nb.circuits.windows.partitioned_fill import fill_nulls, keep_values, nearest_within
 from zkp_nb.circuits.windows.shifting import as_counted, as_lengths, whole
 from zkp_nb.circuits.wording import listed, name_of, quoted
@@ -56,6 +57,8 @@ class InGroups(Statement):
     kind: ClassVar[str] = "in-groups"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.READ
+    copying = Copying.EXTENDED
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
     column: Name | None
@@ -102,6 +105,11 @@ class InGroups(Statement):
             case "running-sum":
                 value = value.summed(source.rows)
         return {self.into: value}
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        yield from (key for key in known(self.inputs[0]) if self.into not in key)
+        if self.function == "running-count":
+            yield (*self.by, self.into)
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         return [self._each_once, self._by_row, self._in_order]

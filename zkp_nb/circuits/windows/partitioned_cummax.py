@@ -26,6 +26,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.traits import Copying, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -45,6 +46,8 @@ class ExtremeInGroups(Statement):
     kind: ClassVar[str] = "extreme-in-groups"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 2)
+    row_order = RowOrder.READ
+    copying = Copying.EXTENDED
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
     column: Name

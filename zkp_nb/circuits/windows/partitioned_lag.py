@@ -6,7 +6,7 @@ up by key and number, however many rows lie between.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache, partial
 from typing import Annotated, ClassVar, Final
 
@@ -22,7 +22,8 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import words
-from zkp_nb.circuits.statement import Records, register
+from zkp_nb.circuits.statement import KeysOf, Records, register
+from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import Places, Words, occurrences, places
@@ -42,6 +43,8 @@ class PlaceLag(OneColumn):
     """
 
     kind: ClassVar[str] = "place-lag"
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=3)]
     place: Name
@@ -68,6 +71,9 @@ class PlaceLag(OneColumn):
     def tie_key(self) -> tuple[str, Collection[str]]:
         """The circuit does not check that `place` numbers the rows of a key."""
         return self.inputs[0], (*self.by, self.place)
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        return [key for key in known(self.inputs[0]) if self.into not in key]
 
     def sides(self, source: Source, output: Source) -> tuple[SourceColumn, SourceColumn]:
         theirs, ours = source.column(self.column), output.column(self.into)

@@ -9,7 +9,7 @@ its first value.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Annotated, ClassVar, Final, NamedTuple, Self
 
 from pydantic import Field, model_validator
@@ -27,7 +27,8 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_units
 from zkp_nb.circuits.programs.witness import words
-from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.statement import Records, Statement, register
+from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.windows.rank_order import Method, Order
 from zkp_nb.circuits.windows.shifting import whole
 from zkp_nb.circuits.wording import listed, name_of, quoted
@@ -99,6 +100,10 @@ class Rank(Statement):
     kind: ClassVar[str] = "rank"
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
+    row_order = RowOrder.KEPT
+    dependence = Dependence.ROW_WISE
+    copying = Copying.EXTENDED
+    numbers_ties = True
 
     by: Annotated[tuple[Name, ...], Field(max_length=4)]
     column: Name
@@ -130,6 +135,9 @@ class Rank(Statement):
     def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
         # Nothing proves that its column can hold it. A mean of two ranks may be a half.
         return {self.into: ValueBound(2 * tables[self.inputs[0]].rows, 2)}
+
+    def order_read(self, records: Records) -> Collection[str]:
+        return self.inputs if self.method == "first" else ()
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         return [*self.ordered, self._carried]

@@ -23,6 +23,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_units
 from zkp_nb.circuits.rows.concat import row_tag
 from zkp_nb.circuits.statement import register
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
@@ -42,6 +43,7 @@ class Shift(OneColumn):
     """
 
     kind: ClassVar[str] = "shift"
+    row_order = RowOrder.READ
 
     periods: Annotated[int, Field(ge=-MAX_PERIODS, le=MAX_PERIODS)]
     difference: bool
@@ -128,6 +130,7 @@ class RunningSum(OneColumn):
     """
 
     kind: ClassVar[str] = "running-sum"
+    row_order = RowOrder.READ
 
     window: Annotated[int, Field(ge=1, le=MAX_PERIODS)] | None
     whole: bool
@@ -214,6 +217,8 @@ class FillAlong(OneColumn):
     """
 
     kind: ClassVar[str] = "fill-along"
+    row_order = RowOrder.READ
+    commutes_with_rounding = True
 
     forward: bool
 

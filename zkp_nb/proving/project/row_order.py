@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from zkp_nb.circuits.exactness import order_read_by, order_taken_from, unordered
+from zkp_nb.circuits.exactness import unordered
 from zkp_nb.circuits.statement import Records, Statement, UnknownStatement, parse
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.ledger import Ledger
@@ -18,7 +18,7 @@ def unordered_inputs(
 ) -> tuple[str, ...]:
     """The inputs whose row order the statement reads, and the logged steps leave open."""
     reading = [part for part in statement.parts if part.outputs]
-    read = dict.fromkeys(table for part in reading for table in order_read_by(part, records))
+    read = dict.fromkeys(table for part in reading for table in part.order_read(records))
     known, entries = dict(records), dict[int, ProofEntry]()
     waiting, seen = [*read], {*read}
     while waiting:
@@ -37,7 +37,7 @@ def unordered_inputs(
             known |= {
                 it: ledger.dataset(it) for it in (*named["inputs"], *named["outputs"]) if it not in known
             }
-            parents = {it for part in parts if part.outputs for it in order_taken_from(part, known) or ()}
+            parents = {it for part in parts if part.outputs for it in part.order_sources(known) or ()}
             waiting += parents - seen
             seen |= parents
     found = unordered((entries[index] for index in sorted(entries)), known)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from zkp_nb.circuits.bound_arithmetic import EXACT, chained, hull
-from zkp_nb.circuits.exactness import order_read_by, order_taken_from
 from zkp_nb.circuits.freedom import UNLIMITED, Bound, Cause
 from zkp_nb.circuits.lineage import Cell
 from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.circuits.traits import Copying
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance.copies import flow_of
 
@@ -32,10 +32,7 @@ class Accumulation:
     ) -> None:
         self._records, self._tolerances = records, tolerances
         self._sorted_by = [
-            (fact.inputs[0], name)
-            for fact in facts
-            if fact.kind == "sorted" and fact.statement
-            for name in dict(fact.statement)["columns"]
+            (fact.inputs[0], name) for fact in facts if fact.statement for name in fact.statement.sort_key
         ]
         self._bounds: dict[str, dict[str, Bound]] = {}
         self._reordered: set[str] = set()
@@ -94,23 +91,21 @@ class Accumulation:
     def _through_other(self, step: Statement) -> tuple[Mapping[Cell, Bound], bool]:
         """The same for the catalogue's statements, in which only copies keep a bound."""
         is_moved = not self._reordered.isdisjoint(step.inputs)
-        if is_moved and step.kind in ("sample", "side-by-side", "slice"):
+        reads_order = step.numbers_ties or bool(step.order_read(self._records))
+        if is_moved and reads_order and step.copying in (Copying.SELECTED, Copying.ALIGNED):
             return {(table, name): UNLIMITED for table in step.outputs for name in self._names(table)}, False
-        # Ranks and codes may number equal values by position.
-        reads_order = step.kind in ("codes", "rank") or bool(order_read_by(step, self._records))
-        # A limited bound leaves the nulls where they are.
-        only_nulls = step.kind == "drop-nulls"
         bounds = {}
         for table in step.outputs:
             for name in self._names(table):
                 copied, deciding = flow_of(step, name, self._records)
                 worst = hull(EXACT, *map(self._bound, deciding))
-                is_decided = worst != UNLIMITED if only_nulls else worst == EXACT
+                # A limited bound leaves the nulls where they are.
+                is_decided = worst != UNLIMITED if step.reads_only_nulls else worst == EXACT
                 if not is_decided or (is_moved and reads_order and not copied):
                     bounds[table, name] = UNLIMITED
                 else:
                     bounds[table, name] = hull(EXACT, *map(self._bound, copied))
-        return bounds, not self._reordered.intersection(order_taken_from(step, self._records) or ())
+        return bounds, not self._reordered.intersection(step.order_sources(self._records) or ())
 
     def _bound(self, cell: Cell) -> Bound:
         return self.of(cell[0]).get(cell[1], EXACT)

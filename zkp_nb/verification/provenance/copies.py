@@ -4,29 +4,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from zkp_nb.circuits.expressions.formula import Reference, references
 from zkp_nb.circuits.lineage import Cell
 from zkp_nb.circuits.statement import Records, Statement
-
-_SELECTING: Final = frozenset(
-    """concat drop-nulls filter folds rows-of same-rows sample semi-join slice split
-    stratified-split""".split()  # noqa: SIM905
-)
-"""Kinds that copy some rows. Their parameter `columns` only says which columns are kept."""
-
-_JOINING: Final = ("inner-join", "left-join", "many-to-many-join", "outer-join", "right-join")
-
-_REWRITING: Final = ("cast", "clip", "fill-nulls", "replace")
-"""Kinds that rewrite the columns that they name."""
-
-_EXTENDING: Final = frozenset(
-    """choice codes cut extreme-in-groups fill-along flagged in-groups key-flagged magnitude one-hot parsed
-    place-lag quotient rank root running-extreme running-sum scaled shift time-floor
-    time-part""".split()  # noqa: SIM905
-)
-"""Kinds that write the columns named by `into`, and copy the others from their first input."""
+from zkp_nb.circuits.traits import Copying, RowOrder
 
 
 class Flow(NamedTuple):
@@ -42,7 +25,7 @@ class Flow(NamedTuple):
 
 
 def flow_of(step: Statement, name: str, records: Records) -> Flow:
-    """The flow into one output column. For a kind that is not known here, everything decides."""
+    """The flow into one output column. For a kind that declares no `copying`, everything decides."""
     inputs = [(table, column.name) for table in step.inputs for column in records[table].columns]
     fields, first = dict(step), step.inputs[0]
 
@@ -51,20 +34,20 @@ def flow_of(step: Statement, name: str, records: Records) -> Flow:
         text = json.dumps([value for key, value in parameters if key not in ignored])
         return [cell for cell in inputs if json.dumps(cell[1]) in text]
 
-    if step.kind in _SELECTING:
-        tables = step.inputs if step.kind == "concat" else [first]
+    if step.copying is Copying.SELECTED:
+        tables = step.inputs if step.row_order is RowOrder.STACKED else [first]
         return Flow([(table, name) for table in tables], named("columns"))
-    if step.kind in _JOINING:
+    if step.copying is Copying.JOINED:
         sides = zip(step.inputs, (fields["left"], fields["right"]), strict=True)
         copied = [(table, taken.column) for table, side in sides for taken in side if taken.name == name]
         return Flow(copied, named("left", "right"))
-    if step.kind == "side-by-side":
+    if step.copying is Copying.ALIGNED:
         return Flow([(step.inputs[it.input], it.column) for it in fields["columns"] if it.into == name], ())
-    if step.kind == "derive":
+    if step.copying is Copying.DERIVED:
         return _derived(step, name)
-    if step.kind in _REWRITING:
+    if step.copying is Copying.REWRITTEN:
         is_written = (first, name) in named()
-    elif step.kind in _EXTENDING:
+    elif step.copying is Copying.EXTENDED:
         writers = (step, *fields.get("columns", ()), *fields.get("flags", ()))
         is_written = any(dict(writer).get("into") == name for writer in writers)
     else:

@@ -121,9 +121,9 @@ class FlowGraph:
         """The columns by which facts fix the order of each table."""
         found = defaultdict[str, Nodes](frozenset)
         for fact in self.trace.order.facts:
-            if fact.kind == "sorted" and fact.statement:
+            if fact.statement and fact.statement.sort_key:
                 table = fact.inputs[0]
-                found[table] |= {Node(table, name) for name in dict(fact.statement)["columns"]}
+                found[table] |= {Node(table, name) for name in fact.statement.sort_key}
         return found
 
     def apart_from(self, start: Node, origin: Follow, follow: Follow, *, row_wise: bool) -> Follow:
