@@ -112,7 +112,7 @@ def test_tables_of_another_set_up() -> None:
 def test_another_number_of_proofs(proofs: int) -> None:
     with pytest.raises(ProofRejected, match=f"holds {proofs} proofs and 1 layout"):
         checked(record(), proofs=proofs)
-    with pytest.raises(StatementError, match="each part of it once"):
+    with pytest.raises(StatementError, match="every task exactly once"):
         checked(record(), proofs=proofs, layouts=proofs)
 
 

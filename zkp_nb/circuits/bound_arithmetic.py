@@ -102,7 +102,7 @@ def _ratio(bound: Bound) -> float:
 
 
 def _bound(absolute: float, relative: float, worst: float = inf) -> Bound:
-    """The simplest form. A relative error of 1 or more is dropped, because the rules for extremes need less."""
+    """A normalized bound. A relative error of 1 or more is dropped, because the rules for extremes need it below 1."""
     return Bound(worst) if relative >= 1 or absolute >= worst else Bound(absolute, relative, worst)
 
 

@@ -34,7 +34,7 @@ class Compiled(NamedTuple):
 
 
 class Source:
-    """What programs are derived from. Two are equal if they have the same canonical JSON and the same records."""
+    """A statement with its records. Two are equal if they have the same canonical JSON and the same records."""
 
     def __init__(self, statement: Statement, records: Records) -> None:
         self.statement = statement
@@ -61,13 +61,13 @@ _SHAPE: Final[dict[str, Any]] = {
     "depth": True,
     "columns": {"__all__": {"name", "type", "nullable"}},
 }
-"""What of a record layouts depend on."""
+"""The fields of a record that layouts depend on."""
 
 
 class LayoutCacheKey:
-    """A source that equals all others that differ only in ids and commitments, which have the same layouts.
+    """A cache key that ignores dataset ids and commitments, because layouts do not depend on them.
 
-    So layouts are searched once, although a statement is tried before its witness tables are committed.
+    A statement is compiled both before and after its witness tables are committed; this way layouts are searched once.
     """
 
     def __init__(self, source: Source) -> None:
@@ -115,7 +115,7 @@ def compiled(source: Source, layouts: tuple[Layout, ...]) -> Compiled:
             raise StatementError("A layout has a span of tasks that does not fit its statement.")
     listed = sorted(number for layout in layouts for number in layout.numbers)
     if listed != list(range(len(tasks))) or not all(layout.numbers for layout in layouts):
-        raise StatementError("The programs do not say what the statement says, each part of it once.")
+        raise StatementError("The layouts must list every task exactly once.")
     if not {layout.limb_bits for layout in layouts}.issubset(source.limb_widths):
         raise StatementError("The limb width of the range checks is not available for these tables.")
     programs = []

@@ -1,4 +1,4 @@
-"""Several claims in one statement: all of them hold, and one receipt says so."""
+"""The conjunction of several claims as one statement, with one receipt."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from zkp_nb.circuits.statement import ROLES, Statement, parse, register
 from zkp_nb.errors import StatementError
 
 MAX_CLAIMS: Final = 32
-"""Claims in one statement."""
+"""The maximum number of claims in one statement."""
 
 
 @register

@@ -13,10 +13,10 @@ from zkp_nb.errors import StatementError
 _DECIMAL: Final = re.compile(r"-?[0-9]{1,200}(\.[0-9]{1,100})?", re.ASCII)
 
 RESULT_LIMIT: Final = 2**252
-"""Two numbers below it, of either sign, are less than r apart: a sum modulo r is one of them at most."""
+"""Two integers of smaller magnitude differ by less than r, so at most one of them equals a given sum modulo r."""
 
 Digits = Annotated[str, Field(pattern=r"^-?[0-9]{1,200}(\.[0-9]{1,100})?( s)?$")]
-"""An exact decimal number, or a number of seconds, as text. Bounded: `1e999999999` takes forever to read."""
+"""An exact decimal number, or a number of seconds, as a string. No exponent: `1e999999999` is too slow to parse."""
 
 
 def decimal_text(number: int, scale: int) -> str:
@@ -35,7 +35,7 @@ def decimal_number(text: str, scale: int) -> int:
     if _DECIMAL.fullmatch(text):
         number = int(text.replace(".", ""))
         if abs(number) >= RESULT_LIMIT:
-            raise StatementError("A result of the statement is larger than any that is proven.")
+            raise StatementError("A result of the statement is too large to be proven.")
         if decimal_text(number, scale) == text:
             return number
     raise StatementError("A result of the statement is not written with the digits that its type has.")

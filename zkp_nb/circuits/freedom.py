@@ -1,4 +1,4 @@
-"""What a proven step leaves to its prover. docs/specification/exactness.md defines the terms."""
+"""The choices that a proven step leaves to its prover. docs/specification/exactness.md defines the terms."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Cause(StrEnum):
     """Why the inputs of a step do not determine its result."""
 
     ROWS = "rows"
-    """Nothing says which rows it has."""
+    """The statement does not determine which rows the result has."""
     SPLIT = "split"
     """The prover could pick the part of a split that each row is in."""
     TIES = "ties"
@@ -28,9 +28,9 @@ class Cause(StrEnum):
     MARGIN = "margin"
     """A comparison or a rounding of floats may go either way."""
     TOLERANCE = "tolerance"
-    """A tolerance is not small beside each value."""
+    """A tolerance is not small relative to each value."""
     ASSERTED = "asserted"
-    """Nothing is proven of some columns."""
+    """Some columns are not proven."""
 
 
 class Freedom(NamedTuple):
@@ -74,7 +74,7 @@ UNLIMITED: Final = Bound(inf)
 
 
 def power_of_ten(exponent: int) -> float:
-    """10^exponent, and never 0."""
+    """10^exponent, clamped so that it does not underflow to 0."""
     return float(f"1e{max(exponent, -323)}")
 
 

@@ -24,7 +24,7 @@ million billion trillion percent row rows column columns value values cell cells
 data null nulls number numbers sum mean average median minimum maximum min max true false nan na inf infinity
 proven asserted
 """
-"""Words that turn a sentence around when a column is called so: "everything has no nulls", "have not > 2"."""
+"""Words that change the meaning of a sentence as a column name: "everything has no nulls", "have not > 2"."""
 
 _TELLING: Final = frozenset(_WORDS.split())
 
@@ -37,7 +37,7 @@ _UNSEEN: Final = frozenset(
         ),
     )
 )  # fmt: skip
-"""Characters that are drawn as nothing although Python holds them for printable."""
+"""Characters that are invisible although Python considers them printable."""
 
 _LIKE_LATIN: Final = frozenset(
     "\u0391\u0392\u0395\u0396\u0397\u0399\u039a\u039c\u039d\u039f\u03a1\u03a4\u03a5\u03a7\u03b1\u03b9\u03bd\u03bf"
@@ -45,26 +45,26 @@ _LIKE_LATIN: Final = frozenset(
     "\u0435\u043e\u0440\u0441\u0443\u0445\u0455\u0456\u0458\u04ae\u04af\u04bb\u04c0\u04cf\u0501\u051b\u051d"
     "\u0196\u01c0\u0251\u0261\u0269\u1d11\u212e\u2223\u2228\u2373\u2374\u237a\ua7b3"
 )
-"""Greek, Cyrillic and phonetic letters, and signs, that are drawn like letters of ASCII."""
+"""Greek, Cyrillic and phonetic letters, and symbols, that look like ASCII letters."""
 
 _BACKTICKS: Final = str.maketrans(
     {"`": r"\x60"} | {each: ascii(each)[1:-1] for each in "\u02cb\u02f4\u1fef\u2018\u201b\u2035\uff40"}
 )
-"""Escapes for what would end a name in backticks, or seem to."""
+"""Escapes for the backtick and its lookalikes."""
 
 
 _ID: Final = re.compile("(?:^| )([0-9a-f]{8,})$", re.IGNORECASE)
-"""The digits at the end of a name that could be those of an id."""
+"""A hexadecimal suffix that could pass for the prefix of a dataset id."""
 
 
 def is_plain(text: str) -> bool:
-    """Whether a string can appear in a sentence unquoted: it is ASCII and has no word with a meaning there."""
+    """Whether a string can appear in a sentence unquoted: it is ASCII and is not a reserved word."""
     return text.isascii() and text.lower() not in _TELLING
 
 
 def spelled(value: object) -> str:
     """Like `repr`, but also escapes invisible characters, lookalikes of Latin letters, and right-to-left characters."""
-    # Of several blanks in a row, HTML draws one.
+    # HTML collapses consecutive spaces.
     written = repr(value).replace("  ", r" \x20")
     if written.isascii():
         return written
@@ -88,7 +88,7 @@ def _misleads(character: str, among_latin: bool) -> bool:
     if character in _UNSEEN or unicodedata.bidirectional(character) in ("R", "AL", "AN"):
         return True
     category = unicodedata.category(character)
-    # Roman numerals (Nl) have signs of their own, which are drawn like letters.
+    # Roman numerals (Nl) have their own code points, which look like letters.
     letter = category[0] in "LM" or category == "Nl" or character.isdecimal() or character in _LIKE_LATIN
     # No Latin letter looks like the wide ones of Chinese, Japanese and Korean.
     wide = unicodedata.east_asian_width(character) == "W"

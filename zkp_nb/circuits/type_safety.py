@@ -30,7 +30,7 @@ class Coverage(NamedTuple):
 
 
 def relied_on(statement: Statement, records: Records, layouts: Sequence[Layout] = ()) -> Properties:
-    """What the statement needs of its inputs and outputs and does not prove itself.
+    """The type properties of its inputs and outputs that the statement relies on and does not prove itself.
 
     Witness tables are left out: like aux columns, their cells are any field elements that satisfy the constraints.
     """
@@ -107,7 +107,7 @@ def _is_possible(total: ColumnSum, source: Source) -> bool:
 
 
 def _products(factors: Sequence[str], source: Source) -> Iterator[int]:
-    """The products of the columns at the ends of their types' intervals, among which are the extremes."""
+    """The products of the columns at the endpoints of their types' intervals, which include the extremes."""
     names = sorted(set(factors))
     for ends in product(*(source.column(name).type.interval() or (0,) for name in names)):
         yield prod(end ** factors.count(name) for name, end in zip(names, ends, strict=True))

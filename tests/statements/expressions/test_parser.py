@@ -134,9 +134,9 @@ def test_what_formulas_cannot_say_is_refused_alike(made: Callable[[], object], t
 def test_python_expressions_refuse_what_a_predicate_cannot_say() -> None:
     with pytest.raises(StatementError, match="neither true nor false"):
         bool(col("a") > 1)
-    with pytest.raises(StatementError, match="a \\+ 1` is no column"):
+    with pytest.raises(StatementError, match="a \\+ 1` is not a column"):
         (col("a") + 1).isin([2])
-    with pytest.raises(StatementError, match="is no column"):
+    with pytest.raises(StatementError, match="is not a column"):
         (col("a") - col("b")).is_null()
     with pytest.raises(StatementError, match="`col` takes text as `name`, and was given a number"):
         col(0)  # type: ignore[arg-type]

@@ -184,5 +184,5 @@ def test_layouts_must_list_each_task_once():
         [{}, {"span": (0, 0)}],
         [{"span": (1, end), "tasks": (0,)}],
     ):
-        with pytest.raises(StatementError, match=r"span of tasks|each part of it once"):
+        with pytest.raises(StatementError, match=r"span of tasks|every task exactly once"):
             statement.programs(records, tuple(layout.model_copy(update=each) for each in changes))

@@ -334,9 +334,9 @@ def test_programs_are_put_together_as_a_layout_says() -> None:
 @pytest.mark.parametrize(
     ("changes", "complaint"),
     [
-        ({"tasks": (0,)}, "each part of it once"),
-        ({"tasks": (0, 1, 1)}, "each part of it once"),
-        ({"tasks": (0, 2)}, "each part of it once"),
+        ({"tasks": (0,)}, "every task exactly once"),
+        ({"tasks": (0, 1, 1)}, "every task exactly once"),
+        ({"tasks": (0, 2)}, "every task exactly once"),
         ({"limb_bits": 8}, "limb width"),
         ({"limb_bits": 22}, "limb width"),
         ({"helpers": ()}, "do not add up"),
@@ -351,7 +351,7 @@ def test_a_layout_leaves_nothing_out(changes: dict[str, Any], complaint: str) ->
     with pytest.raises(StatementError, match=complaint):
         case.statement.programs(case.records, [layout.model_copy(update=changes)])
     nothing = Layout(tasks=(), limb_bits=16, helpers=())
-    with pytest.raises(StatementError, match="each part of it once"):
+    with pytest.raises(StatementError, match="every task exactly once"):
         case.statement.programs(case.records, [layout, nothing])
 
 

@@ -14,7 +14,7 @@ from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 
 SUM_BITS: Final = 253
-"""A sum of that many bits stays below r."""
+"""A sum of at most this many bits stays below r."""
 
 Name = Annotated[str, Field(min_length=1)]
 Names = Annotated[tuple[Name, ...], Field(min_length=1)]
@@ -29,7 +29,7 @@ class Fact(Statement):
         """The table and the named columns.
 
         Raises:
-            StatementError: none, one that does not exist, or one twice.
+            StatementError: there are no names, or a name is unknown or repeated.
         """
         source = builder.table(self.inputs[0])
         return source, distinct(source, names)
@@ -39,7 +39,7 @@ def distinct(source: Source, names: Sequence[str]) -> list[SourceColumn]:
     """The named columns.
 
     Raises:
-        StatementError: none, one that does not exist, or one twice.
+        StatementError: there are no names, or a name is unknown or repeated.
     """
     if not names or len(set(names)) != len(names):
         raise StatementError("No column is named, or a column is named twice.")
@@ -47,7 +47,7 @@ def distinct(source: Source, names: Sequence[str]) -> list[SourceColumn]:
 
 
 def check_numeric(column: SourceColumn) -> None:
-    """Refuses to add up what is not a number, with a sentence about what to do."""
+    """Rejects a column that has no exact sum."""
     if column.type.kind == "float64":
         raise FloatColumn(
             column, f"Column {column.name!r} holds floats that are not exact decimals, and has no exact sum."
@@ -60,7 +60,7 @@ def check_numeric(column: SourceColumn) -> None:
 
 
 def check_squares(column: SourceColumn) -> None:
-    """Refuses columns whose sum of squares is not a number of the field."""
+    """Rejects a column whose sum of squares could overflow the field."""
     check_numeric(column)
     bits = column.type.bits or 1
     if column.type.kind == "duration" or 2 * bits + column.source.extent.rows.bit_length() >= SUM_BITS:

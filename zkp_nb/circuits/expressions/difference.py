@@ -25,18 +25,18 @@ from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells
 from zkp_nb.util.arrays import np
 
 _EXACT: Final = 2.0**62
-"""Of smaller integers the highest of 64 bits is the sign."""
+"""Below this magnitude, the top bit of an integer's 64-bit word is its sign."""
 
 _ROUGH: Final = 2.0**100
-"""From there on, what floating point rounds off could hide that an integer is not small."""
+"""From this magnitude on, floating-point rounding could hide that a sum exceeds 64 bits."""
 
 
 class Signed(NamedTuple):
     """Integers between -2^64 and 2^64.
 
     Attributes:
-        words: they modulo 2^64.
-        negative: which are below 0.
+        words: the integers modulo 2^64.
+        negative: which of them are negative.
     """
 
     words: Words
@@ -45,11 +45,11 @@ class Signed(NamedTuple):
 
 @dataclass(frozen=True)
 class Difference:
-    """Left less right, in units that make it whole.
+    """The left side minus the right side, scaled to an integer.
 
     Attributes:
-        terms: a polynomial in the cells of the columns; texts and bytes have their heads in it.
-        columns: all that were named, once each. Where one of them is null there is no difference.
+        terms: a polynomial in the cells of the columns; strings and bytes contribute their heads.
+        columns: the referenced columns, once each. The difference is undefined where one of them is null.
     """
 
     source: Source
@@ -58,17 +58,17 @@ class Difference:
 
     @property
     def hashed(self) -> bool:
-        """Whether it is of texts or bytes: then all that it tells is whether they are equal."""
+        """Whether it compares strings or bytes, in which case it only shows whether they are equal."""
         return any(column.type.is_hashed for column in self.columns)
 
     @property
     def constant(self) -> int | None:
-        """What it is on every row, where the columns cancel each other."""
+        """Its value on every row if the columns cancel out, otherwise None."""
         return None if any(monomial for monomial, _ in self.terms) else sum(c for _, c in self.terms)
 
     @property
     def bits(self) -> int:
-        """How many bits the types allow d, where it is not negative, and -1 - d, where it is."""
+        """The bit width that the types imply for the difference d if it is nonnegative, and for -1 - d otherwise."""
         low = high = 0
         for monomial, c in self.terms:
             ends = [c]
@@ -85,7 +85,7 @@ class Difference:
         return value
 
     def tails(self, builder: Builder) -> Expr:
-        """The same of the parts of texts or bytes that follow the head, as one number."""
+        """The difference of the tails (the parts after the head) of strings or bytes, as one field element."""
         first, *others = self.columns[0].parts[1:]
         if not others:
             tails = [(tuple((number, first) for number, _ in monomial), c) for monomial, c in self.terms]
@@ -94,7 +94,7 @@ class Difference:
         return builder.operand("difference/tail", [*ours, *((0 - power, cell) for power, cell in theirs)])
 
     def _sum(self, builder: Builder, label: str, terms: Iterable[tuple[Monomial, int]]) -> Expr:
-        """What is linear makes one operand; the rest is added behind it."""
+        """The sum of the terms. The linear ones form one operand, to which the others are added."""
         columns = self.source.columns
         linear = [
             (c, columns[monomial[0][0]].cell(monomial[0][1])) for monomial, c in terms if len(monomial) == 1
@@ -106,7 +106,7 @@ class Difference:
                 value = value + prod(factors, start=builder.constant(c))
         return value
 
-    # -- with the data at hand --------------------------------------------------------------------
+    # -- methods that need the data ------------------------------------------------------------------
 
     def present(self) -> Mask:
         """Where no column is null."""
@@ -117,7 +117,7 @@ class Difference:
         return result
 
     def equal(self) -> Mask:
-        """Where both sides are equal; anything where a column is null."""
+        """The rows where both sides are equal; unspecified where a column is null."""
         same: Mask = self.cells().words == 0
         for part in self.columns[0].parts[1:] if self.hashed else ():
             ours, theirs = (self._part((column.number, part)) for column in self.columns)
@@ -125,10 +125,10 @@ class Difference:
         return same
 
     def cells(self) -> Signed:
-        """The difference on each row; anything where a column is null.
+        """The difference on each row; unspecified where a column is null.
 
         Raises:
-            StatementError: the data have one of more than 64 bits.
+            StatementError: a difference exceeds 64 bits.
         """
         rows = self.source.extent.rows
         total, near, largest = np.zeros(rows, np.uint64), np.zeros(rows), 0.0
@@ -144,12 +144,12 @@ class Difference:
         if largest >= _ROUGH or (self.bits > MAX_WIDTH and far.max() >= 2.0**63):
             raise StatementError(
                 "In some row, the difference of the compared values exceeds 64 bits.",
-                todo="Compare smaller numbers, or such with fewer digits.",
+                todo="Compare smaller numbers, or numbers with fewer digits.",
             )
         return Signed(total, np.where(far < _EXACT, total.view(np.int64) < 0, near < 0))
 
     def inverses(self) -> Cells:
-        """The inverse of each difference in the field; 0 of 0."""
+        """The inverse of each difference in the field, with 0 for 0."""
         found, negative = self.cells()
         result = inverses(found, False, [0])
         if negative.any():
@@ -167,7 +167,7 @@ class Difference:
 
 
 def difference(source: Source, left: Formula, right: Formula) -> Difference:
-    """Left less right.
+    """The difference `left - right`.
 
     Raises:
         StatementError: no column is named, or the two sides cannot be compared.

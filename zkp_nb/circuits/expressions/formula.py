@@ -31,11 +31,11 @@ MIRRORED: Final[dict[Comparison, Comparison]] = {
 
 
 LENGTHS: Final = {"days": 86_400, "hours": 3_600, "minutes": 60, "seconds": 1}
-"""Of durations as formulas write them, in seconds."""
+"""The units of durations in formulas, in seconds."""
 
 
 MAX_DEPTH: Final = 180
-"""Levels of a predicate or formula. Each is a level of JSON, and a receipt is read up to 200 levels."""
+"""The maximum depth of a predicate or formula. Each level is a level of JSON, and a receipt may have 200."""
 
 
 def too_deep() -> StatementError:
@@ -78,7 +78,7 @@ class _Predicate(_Node):
         return Not(op="not", term=self)  # type: ignore[arg-type]
 
     def _terms(self, kind: type[And] | type[Or]) -> tuple[Predicate, ...]:
-        """Its terms, where it is of that kind already."""
+        """Its terms if it is already of that kind, otherwise itself."""
         return self.terms if isinstance(self, kind) else (self,)  # type: ignore[return-value]
 
     def __bool__(self) -> bool:
@@ -97,7 +97,7 @@ class Compare(_Predicate):
 
 
 class BinaryComparison(_Predicate):
-    """Columns compared with each other, or arithmetic of columns with anything."""
+    """A comparison of two formulas, at least one of which refers to a column."""
 
     op: OneOf["relation"]
     sign: Comparison
@@ -181,7 +181,7 @@ class Duration(_Node):
 
 
 class Moment(_Node):
-    """A timestamp in a formula, ISO 8601, in UTC where its text says so."""
+    """An ISO 8601 timestamp in a formula; in UTC if it has a time zone."""
 
     op: OneOf["timestamp"]
     value: Any
@@ -193,7 +193,7 @@ Formula = Annotated[
 
 
 def not_understood(part: str) -> StatementError:
-    """Says what predicates and formulas are made of, where one holds something else."""
+    """The error for unsupported syntax, which lists what predicates and formulas may contain."""
     return StatementError(
         f"{part[:80]!r} is not understood here.",
         why="A predicate compares columns, constants and formulas, and joins that with and, or, not; a formula "
@@ -204,7 +204,7 @@ def not_understood(part: str) -> StatementError:
 
 
 def _refused(written: str) -> Callable[..., NoReturn]:
-    """An operator that formulas do not have."""
+    """An operator method that raises, for operators that formulas do not support."""
 
     def operator(*sides: object) -> NoReturn:
         parts = map(str, sides)
@@ -263,7 +263,7 @@ class Col:
         """The column is not null."""
         return ~self.is_null()
 
-    # The words of pandas and polars, which predicates as text know, too.
+    # Aliases from pandas and polars, which the predicate parser also accepts.
     is_in, is_between = isin, between
     isna = isnull = is_null
     notna = notnull = is_not_null = not_null
@@ -311,27 +311,27 @@ class Col:
     def _name(self) -> str:
         if not isinstance(self.formula, Reference):
             raise StatementError(
-                f"`{formula_text(self.formula)}` is no column.",
-                why="Membership and nulls are asked of a column; a result can be compared.",
+                f"`{formula_text(self.formula)}` is not a column.",
+                why="Membership and null tests apply only to a column; a formula can only be compared.",
                 todo="Compare it, or commit it as a column first.",
             )
         return self.formula.name
 
 
 def formula_of(side: object) -> Formula:
-    """The formula that a side of an operator is: of columns, or a constant."""
+    """Converts an operand to a formula; anything but a formula or a `Col` is a constant."""
     if isinstance(side, (Reference, Constant, Arithmetic, Seconds, Duration, Moment)):
         return side
     return side.formula if isinstance(side, Col) else Constant(op="constant", value=side)
 
 
 def _operand(side: object) -> Formula:
-    """The same, with times and durations among constants."""
+    """Like `formula_of`, but also converts timestamps and durations."""
     if isinstance(side, timedelta):
         length = Fraction(side // timedelta(microseconds=1), 10**6)
         seconds = int(length) if length.denominator == 1 else float(length)
         return Duration(op="duration", of=Constant(op="constant", value=seconds))
-    # Large numbers are texts, too.
+    # Large numbers are strings too, but have no hyphen after their sign.
     if isinstance(side, datetime) or (isinstance(side, str) and "-" in side[1:]):
         return Moment(op="timestamp", value=side)
     return formula_of(side)
@@ -378,7 +378,7 @@ def columns_of(predicate: Predicate) -> Iterator[str]:
 
 
 def predicate_text(predicate: Predicate) -> str:
-    """The predicate as one would write it."""
+    """The predicate in the syntax that the parser reads."""
     match predicate:
         case Compare(op=op, column=column, value=value):
             return f"{quoted(column)} {op} {spelled(value)}"
@@ -401,7 +401,7 @@ def predicate_text(predicate: Predicate) -> str:
 
 
 def formula_text(formula: Formula) -> str:
-    """The formula as one would write it."""
+    """The formula in the syntax that the parser reads."""
     match formula:
         case Reference(name=name):
             return quoted(name)

@@ -1,9 +1,9 @@
-"""Constants of statements: Python values, their form in a document, and the cells they mean.
+"""Constants of statements: conversions between Python values, their form in a document, and cells.
 
-In a document a number is a JSON number where that is exact and decimal text where not; against a column of
-floats it is the nearest one, as in Python, so that 1e23 finds the 1e23 of the column. Dates and times
-are ISO 8601 text, in UTC for columns with a zone; durations are seconds, `"90.5 s"`; bytes are
-hexadecimal. Each constant has one form for each column type; another one is refused.
+In a document, a number is a JSON number if that is exact, and a decimal string otherwise. For a float column it is
+rounded to the nearest float, as in Python, so that 1e23 matches the column's 1e23. Dates and times are ISO 8601
+strings, in UTC for columns with a time zone; durations are seconds, `"90.5 s"`; bytes are hexadecimal. Each constant
+has one canonical form for each column type, and any other form is rejected.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ Literal = bool | int | float | str
 
 _SECOND_DIGITS: Final = {"s": 0, "ms": 3, "us": 6, "ns": 9}
 
-# Without exponents: 1e999999999 would be a number of a gigabyte.
+# No exponents: 1e999999999 would expand to a billion digits.
 _PLAIN: Final = re.compile(r"-?[0-9]{1,400}(\.[0-9]{1,80})?")
 
 
@@ -69,7 +69,7 @@ def value_of(document: object, type_: ColumnType) -> object:
         StatementError: it is not a literal for a column of that type.
     """
     if type(document) is int and type_.kind == "int" and abs(document) <= SAFE_INTEGER:
-        return document  # as what follows finds, too; lists have many of them
+        return document  # fast path for long lists of integers
     try:
         value = _read(document, type_)
         written = literal(value, type_)
@@ -86,26 +86,26 @@ _ANY_NUMBER: Final = ColumnType.decimal(38, 128)
 
 
 def number_literal(value: object) -> Literal:
-    """The form in a document of a number that is no value of a column: a factor, a divisor.
+    """The form in a document of a number that belongs to no column, such as a factor or a divisor.
 
     Raises:
-        StatementError: it is no finite number, or has no exact decimal form.
+        StatementError: it is not a finite number, or has no exact decimal form.
     """
     try:
         document = literal(value, _ANY_NUMBER)
     except TableError:
         raise StatementError(
-            "A factor, a divisor or a bound is not a finite number.", todo="Give one."
+            "A factor, a divisor or a bound is not a finite number.", todo="Pass a finite number."
         ) from None
     exact_number(document)
     return document
 
 
 def exact_number(document: object) -> Fraction:
-    """The number of such a literal.
+    """The inverse of `number_literal`.
 
     Raises:
-        StatementError: it is not written as one.
+        StatementError: the document is not such a literal.
     """
     value = value_of(document, _ANY_NUMBER)
     try:
@@ -139,10 +139,10 @@ def _plain(number: str) -> bool:
 
 
 def _nearest(value: Any) -> Literal:
-    """The float that a number is read as.
+    """The literal of the float nearest to a number.
 
-    From 2^53 to 10^21 JSON writes whole floats as integers, which are text here; longer ones that somebody wrote
-    with all their digits keep them.
+    From 2^53 to 10^21, JSON writes integral floats as integers, so they become strings here. A larger integer keeps its
+    digits if it was not given as a float and a float represents it exactly.
     """
     try:
         near = float(Fraction(value))
@@ -184,7 +184,7 @@ def _iso(type_: ColumnType, cell: int) -> str:
 
 
 def number_text(total: int, type_: ColumnType) -> str:
-    """A sum of cells as a result: all digits of the column's scale; durations in seconds."""
+    """Formats a sum of cells with all digits of the column's scale; durations in seconds."""
     return seconds(total, type_) if type_.kind == "duration" else decimal_text(total, type_.scale or 0)
 
 
@@ -201,5 +201,5 @@ def number_cell(text: str, type_: ColumnType) -> int:
 
 
 def seconds(cell: int, type_: ColumnType) -> str:
-    """A duration of that many units, `"90.500000 s"`."""
+    """Formats a duration cell in seconds: `"90.500000 s"`."""
     return f"{decimal_text(cell, _SECOND_DIGITS[type_.unit or 'us'])} s"

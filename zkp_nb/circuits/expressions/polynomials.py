@@ -1,7 +1,7 @@
-"""Arithmetic of columns as polynomials with integer coefficients, and its meaning for nulls.
+"""Formulas as polynomials with integer coefficients, including their treatment of nulls.
 
-Variables are the cells of columns and of their null companions. A cell is 0 where its companion is 1,
-and a companion is 0 or 1, so x n = 0 and n n = n.
+The variables are the cells x of columns and their null flags n. A cell is 0 where its null flag is 1, and a null flag
+is 0 or 1, so x n = 0 and n n = n.
 """
 
 from __future__ import annotations
@@ -35,13 +35,13 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import UNITS, ColumnType
 
 Variable: TypeAlias = tuple[int, str]
-"""Number of a column, and `value` or `null`."""
+"""A column index and the name of a part, such as `value` or `null`."""
 
 Monomial: TypeAlias = tuple[Variable, ...]
 Polynomial: TypeAlias = dict[Monomial, int]
 
 MAX_SCALE = 76
-"""Digits after the point that a product may take: twice those of a column."""
+"""The maximum scale of a product: twice that of a column."""
 
 MAX_MONOMIALS = 64
 
@@ -57,12 +57,12 @@ class Scaled:
     scale: int
 
     def at(self, scale: int) -> Polynomial:
-        """The same at a larger scale."""
+        """The polynomial converted to a larger scale."""
         return {monomial: c * 10 ** (scale - self.scale) for monomial, c in self.polynomial.items()}
 
 
 def expand(formula: Formula, source: Source) -> Scaled:
-    """The polynomial of a formula, nulls aside.
+    """The polynomial of a formula, ignoring nulls.
 
     Raises:
         StatementError: a column is not a number, or the formula is too large.
@@ -88,7 +88,7 @@ def expand(formula: Formula, source: Source) -> Scaled:
 
 
 def constants_as_literals(formula: Formula) -> Formula:
-    """The formula with its constants in their one form.
+    """The formula with its constants in canonical form.
 
     Raises:
         StatementError, TableError: a constant is not a decimal number.
@@ -118,7 +118,7 @@ def _type_of(moment: object) -> ColumnType:
 
 
 def numeric(column: SourceColumn) -> SourceColumn:
-    """The column, if one can calculate with it; else a StatementError."""
+    """Returns the column if formulas can use it, and raises `StatementError` otherwise."""
     if column.type.kind == "float64":
         raise FloatColumn(column, f"Column {column.name!r} is float64, which formulas cannot use.")
     if column.type.kind not in ("int", "decimal", "bool", "timestamp", "duration") or column.type.wide:
@@ -130,22 +130,22 @@ def numeric(column: SourceColumn) -> SourceColumn:
 
 
 def digits(type_: ColumnType) -> int:
-    """How many digits after the point a cell has: of a number, or of the seconds of a time."""
+    """The decimal scale of a cell; for timestamps and durations, relative to seconds."""
     return len(str(UNITS[type_.unit])) - 1 if type_.unit else type_.scale or 0
 
 
 Measured: TypeAlias = tuple[str, str | None]
-"""`number`, `duration`, or `timestamp` and its zone."""
+"""The dimension of a formula: `number`, `duration`, or `timestamp` with its time zone."""
 
 NUMBER: Final[Measured] = "number", None
 DURATION: Final[Measured] = "duration", None
 
 
 def measured(formula: Formula, source: Source) -> Measured:
-    """What the values of a formula are.
+    """The dimension of a formula's values.
 
     Raises:
-        StatementError: nothing: times are added up, or numbers and times.
+        StatementError: the dimensions do not match, as in the sum of two timestamps.
     """
     match formula:
         case Constant():
@@ -186,14 +186,14 @@ _MEASURED: Final = {
 
 
 def largest(column: SourceColumn) -> int:
-    """The largest cell that the type of a column of `numeric` allows, without its sign."""
+    """The largest absolute value of a cell that the type of a numeric column allows."""
     bounds = column.type.interval()
     assert bounds is not None
     return max(map(abs, bounds))
 
 
 def bound(polynomial: Polynomial, source: Source) -> int:
-    """What no value of a polynomial without nulls exceeds, without its sign."""
+    """An upper bound on the absolute value of a polynomial that has no null flags."""
     return sum(
         abs(c) * prod(largest(source.columns[number]) for number, _ in monomial)
         for monomial, c in polynomial.items()
@@ -201,7 +201,7 @@ def bound(polynomial: Polynomial, source: Source) -> int:
 
 
 def reached(formula: Formula, table: TableBounds) -> ValueBound:
-    """How far the values of a formula go, where those of its columns go as far as is known."""
+    """A bound on the values of a formula, given the bounds of its columns."""
     match formula:
         case Reference(name=name):
             return table[name]
@@ -215,7 +215,7 @@ def reached(formula: Formula, table: TableBounds) -> ValueBound:
 
 
 def apart(predicates: Iterable[Predicate], table: TableBounds) -> ValueBound:
-    """How far what predicates compare with each other can be apart."""
+    """A bound on the difference between the two sides of any `BinaryComparison` in the predicates."""
     found = ValueBound(0)
     for predicate in predicates:
         match predicate:
@@ -243,7 +243,7 @@ def where_present(polynomial: Polynomial, columns: list[SourceColumn]) -> Polyno
 
 
 def added(a: Polynomial, b: Polynomial, factor: int = 1) -> Polynomial:
-    """a + factor b, in the order of a, then b; without zeros."""
+    """a + factor * b, with the monomials of a first and no zero coefficients."""
     result = dict(a)
     for monomial, c in b.items():
         result[monomial] = result.get(monomial, 0) + factor * c
@@ -251,7 +251,7 @@ def added(a: Polynomial, b: Polynomial, factor: int = 1) -> Polynomial:
 
 
 def product(a: Polynomial, b: Polynomial) -> Polynomial:
-    """a b, with x n = 0 and n n = n."""
+    """a * b, reduced by x n = 0 and n n = n."""
     result: Polynomial = {}
     for left, c in a.items():
         for right, d in b.items():

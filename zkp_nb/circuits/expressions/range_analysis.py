@@ -27,16 +27,16 @@ if TYPE_CHECKING:
 _DAY: Final = 86_400
 
 _LIMBS: Final = 21
-"""Bits by which the range of a sign may be wider than asked for: it ends with a whole limb."""
+"""Bits by which a range check may be wider than requested, because it is rounded up to whole limbs."""
 
 _NEAR: Final = 1 << 86
-"""What a range can take two numbers to be apart is less."""
+"""Strict upper bound on a range-checked difference."""
 
 _WIDEST: Final = 66
-"""Bits of three limbs of 22, the widest range of 64."""
+"""The widest range check of a 64-bit value: three limbs of 22 bits."""
 
 Found = Mapping[str | None, "ValueBound"]
-"""By column; under None what is calculated on the way and stands in no column."""
+"""Bounds by column name. The key None is for intermediate values, which are in no column."""
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class ValueBound:
         return ValueBound(self.largest * other.largest, self.unit * other.unit, self.divisor * other.divisor)
 
     def __or__(self, other: ValueBound) -> ValueBound:
-        """The bound on values that may be of either kind."""
+        """The bound on values that satisfy either bound."""
         unit = lcm(self.unit, other.unit)
         largest = max(each.largest * (unit // each.unit) for each in (self, other))
         return ValueBound(largest, unit, max(self.divisor, other.divisor))
@@ -74,7 +74,7 @@ class ValueBound:
         return other if self.goes_beyond(other) else self
 
     def goes_beyond(self, other: ValueBound) -> bool:
-        """Whether these numbers may be larger than others, or have more digits after the point, or other fractions."""
+        """Whether this bound allows larger values, a finer unit or larger divisors than `other`."""
         finer = self.divisor > other.divisor or self.unit > other.unit
         return finer or self.largest * other.unit > other.largest * self.unit
 
@@ -84,8 +84,10 @@ class ValueBound:
 
     @property
     def comes_round(self) -> bool:
-        """Whether these values can overflow: two of them can be r apart in their unit, and so count as equal, or so
-        nearly r apart that one seems to follow the other, because range checks also hold only modulo r.
+        """Whether these values can overflow.
+
+        Two of them may differ by r units and so appear equal, or by nearly r and so appear in the wrong order, because
+        range checks also hold only modulo r.
         """
         return (self + self).largest >= FIELD_MODULUS - _NEAR
 
@@ -114,15 +116,13 @@ class TableBounds:
         return any(self[column.name].goes_beyond(typed(column)) for column in self.source.columns)
 
     def cells(self, name: str) -> ValueBound:
-        """The bound on the cells of a column, which count its units."""
+        """The bound on the cells of a column, which are its values in multiples of its unit."""
         found, unit = self[name], self.source.column(name).unit
         common = gcd(found.unit, unit)
         return ValueBound(found.largest * (unit // common), found.unit // common, found.divisor)
 
     def total(self, *names: str, result: str) -> ValueBound:
-        """The bound on the sum of a column, or of a product of columns, and on the value that a statement gives for
-        it.
-        """
+        """A bound on the difference between the sum of a column, or of a product of columns, and the stated result."""
         product = reduce(ValueBound.__mul__, map(self.cells, names))
         return product.summed(self.rows) + ValueBound(decimal_digits(result))
 
@@ -142,7 +142,7 @@ class TableBounds:
 
 
 def decimal_digits(result: str) -> int:
-    """The absolute value, in cells, of a statement's result, which has all digits of its column."""
+    """The absolute value of a stated result as a cell. The result is written with the full scale of its column."""
     return int(re.sub(r"[^0-9]", "", result))
 
 
@@ -153,7 +153,7 @@ def typed(column: SourceColumn) -> ValueBound:
 
 def of_cells(column: SourceColumn, *ends: int) -> ValueBound:
     """The bound of a column whose cells lie between these values."""
-    # Times are seconds, and so are dates, which may become times.
+    # Timestamps are measured in seconds. So are dates, because they can be cast to timestamps.
     return ValueBound(max(map(abs, ends)) * (_DAY if column.type.kind == "date" else 1), column.unit)
 
 
@@ -168,7 +168,7 @@ def ranged(column: SourceColumn, equation: ValueBound, largest: int | None = Non
     Args:
         equation: the bound of its equation; if that overflows, a value within the range may still be false.
         largest: the maximum that the range allows; by default that of the column's type. A forger may declare
-            a type that says less than is proven.
+            a type that is looser than the proven range.
     """
     if equation.comes_round:
         return equation
@@ -212,7 +212,7 @@ def follow(
         output, columns = tables[each], {}
         for name in output.source.names:
             carried = [table[name] for table in inputs if name in table]
-            # A statement that does not say what a new column holds has not made more of it than there was.
+            # A column for which the statement gives no bound is copied from the inputs, so their bounds apply.
             anything = (table[other] for table in inputs for other in table.source.names)
             reach = found[name] if name in found else of_any(*(carried or anything), output[name])
             if (reach | output[name]).comes_round:

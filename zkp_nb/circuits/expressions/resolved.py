@@ -33,12 +33,12 @@ from zkp_nb.formats.cells.encoding import Cells, wide_from_ints
 from zkp_nb.util.arrays import np
 
 MAX_MEMBERS: Final = 12
-"""Constants in one membership: the degree of its constraint allows no more."""
+"""The maximum number of constants in one membership atom, limited by the degree of its constraint."""
 
 MAX_TERMS: Final = 200
 
 Member: TypeAlias = int | tuple[int, ...]
-"""The cell of a value, or one for each part where it is hashed."""
+"""The cell of a value, or one cell for each part if the value is hashed."""
 
 
 def parts_of(member: Member) -> tuple[int, ...]:
@@ -73,14 +73,14 @@ class OneOf:
 
 @dataclass(frozen=True)
 class IsTrue:
-    """A bool, and true."""
+    """A boolean column is true."""
 
     column: SourceColumn
 
 
 @dataclass(frozen=True)
 class Missing:
-    """Null."""
+    """The column is null."""
 
     column: SourceColumn
 
@@ -104,21 +104,21 @@ Atom: TypeAlias = AtLeast | Within | OneOf | IsTrue | NotLess | Same | Missing
 
 @dataclass(frozen=True)
 class Complement:
-    """Not null, and not so."""
+    """No operand is null, and the atom does not hold."""
 
     atom: AtLeast | OneOf | IsTrue | NotLess | Same
 
 
 @dataclass(frozen=True)
 class Opposite:
-    """Not so."""
+    """Logical negation."""
 
     term: Tree
 
 
 @dataclass(frozen=True)
 class All:
-    """All of these, in order; nothing at all is true."""
+    """The conjunction of the terms; true if there are none."""
 
     terms: tuple[Tree, ...]
 
@@ -159,7 +159,7 @@ def literals(predicate: Predicate, source: Source) -> Predicate:
     """The predicate with each constant in the form of its column's type.
 
     Raises:
-        StatementError: a column does not exist, a constant is of another kind, or there is too much of it.
+        StatementError: a column does not exist, a constant has the wrong type, or there are too many terms.
     """
 
     def convert(term: Predicate) -> Predicate:
@@ -199,7 +199,7 @@ def literals(predicate: Predicate, source: Source) -> Predicate:
 
 
 def check_size(predicates: Sequence[Predicate]) -> None:
-    """Refuses more terms than anybody should look through, whoever wrote them."""
+    """Rejects predicates with more than `MAX_TERMS` terms, which bounds the work on untrusted input."""
     waiting, count = [*predicates], 0
     while waiting:
         count += 1
@@ -242,12 +242,12 @@ def split_intervals(tree: Tree) -> Tree:
 
 
 def columns_of(atom: Atom) -> tuple[SourceColumn, ...]:
-    """The columns that an atom is about: where one of them is null, it does not hold, `Missing` aside."""
+    """The columns that an atom reads. Except for `Missing`, an atom is false where one of them is null."""
     return atom.difference.columns if isinstance(atom, (NotLess, Same)) else (atom.column,)
 
 
 def holds(tree: Tree, rows: int) -> Mask:
-    """Which rows satisfy it; needs the data."""
+    """Evaluates the tree on every row; needs the data."""
     match tree:
         case All(terms=terms):
             result = np.ones(rows, np.bool_)
@@ -333,7 +333,7 @@ def _relate(source: Source, relation: BinaryComparison) -> Tree:
             column = source.column(side.name)
             if not (equality and column.type.is_hashed):
                 interval(column)
-    # a <= b is b >= a, and a > b is that it is not so.
+    # a <= b is b >= a, and a > b is its negation.
     found = difference(source, right, left) if sign in ("<=", ">") else difference(source, left, right)
     negated = sign in ("<", ">", "!=")
     if found.constant is not None:
@@ -347,7 +347,7 @@ def _at_least(column: SourceColumn, threshold: int) -> Tree:
     low, high = interval(column)
     if column.type.kind == "bool":
         return present(column) if threshold <= low else FALSE if threshold > high else IsTrue(column)
-    # What the type alone would decide is proven, too: a cell need not be of its type.
+    # A comparison that the type alone would decide is still proven, because a cell may violate its type.
     if max(high - threshold, threshold - 1 - low).bit_length() > MAX_WIDTH:
         raise _beyond(column)
     return AtLeast(column, threshold)
@@ -361,7 +361,7 @@ def _one_of(column: SourceColumn, documents: tuple[object, ...]) -> Tree:
             members[column.type.encode_scalar(value)] = None
             continue
         cell, exact = column.type.floor_scalar(value)
-        # A cell need not be of its type, but 64 bits hold each.
+        # A cell may violate its type, but it always fits in 64 bits.
         least = -(2**63) if interval(column)[0] < 0 else 0
         if not least <= cell < least + 2**64:
             raise _beyond(column)
@@ -388,7 +388,7 @@ def interval(column: SourceColumn) -> tuple[int, int]:
     """Bounds of a cell by the column's type.
 
     Raises:
-        StatementError: the type has none of at most 64 bits.
+        StatementError: the type is not an interval of at most 64 bits.
     """
     bounds = column.type.interval()
     if bounds is None or column.type.wide:
@@ -417,7 +417,7 @@ def _opposite(tree: Tree) -> Tree:
 
 
 def _all(terms: list[Tree]) -> Tree:
-    """The conjunction: flat, without repetition, two thresholds of one column as an interval."""
+    """The conjunction, flattened and deduplicated. A lower and an upper bound of one column merge into `Within`."""
     flat: dict[Tree, None] = {}
     for term in terms:
         for part in term.terms if isinstance(term, All) else (term,):

@@ -17,17 +17,17 @@ from zkp_nb.util.arrays import np, npt
 
 
 def cell_of(document: object, column: SourceColumn) -> int:
-    """The cell of a value in a statement, which the column's type must hold.
+    """The cell of a value in a statement. The value must be in the range of the column's type.
 
     Raises:
-        StatementError: it is not written as a value of that type is, or cells of the type have no order.
+        StatementError: it is not a literal of that type, or the type is not ordered.
     """
     if type(document) is int and document in column.plain:
         return document
     low, high = interval(column)
     cell = member_of(document, column)
     if not isinstance(cell, int) or not low <= cell <= high:
-        raise StatementError(f"A value of the statement cannot stand in column {column.name!r}.")
+        raise StatementError(f"A value of the statement is outside the type of column {column.name!r}.")
     return cell
 
 
@@ -35,10 +35,10 @@ def member_of(document: object, column: SourceColumn) -> Member:
     """The cell of a value in a statement, or (head, tail) where it is hashed.
 
     Raises:
-        StatementError: it is not written as a value of that type is.
+        StatementError: it is not a literal of that type.
     """
     if type(document) is int and document in column.plain:
-        return document  # as what follows finds, too; lists have many of them
+        return document  # fast path for long lists of integers
     try:
         return column.type.encode_scalar(value_of(document, column.type))
     except TableError as error:
@@ -46,8 +46,10 @@ def member_of(document: object, column: SourceColumn) -> Member:
 
 
 def slots(columns: Sequence[SourceColumn], members: Sequence[Sequence[int] | None]) -> tuple[int, ...]:
-    """A public row as its fingerprint takes it, power by power: of each column the parts of its cell, None for
-    null, and whether it is null."""
+    """The coefficients of a public row's fingerprint: for each column the parts of its cell, then its null flag.
+
+    A member of None is null.
+    """
     cells: list[int] = []
     for column, member in zip(columns, members, strict=True):
         cells += (*[0] * len(column.parts), 1) if member is None else (*member, 0)
@@ -55,7 +57,7 @@ def slots(columns: Sequence[SourceColumn], members: Sequence[Sequence[int] | Non
 
 
 def document_of(value: object, column: SourceColumn) -> Literal:
-    """A constant that a user gave, as statements write it; a StatementError where the type has none such."""
+    """Converts a user's constant to a literal. Raises `StatementError` if the column's type has no such value."""
     try:
         return literal(value, column.type)
     except TableError as error:
@@ -65,10 +67,10 @@ def document_of(value: object, column: SourceColumn) -> Literal:
 
 
 def published(cell: int, column: SourceColumn) -> Literal:
-    """A cell of the column as statements write it.
+    """Converts a cell of the column to a literal.
 
     Raises:
-        StatementError: it is a time that ISO 8601 has no form for here.
+        StatementError: it is a timestamp that `datetime` cannot represent.
     """
     value = column.type.decode(cell)
     if isinstance(value, np.datetime64):
@@ -87,7 +89,7 @@ def data_of(column: SourceColumn) -> Column:
 
 
 def cells_of(column: SourceColumn) -> Cells:
-    """The one vector of a column that is not hashed; of one that is, its heads."""
+    """The cells of a column, or their heads if the column is hashed."""
     return data_of(column).data[0]
 
 
@@ -98,7 +100,7 @@ def present_of(column: SourceColumn) -> Mask:
 
 
 def holding(column: SourceColumn, member: Member | None) -> Mask:
-    """Where a column holds a constant, or null."""
+    """The rows where a column equals a constant, or is null if the constant is None."""
     if member is None:
         return ~present_of(column)
     found = present_of(column)
@@ -108,7 +110,7 @@ def holding(column: SourceColumn, member: Member | None) -> Mask:
 
 
 def marked(rows: int, places: npt.NDArray[Any] | slice) -> Mask:
-    """A bit for each row, set at the places."""
+    """A mask over the rows that is true at the given positions."""
     bits = np.zeros(rows, np.bool_)
     bits[places] = True
     return bits
@@ -124,7 +126,7 @@ def equal_to(vector: Cells, cell: int) -> Mask:
 
 
 def numbers(column: SourceColumn, factor: int, terms: int = 1) -> npt.NDArray[Any]:
-    """Cells times a factor, of which sums of that many terms are exact."""
+    """The cells times a factor, in a dtype in which sums of `terms` of them do not overflow."""
     cells = cells_of(column)
     largest = max(-int(cells.min(initial=0)), int(cells.max(initial=0)))
     small = cells.ndim == 1 and (largest * factor * terms).bit_length() < 63
@@ -138,7 +140,7 @@ def key_members(by: Sequence[SourceColumn], key: Sequence[Any]) -> Members:
     """The cells of a published key, None for null.
 
     Raises:
-        StatementError: it is no key of these columns.
+        StatementError: it is not a valid key for these columns.
     """
     if len(key) != len(by):
         raise StatementError("A group of the statement has another key than its columns.")

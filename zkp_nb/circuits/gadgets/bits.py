@@ -2,7 +2,7 @@
 
 Ordered comparisons (specification, statements: comparisons): b(x-c) + (1-b)(c-1-x) lies in [0, 2^w), so
 b = 1 where x >= c and b = 0 where x < c. Membership: b prod(x - u_i) = 0, and prod(x - h_i) has an
-inverse where b = 0. Nothing is asked of nulls; their bit is 0.
+inverse where b = 0. Nulls are exempt from both, and their bit is 0.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ class Bits:
         }
 
     def of(self, tree: Tree) -> Expr:
-        """1 where the tree holds."""
+        """An expression that is 1 where the tree holds and 0 elsewhere."""
         b = self._builder
         match tree:
             case All(terms=terms):
@@ -204,7 +204,7 @@ class Bits:
         return found
 
     def _equality(self, atom: OneOf | Same) -> Expr:
-        """1 - d iv, where iv is the inverse of the difference d if that exists; no separate bit is needed."""
+        """1 - d * inv, where inv is the inverse of the difference d if that exists; no separate bit is needed."""
         b, source = self._builder, self._source
         ((gap, tails),) = self._gaps(atom)
         present = b.negated(self._null(atom))

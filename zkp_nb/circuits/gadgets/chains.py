@@ -24,7 +24,7 @@ from zkp_nb.util.arrays import np
 
 Terms: TypeAlias = list[tuple[Expr, Cell]]
 SLOTS: Final = 4
-"""Powers of a chain's `alpha` that are left to the values of `ChainPayload`."""
+"""The number of powers of a chain's `alpha` that are reserved for `ChainPayload`."""
 
 
 class ChainPayload(NamedTuple):
@@ -95,8 +95,8 @@ class Chains:
         if given is None:
             family.right(output, value, named)
         else:
-            # The two have no value in common. So each weight is how often its value is on the left, never negative,
-            # and together they are 0 or 1.
+            # The two lookups have no value in common. So each weight counts the occurrences of its value on the left
+            # and is nonnegative, and the weights sum to 0 or 1.
             family.right(output, value, builder.certified(given))
             family.right(
                 output, builder.operand("key", key) + delta * index, builder.certified(named - given)
@@ -127,7 +127,7 @@ class Chains:
 
     @cached_property
     def first(self) -> Mask:
-        """The first rows with their keys."""
+        """The first row of each key."""
         return self.keyed & _own(self.other)
 
     @cached_property
@@ -153,6 +153,6 @@ class Chains:
 
 
 def _own(rows: Places) -> Mask:
-    """Which rows stand in their own places."""
+    """The rows that point to themselves."""
     own: Mask = rows == np.arange(len(rows))
     return own

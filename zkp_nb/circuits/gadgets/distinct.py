@@ -54,7 +54,7 @@ def compile_distinct(builder: Builder, source: Source, columns: Sequence[SourceC
 
 
 class Key:
-    """The key of every row, its order, and the path through it.
+    """The key of every row, the order of the keys, and the gaps between them.
 
     A narrow key has at most 64 bits and is one number: its columns' cells concatenated. A wide key is two
     numbers.

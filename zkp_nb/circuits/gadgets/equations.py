@@ -35,7 +35,7 @@ class Equations:
         self._computed: set[Cell] = set()
 
     def add(self, terms: Sequence[tuple[int, Cell]], rest: Expr | None = None) -> None:
-        """The sum of the terms, and of `rest`, is 0."""
+        """Adds the equation `sum(terms) + rest = 0`."""
         self._computed.update(cell for _, cell in terms)
         self._add(terms, rest)
 
@@ -108,7 +108,7 @@ def _null_difference(ours: SourceColumn, theirs: SourceColumn) -> list[tuple[int
 
 
 def aligned(source: Source, output: Source) -> None:
-    """Refuses tables of different size."""
+    """Rejects tables of different sizes."""
     if source.extent != output.extent:
         raise StatementError(
             f"`{output.record.name}` has {count_of(output.extent.rows, 'row')} and `{source.record.name}` "

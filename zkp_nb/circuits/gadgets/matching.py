@@ -1,8 +1,7 @@
-"""Which keys of one table another one has: the part of joins that is hard to prove.
+"""Proves which keys of one table occur in another, for joins.
 
-That a key occurs is a lookup. That it does not is proven by a witness table that holds each key once, marked
-with its side. No key can be on both sides, because no key occurs twice. Rows with a null in their key match
-nothing.
+Membership is a lookup. Non-membership is proven by a witness table that holds each key once, marked with its side. No
+key can be on both sides, because no key occurs twice. Rows with a null in their key match nothing.
 """
 
 from __future__ import annotations
@@ -47,7 +46,7 @@ def active(columns: Sequence[SourceColumn]) -> Mask:
 
 
 def keyed(hashes: Words, columns: Sequence[SourceColumn]) -> Words:
-    """The given rows whose key has no null."""
+    """The hashes of the rows whose key has no null."""
     return taken(hashes, active(columns))
 
 
@@ -62,7 +61,7 @@ def present(builder: Builder, columns: Sequence[SourceColumn]) -> Expr:
 def marked_keys(
     builder: Builder, dataset: str, keys: Sequence[SourceColumn], more: int = 0
 ) -> tuple[list[SourceColumn], list[SourceColumn], SourceColumn]:
-    """The table of keys: its key columns, `more` further ones, and its mark.
+    """Splits the table of keys into its key columns, `more` payload columns, and its marker column.
 
     Raises:
         StatementError: it does not have these columns.
@@ -140,7 +139,7 @@ def absent(builder: Builder, columns: Sequence[SourceColumn], where: Expr) -> No
         missing = missing + power
         if column.null is not None:
             terms.append((0 - power, column.null))
-    with builder.copying(columns):  # it sets their cells, and reads none
+    with builder.copying(columns):  # the cells are constrained, so their types are not relied on
         builder.require(columns[0].source, where * (builder.operand("nulls", terms) + missing))
 
 
@@ -164,7 +163,7 @@ def known_in(columns: Sequence[SourceColumn], others: Sequence[SourceColumn]) ->
 _Identity: TypeAlias = "tuple[tuple[ref[Table], int, ColumnType], ...]"
 
 _lately: Final[deque[tuple[tuple[_Identity, _Identity], Mask]]] = deque(maxlen=4)
-"""What was asked, and the answer, which takes a byte for each row."""
+"""Recent arguments and results of `known_in`. A result takes one byte for each row."""
 
 
 def _identity(columns: Sequence[SourceColumn]) -> _Identity:

@@ -15,7 +15,7 @@ from zkp_nb.formats.cells.types import ColumnType
 
 
 def thresholds_of(tree: Tree) -> dict[SourceColumn, set[int]]:
-    """The constants that each column is compared with by order."""
+    """The thresholds of each column's ordered comparisons."""
     found: dict[SourceColumn, set[int]] = {}
     for atom in atoms(tree):
         if isinstance(atom, AtLeast):
@@ -26,7 +26,7 @@ def thresholds_of(tree: Tree) -> dict[SourceColumn, set[int]]:
 
 
 def width_of(type_: ColumnType) -> int | None:
-    """Bits of the distances in a near column; None if the type has none.
+    """The bit width of the distances in a near column; None if the type is not eligible.
 
     Whether all cells are in the window `[-2^(w-1), 2^(w-1))` is public, so it is wider than ordinary data.
     """

@@ -31,7 +31,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
 
 MAX_QUESTIONS: Final = 100
-"""Columns of a table of bits: their proofs have to fit into one entry of a log, and compiling them takes time."""
+"""The maximum number of columns in a table of bits. It bounds compile time and the size of the log entry."""
 
 
 def answered(

@@ -1,8 +1,7 @@
-"""One prover column that encodes several bits of a row: which of two sides it is on, and whether it is
-marked.
+"""One auxiliary column that encodes several bits of a row: which of two sides it is on, and whether it is marked.
 
-Its cells are 0, 1, 2, 3: a row of the first side, of the second, the marked row of the second, the marked one
-of the first. Bits are polynomials in the cell: 2 c = c (3 - c) tells the sides apart.
+The cell is 0 for a row of the first side, 1 for a row of the second, 2 for the marked row of the second, and 3 for the
+marked row of the first. Each bit is a polynomial in the cell c; for example, c (3 - c) / 2 is 1 on the second side.
 """
 
 from __future__ import annotations
@@ -68,7 +67,7 @@ def marks(
 
 
 def placed(second: Mask, second_mark: Mask, first_mark: Mask) -> Places:
-    """The cells of `sides`; of several rows that could be marked, the first is."""
+    """The cells of `sides`. If several rows could be marked, the first one is."""
     cells = second.astype(np.uint16)
     for value, found in ((2, second_mark & second), (3, first_mark & ~second)):
         cells[np.flatnonzero(found)[:1]] = value
