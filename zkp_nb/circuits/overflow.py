@@ -36,7 +36,7 @@ def check_no_overflow(statement: Statement, records: Records) -> None:
 
 
 def doubt(statement: Statement, tables: Mapping[str, TableBounds], names: Mapping[str, str]) -> str:
-    """Why a statement may be false although its proofs verify; empty where it cannot.
+    """Why a statement may be false although its proofs verify; empty if there is no such reason.
 
     Args:
         tables: the bounds of its inputs after the preceding steps, and the types of its outputs.
@@ -60,7 +60,10 @@ def _numbers(columns: list[str | None]) -> str:
 
 
 def _ambiguous(statement: Statement, table: TableBounds) -> Iterator[str]:
-    """Columns that may hold fractions, and are tested for a constant that the compiler drops as not of their type."""
+    """Columns that may hold fractions and are tested for equality with a constant that their type cannot represent.
+
+    The compiler drops such a constant.
+    """
     for test in _equality_tests(statement):
         column, cells = table.source.column(test.column), table.cells(test.column)
         if column.type.is_hashed or (cells.unit, cells.divisor) == (1, 1):

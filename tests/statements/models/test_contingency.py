@@ -131,5 +131,5 @@ def test_a_float_with_all_its_digits_is_no_other_value(claim: Callable[[str, str
                 pairs = [
                     each | {"key": key} if each is pair else each for each in document["results"]["pairs"]
                 ]
-                with pytest.raises(StatementError, match="floats as they are counted"):
+                with pytest.raises(StatementError, match="not in canonical form"):
                     parse(document | {"results": {"pairs": pairs}}).programs(case.records)

@@ -31,11 +31,11 @@ HIDDEN = ColumnType.decimal(0, 128)
 
 @register
 class Within(Statement):
-    """The sum, or mean, of a column's values that are not null lies between two constants, both included.
+    """The sum or mean of a column's non-null values lies between two constants, inclusive.
 
     Attributes:
         measure: `sum` or `mean`.
-        column: of numbers; for a mean without nulls.
+        column: a numeric column; not nullable for a mean.
         low, high: literals.
     """
 
@@ -64,7 +64,7 @@ class Within(Statement):
         """The column, and the least and greatest sum of its cells.
 
         Raises:
-            StatementError: the column has no exact sum, or the bounds hold none or are too far apart.
+            StatementError: the column has no exact sum, or the interval is empty or too wide.
         """
         column = summable(source, self.column, self.measure)
         rows = source.extent.rows if self.measure == "mean" else 1
@@ -89,7 +89,7 @@ class Within(Statement):
             raise StatementError("The value that was committed for the statement is of another type.")
         value = builder.column(total)
         x, _ = builder.value(column)
-        # All rows tally for the same value, so their totals are compared and nothing else.
+        # All rows use the same key, so the tally compares only the two sums.
         family = builder.family()
         family.tally(source, builder.constant(0), x, left=True)
         family.tally(hidden, builder.constant(0), value, left=False)
@@ -106,7 +106,7 @@ def summable(source: Source, name: str, measure: Measure) -> SourceColumn:
         raise StatementError(f"Column {column.name!r} holds durations.", todo="Name a column of numbers.")
     if measure == "mean" and column.nullable:
         raise StatementError(
-            f"Column {column.name!r} can have nulls, and a mean is over the values that are there.",
-            todo="Drop the rows without a value in a step before.",
+            f"Column {column.name!r} can have nulls, so the number of values in its mean is not public.",
+            todo="Drop the rows without a value in an earlier step.",
         )
     return column

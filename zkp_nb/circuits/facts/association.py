@@ -65,9 +65,7 @@ class Pair(DocumentModel):
         """
         xx, yy, xy = self.central()
         if not xx or not yy:
-            raise StatementError(
-                f"A column of {self.x!r} and {self.y!r} is constant, and has no correlation."
-            )
+            raise StatementError(f"Column {self.x!r} or {self.y!r} is constant, and has no correlation.")
         square = xy * xy / (xx * yy)
         with localcontext(Context(prec=3 * SHOWN_DIGITS)) as context:
             value = (Decimal(square.numerator) / Decimal(square.denominator)).sqrt()
@@ -79,8 +77,8 @@ class Association(Fact):
     """Exact sums of every pair of columns.
 
     Attributes:
-        columns: all of them.
-        pairs: each two of them once, in the columns' order.
+        columns: the columns to compare.
+        pairs: every pair of them once, in the columns' order.
     """
 
     result_fields: ClassVar[frozenset[str]] = frozenset({"pairs"})
@@ -116,7 +114,7 @@ class Association(Fact):
             check_squares(y)
             (a, no_a), (b, no_b) = cells[x], cells[y]
             for (i, j), text, power in zip(_MOMENTS, each.sums, powers, strict=False):
-                # A cell is 0 where null, so that the other column's nulls alone need to be kept out.
+                # A null cell is 0, so only the nulls of a column that is not a factor need a mask.
                 moment = builder.constant(1)
                 for factor in [a] * i + [b] * j + [1 - no_b] * (not j) + [1 - no_a] * (not i):
                     moment = moment * factor
@@ -129,12 +127,12 @@ class Association(Fact):
         builder.sum(source, expr, value)
 
     def check(self, pair: Pair, rows: int) -> None:
-        """Raises StatementError where a pair's numbers have no such quotient."""
+        """Raises `StatementError` if no data can have these sums, or the measure is undefined for them."""
         if pair.count > rows:
             raise StatementError("The statement counts more rows than its table has.")
         xx, yy, xy = pair.central()
         if xx < 0 or yy < 0 or xy * xy > xx * yy:
-            # Sums are proven modulo r: cells that are no numbers have such moments.
+            # Sums are proven modulo r, so cells outside their type could produce such moments.
             raise StatementError("No numbers have the sums of the statement.")
 
 
@@ -143,7 +141,7 @@ class Covariances(Association):
     """Covariances of every pair of columns.
 
     Attributes:
-        ddof: 1 of a sample, 0 of a population, as in pandas.
+        ddof: 1 for a sample, 0 for a population, as in pandas.
     """
 
     kind: ClassVar[str] = "covariance"

@@ -19,7 +19,7 @@ from zkp_nb.errors import StatementError, TableError
 
 @register
 class Between(Statement):
-    """Every value of a column that is not null lies between two constants, both included.
+    """Every non-null value of a column lies between two constants, inclusive.
 
     Attributes:
         low: literal, or None for no lower bound.
@@ -53,7 +53,7 @@ class Between(Statement):
 
     def narrows(self, table: TableBounds) -> Mapping[str, ValueBound]:
         column = table.source.column(self.column)
-        # Nothing is said of the cells of nulls.
+        # The cells of nulls are not constrained.
         return (
             {}
             if column.nullable
@@ -69,7 +69,7 @@ class Between(Statement):
 
 
 def bounds_of(column: SourceColumn, low: object, high: object) -> tuple[int, int]:
-    """Least and greatest cell between the bounds, within what the type holds."""
+    """The least and the greatest cell that lie within both the bounds and the column's type."""
     least, greatest = interval(column)
     try:
         if low is not None:

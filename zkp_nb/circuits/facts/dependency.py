@@ -31,7 +31,7 @@ class Dependency(Statement):
 
     Attributes:
         columns: the key.
-        dependents: what it determines; a null there is a value like any other.
+        dependents: the columns that it determines; a null in them counts as a value.
         witnesses: the table of keys: the key's columns, then the dependents; none where no key occurs twice.
     """
 
@@ -51,7 +51,7 @@ class Dependency(Statement):
         return [self._distinct, self._found] if self.witnesses else [self._unique]
 
     def _unique(self, builder: Builder) -> None:
-        """No key occurs twice, so that it has one set of dependents."""
+        """Proves that no key occurs twice, which implies the dependency."""
         ours = distinct(builder.table(self.inputs[0]), (*self.columns, *self.dependents))
         compile_distinct(builder, ours[0].source, ours[: len(self.columns)])
 

@@ -40,13 +40,13 @@ from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.util.arrays import np
 
 MAX_LISTED: Final = 1_000
-"""Values or bins in one statement."""
+"""The maximum number of values or bins in one statement."""
 
 MAX_SHOWN: Final = 20
-"""Values or bins in a sentence."""
+"""The maximum number of values or bins shown in a sentence."""
 
 _ROOM: Final = 48
-"""Bits of the widest bin of a histogram up to which both sides fit into one proof."""
+"""The largest bin width, in bits, for which the checks of both bin edges fit into one proof."""
 
 Bin: TypeAlias = tuple[int, int, int]
 """First cell, last cell, and number of values."""
@@ -173,11 +173,11 @@ class Histogram(Fact):
         return [partial(self._bounded, lower=lower) for lower in (True, False)]
 
     def compile(self, builder: Builder) -> None:
-        """Each row has the bounds of a bin, and lies between them; each bin is taken as often as counted."""
+        """Assigns each row to a bin, range-checks it against both edges, and checks the count of each bin."""
         x, present, bins = self._asked(builder)
         column = builder.table(self.inputs[0]).column(self.column)
         width = _widest(bins)
-        # Both distances add up to the bin's width: so neither exceeds it.
+        # The two distances sum to the bin's width, so neither exceeds it.
         first, last = (
             builder.bound(column.source, x, width, present, partial(_bounds, column, bins, at), lower=at == 0)
             for at in range(2)
@@ -187,7 +187,7 @@ class Histogram(Fact):
         family.listed([((count,), (low, high)) for low, high, count in bins])
 
     def _asked(self, builder: Builder) -> tuple[Expr, Expr, list[Bin]]:
-        """The column, where it is not null, and the bins."""
+        """The column's values, its not-null bit, and the bins."""
         column = builder.table(self.inputs[0]).column(self.column)
         x, null = builder.value(column)
         if self.nulls and not column.nullable:
@@ -197,7 +197,7 @@ class Histogram(Fact):
         return x, builder.negated(null), self.bins(column)
 
     def bins(self, column: SourceColumn) -> list[Bin]:
-        """First cell, last cell and count of every bin that is not empty, outside of the edges too.
+        """The first cell, last cell and count of every non-empty bin, including those below and above the edges.
 
         Raises:
             StatementError: edges do not ascend, or counts do not add up.
@@ -218,7 +218,7 @@ class Histogram(Fact):
         return bins
 
     def _bounded(self, builder: Builder, *, lower: bool) -> None:
-        """Values keep to one side of a bin's bound each, and each bound is taken as often as counted."""
+        """Like `compile`, but for only the lower or only the upper edges."""
         x, present, bins = self._asked(builder)
         source = builder.table(self.inputs[0])
         column = source.column(self.column)
@@ -237,7 +237,7 @@ def cuts_of(column: SourceColumn, edges: Sequence[object]) -> list[int]:
     """The first cell of each bin, and the first beyond the last one.
 
     Raises:
-        StatementError: the edges are no values of the column's kind, or do not ascend.
+        StatementError: the edges are not literals of the column's type, or do not ascend.
     """
     cuts = []
     try:
@@ -299,6 +299,6 @@ class Share(Fact):
             raise StatementError("The statement counts other rows than those of its table.")
         bit = bits.of(tree)
         if bit.scalar:
-            # What the types alone decide asks no column anything, and a proof has at least one.
+            # A predicate that the types decide reads no column, but a proof must open at least one.
             builder.mention(source.columns[0])
         builder.count(source, bit, self.count)

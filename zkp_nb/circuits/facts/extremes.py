@@ -64,7 +64,7 @@ class Extremes(Fact):
 
 @register
 class Minimum(Extremes):
-    """Least values of columns, nulls aside."""
+    """The minima of columns, ignoring nulls."""
 
     kind: ClassVar[str] = "minimum"
     word: ClassVar[str] = "minimum"
@@ -72,7 +72,7 @@ class Minimum(Extremes):
 
 @register
 class Maximum(Extremes):
-    """Greatest values of columns, nulls aside."""
+    """The maxima of columns, ignoring nulls."""
 
     kind: ClassVar[str] = "maximum"
     word: ClassVar[str] = "maximum"
@@ -88,7 +88,7 @@ class Ends(DocumentModel):
 
 @register
 class MinMax(Fact):
-    """Least and greatest values of columns, nulls aside."""
+    """The minima and maxima of columns, ignoring nulls."""
 
     kind: ClassVar[str] = "min-max"
 
@@ -124,7 +124,7 @@ class MinMax(Fact):
             )
             builder.within(source, x, low, high, present)
         else:
-            # The bit of a wide interval is one of the place's, too.
+            # The selector column also encodes which half of a wide interval the value is in.
             upper, at_high, at_low = sides(
                 builder, source, label, null, lambda: _places(column, low, high, 1 << half)
             )
@@ -144,7 +144,7 @@ def _places(column: SourceColumn, low: int, high: int, half: int) -> Places:
 
 
 def _occurs(builder: Builder, column: SourceColumn, cell: int, at: Any) -> None:
-    """One row is marked, and holds the cell."""
+    """Constrains exactly one row to be marked, and that row to hold the cell."""
     builder.require(column.source, at * (builder.column(column) - cell))
     builder.count(column.source, at, 1)
 

@@ -28,10 +28,10 @@ _LOW_BITS: Final = 48
 _CODE_OF_ZERO: Final = 1 << 63
 
 _BINADES: Final = 64
-"""The exponents of the floats that can be added up."""
+"""The number of consecutive exponents that the summed floats may have."""
 
 _MAGNITUDE: Final = 10**12
-"""Those exponents end with that of this many units of the sum."""
+"""The largest supported exponent is that of this many units of the sum's last digit."""
 
 _LIMB_BITS: Final = 16
 _GUARD_BITS: Final = 6 * _LIMB_BITS
@@ -73,13 +73,13 @@ def _segments(scale: int) -> list[_Segment]:
 
 
 def filled_codes(column: Column) -> Words:
-    """Its codes, with that of 0 on its nulls."""
+    """The codes of a column, with nulls replaced by the code of 0."""
     codes = words(column.data[0])
     return codes if column.null is None else codes + words(column.null) * np.uint64(_CODE_OF_ZERO)
 
 
 def segment_totals(codes: Words, scale: int) -> _Totals:
-    """Floats outside of all segments are left out."""
+    """The count and the sum of low bits of each segment. Floats outside all segments are ignored."""
     tops, wanted = (codes >> np.uint64(_LOW_BITS)).astype(np.intp), [it.top for it in _segments(scale)]
 
     def summed(shift: int) -> list[int]:
@@ -107,7 +107,7 @@ def require_sum(builder: Builder, column: SourceColumn, text: str) -> None:
     """Requires the column to be of its type, and to add up to within 0.51 units of the last digit of the text.
 
     Raises:
-        StatementError: it is no column of floats, or no floats of the segments have such a sum.
+        StatementError: it is not a float64 column, or no floats of the segments have such a sum.
     """
     source, scale = column.source, scale_of(text)
     total = decimal_number(text, scale)

@@ -56,8 +56,8 @@ class InKey(Statement):
     The second table's columns need not be a key; `unique` says whether they are.
 
     Attributes:
-        columns: of the first input.
-        key: of the second, in the same order.
+        columns: the foreign key, in the first input.
+        key: the referenced columns of the second input, in the same order.
     """
 
     kind: ClassVar[str] = "in-key"
@@ -92,7 +92,7 @@ def matched(
     """The columns of two tables that are compared.
 
     Raises:
-        StatementError: they are not as many, or one does not exist.
+        StatementError: their numbers differ, or one does not exist.
     """
     if len(names) != len(key):
         raise StatementError(
@@ -102,7 +102,7 @@ def matched(
 
 
 def _occurrences(columns: Sequence[SourceColumn], key: Sequence[SourceColumn]) -> Cells:
-    """How often each row of the key is looked up; of equal rows the first."""
+    """The lookup multiplicity of each row of the key. Of equal rows, the first takes all lookups."""
     hashes, keys = hash_rows([columns, key])
     hashes = keyed(hashes, columns)
     return vectors.occurrences(keys, hashes)

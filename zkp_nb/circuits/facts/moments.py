@@ -1,6 +1,6 @@
 """Skewness and kurtosis of columns, from exact power sums.
 
-Proven are the sums of x, x^2, x^3 (and x^4) over the values that are not null, and their number; everybody calculates
+The proof covers the count of non-null values and their sums of x, x^2, x^3 (and x^4); every reader calculates
 the same quotient from them. Definitions as in pandas and scipy: g1 = m3 / m2^(3/2) and g2 = m4 / m2^2 - 3 of the
 central moments, corrected for bias as G1 and G2 (Joanes and Gill, The Statistician 47, 1998).
 """
@@ -41,7 +41,7 @@ class Moments(DocumentModel):
 
     @cached_property
     def central(self) -> tuple[Fraction, ...]:
-        """Sums of the powers 2, 3, ... of deviations from the mean."""
+        """The sums of the second, third, ... powers of the deviations from the mean."""
         raw = [Fraction(self.count), *map(Fraction, self.sums)]
         mean = raw[1] / self.count
         return tuple(
@@ -62,10 +62,10 @@ class Moments(DocumentModel):
 
 
 class Shape(Fact):
-    """What skewness and kurtosis have in common.
+    """Base class of skewness and kurtosis.
 
     Attributes:
-        bias: of the values as they are (g1, g2); else corrected for being a sample (G1, G2), as in pandas.
+        bias: whether to report g1 and g2 rather than the bias-corrected G1 and G2 of pandas.
     """
 
     order: ClassVar[int]
@@ -97,7 +97,7 @@ class Shape(Fact):
         found: dict[str | None, ValueBound] = {}
         for each in self.columns:
             unit, squares = table.cells(each.column).unit ** 4, decimal_digits(each.sums[1])
-            # Fourth powers add up to less than the square of what squares do.
+            # The sum of fourth powers is at most the square of the sum of squares.
             fourths = ValueBound(squares**2 * unit, unit) if self.order == 4 else ValueBound(0)
             found[each.column] = table.total(*[each.column] * 3, result=each.sums[2]) | fourths
         return found
@@ -124,9 +124,9 @@ class Shape(Fact):
         builder.sum(source, expr, value)
 
     def check(self, each: Moments) -> None:
-        """Raises StatementError where no numbers have these sums, or they have no such measure.
+        """Raises `StatementError` if no real numbers have these sums, or the measure is undefined for them.
 
-        Sums are proven modulo r: cells that are no numbers have other moments than numbers can have.
+        Sums are proven modulo r, so cells outside their type could produce impossible moments.
         """
         if len(each.sums) != self.order or each.count < (2 if self.bias else self.order):
             raise StatementError(f"A {self.kind} needs the sums of {self.order} powers, and as many values.")
@@ -168,7 +168,7 @@ class Kurtosis(Shape):
 
 
 def check_cubes(column: SourceColumn) -> None:
-    """Refuses columns whose sum of cubes may not be a number of the field."""
+    """Rejects a column whose sum of cubes could overflow the field."""
     check_numeric(column)
     bits, rows = column.type.bits or 1, column.source.extent.rows
     if column.type.kind == "duration" or 3 * bits + rows.bit_length() >= SUM_BITS:
@@ -179,7 +179,7 @@ def check_cubes(column: SourceColumn) -> None:
 
 
 def check_fourths(column: SourceColumn, squares: int) -> None:
-    """Refuses columns whose sum of fourth powers may not be a number of the field.
+    """Rejects a column whose sum of fourth powers could overflow the field.
 
     It is at most the square of the sum of squares, which is public and exact.
     """

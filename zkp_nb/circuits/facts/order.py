@@ -34,7 +34,7 @@ class Sorted(Fact):
     """The rows are in lexicographic order of some columns; nulls come last.
 
     Attributes:
-        descending: of each column whether it goes from the greatest value to the least.
+        descending: for each column, whether its order is descending.
     """
 
     kind: ClassVar[str] = "sorted"
@@ -66,7 +66,7 @@ class Sorted(Fact):
         width = max((high - low).bit_length() for low, high in map(interval, columns))
         order = Order(columns, self.descending)
         rows = source.extent.rows
-        # All rows but the last, and but the first.
+        # Selectors of all rows but the last, and of all rows but the first.
         before, after = builder.first(source, rows - 1), builder.negated(builder.first(source, 1))
 
         def product(factors: Iterable[Expr]) -> Expr:
@@ -90,7 +90,7 @@ class Sorted(Fact):
             left, right = left + power * level, right + power * above
         for at, (value, way) in enumerate(numbers):
             power = next(powers)
-            # 0 where the level is before this number, and what is added is 0 where it is behind.
+            # The factors vanish if the level precedes this position; the increment vanishes if the level follows it.
             known, same = (product(each - before for before in range(at)) for each in (level, above))
             up = product(level - behind for behind in range(at + 1, last + 1)) * (gap + int(at < last))
             factor = prod(at - behind for behind in range(at + 1, last + 1))
@@ -108,12 +108,12 @@ class Order:
 
     @property
     def levels(self) -> Cells:
-        """The number at which the next row differs, or the last of all; 0 for the last row."""
+        """The first tuple position at which the next row differs, or the last position if none; 0 for the last row."""
         return self._compared[0]
 
     @property
     def gaps(self) -> Words:
-        """How far that number goes up, less 1 unless it is the last of all."""
+        """The step to the next row at that position, minus 1 unless it is the last position."""
         return self._compared[1]
 
     @property

@@ -36,13 +36,13 @@ from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, to_ints, wide_fr
 from zkp_nb.util.arrays import np
 
 MAX_ABSENT: Final = 100
-"""Rows in one statement of absence."""
+"""The maximum number of rows in one statement of absence."""
 
 _FIELD_BITS: Final = 253
 _WORD_BITS: Final = 63
 _HEAD_BITS: Final = 64
 _DEGREE: Final = 13
-"""Rows and nullable columns in one product."""
+"""The maximum degree of one product: its number of rows plus its number of nullable columns."""
 
 
 class Row(DocumentModel):
@@ -82,7 +82,7 @@ class _Rows(Fact):
         return found
 
     def shown(self) -> str:
-        """For sentences: the rows."""
+        """The rows, formatted for a sentence."""
         texts = [
             " and ".join(
                 f"{quoted(name)} = {'null' if value is None else value_text(value)}"
@@ -148,10 +148,10 @@ class Lacks(_Rows):
 
 
 class _Places:
-    """Columns side by side in one number: rows with the same values have the same number.
+    """Packs the columns of a row into one field element, so that equal rows have the same number.
 
-    Of a hashed column the head alone. Two rows whose cells are within their types have the same number only if
-    their cells are equal; nothing depends on that but that an honest proof can be made.
+    A hashed column contributes only its head. Well-typed rows have the same number only if
+    their cells are equal; completeness depends on this, but soundness does not.
 
     Raises:
         StatementError: the columns are wider than a field element together.
@@ -168,7 +168,7 @@ class _Places:
         if total > _FIELD_BITS:
             raise StatementError(
                 f"These columns have {total} bits together; {_FIELD_BITS} fit into one number.",
-                todo="Name fewer columns: a row whose key is absent is absent.",
+                todo="Name fewer columns: to show that a row is absent, its key is enough.",
             )
         self._narrow = total <= _WORD_BITS
 
@@ -180,7 +180,7 @@ class _Places:
         ]
 
     def number(self, members: Members) -> int:
-        """That of a public row.
+        """The packed number of a public row.
 
         Raises:
             StatementError: a value is null.
@@ -212,7 +212,7 @@ class _Places:
 
 
 def _inverted(numbers: Sequence[int], roots: Sequence[int]) -> Cells:
-    """As `inverses`, of numbers of any size, all with one inversion (Montgomery's trick)."""
+    """Like `inverses`, for numbers of any size. Uses batch inversion (Montgomery's trick)."""
     products, prefix, running = [], [], 1
     for number in numbers:
         product = 1
@@ -233,10 +233,10 @@ def _inverted(numbers: Sequence[int], roots: Sequence[int]) -> Cells:
 
 
 def first_rows(columns: Sequence[SourceColumn], members: Sequence[Members]) -> list[int | None]:
-    """The first row with the values of each; None where there is none."""
+    """For each member, the first row with its values; None if there is none."""
     vectors = [data_of(column).data for column in columns]
     present = [present_of(column) for column in columns]
-    # Rows that could be one of them, by their first column.
+    # Narrow down the candidate rows by the first column.
     first = vectors[0][0]
     cells = {each[0][0] for each in members if each[0] is not None}
     if first.ndim == 1:
@@ -258,6 +258,6 @@ def first_rows(columns: Sequence[SourceColumn], members: Sequence[Members]) -> l
 
 
 def _places(columns: Sequence[SourceColumn], members: Sequence[Members]) -> Cells:
-    """A row for each."""
+    """A mask that marks one matching row for each member."""
     rows = [row for row in first_rows(columns, members) if row is not None]
     return marked(columns[0].source.extent.rows, np.array(rows, np.int64))

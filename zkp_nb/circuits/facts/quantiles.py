@@ -48,13 +48,13 @@ class Point(DocumentModel):
         return Fraction(self.p)
 
     def position(self, method: Method, count: int) -> Fraction:
-        """The rank, from 1, among `count` values; between two ranks for a value between."""
+        """The quantile's rank among `count` values, from 1; fractional if it is interpolated."""
         if method == "linear":
             return 1 + (count - 1) * self.share
         return Fraction(max(1, ceil(count * self.share)))
 
     def value(self, method: Method, count: int) -> Fraction | None:
-        """The quantile, exactly; None where the values are no numbers."""
+        """The exact quantile; None if the values are not numeric."""
         at = self.position(method, count)
         try:
             lower, upper = (Fraction(str(side).removesuffix(" s")) for side in (self.lower, self.upper))
@@ -116,8 +116,10 @@ class Quantiles(Fact):
         return [partial(self._pair, ranks, values) for ranks, values in pairs.items()]
 
     def _pair(self, ranks: tuple[int, int], values: tuple[object, object], builder: Builder) -> None:
-        """The lowest rows, as many as the first rank says, are at most its value and hold it once or more; all others
-        are at least the second value, which one of them holds where that is another rank's.
+        """Proves the values at two equal or adjacent ranks.
+
+        With k the first rank, k rows are at most the first value and one of them equals it. All other rows are at least
+        the second value, and if the ranks differ, one of them equals it.
         """
         source = builder.table(self.inputs[0])
         column = source.column(self.column)
@@ -152,7 +154,7 @@ class Quantiles(Fact):
 
 
 def _places(column: SourceColumn, values: tuple[int, int], ranks: tuple[int, int]) -> Places:
-    """The lowest rows, as many as the first rank says, are on the second side; of equal ones the first."""
+    """The selector column. The k lowest rows, for the first rank k, are on the second side; earlier rows win ties."""
     (low, high), (rank, next_rank) = values, ranks
     cells, present = cells_of(column), present_of(column)
     lowest = (cells < low) & present

@@ -54,7 +54,7 @@ class NotNull(Fact):
 
 
 def no_nulls(builder: Builder, source: Source, columns: Sequence[SourceColumn]) -> None:
-    """Every companion is 0 in every row; the columns without one have no nulls by their record."""
+    """Constrains all null flags to be 0. A column without null flags is not nullable according to its record."""
     companions = [column.null for column in columns if column.null is not None]
     if not companions:
         builder.sum(source, 0 * builder.mention(columns[0]), builder.constant(0))
@@ -98,22 +98,22 @@ class Rule(DocumentModel):
 
     @property
     def unchecked(self) -> bool:
-        """Hashes and cells of 128 bits are not shown to be in their range."""
+        """Whether the values are unconstrained: hashes and 128-bit cells are not range-checked."""
         type_ = ColumnType.from_json(self.type)
         return (type_.is_hashed or type_.wide) and self.allowed is None
 
 
 def _silent(rule: Rule) -> bool:
-    """Whether nothing follows from a rule but that its column is there: a program speaks of one at least."""
+    """Whether a rule only says that its column exists. A program must still refer to at least one column."""
     return rule.unchecked and not rule.nullable
 
 
 @register
 class Conforms(Fact):
-    """Columns hold what their types and a schema allow.
+    """Columns conform to their types and to a schema.
 
     Attributes:
-        rules: one for each column that is spoken of.
+        rules: one for each checked column.
     """
 
     kind: ClassVar[str] = "conforms"
@@ -140,7 +140,7 @@ class Conforms(Fact):
         return [self._never_null, *(task for rule in self.rules for task in self._tasks(rule))]
 
     def _never_null(self, builder: Builder) -> None:
-        """No companion of a column that is never null is anything but 0."""
+        """Constrains the null flags to be 0 in the columns whose rules forbid nulls."""
         source = builder.table(self.inputs[0])
         never = [source.column(rule.column) for rule in self.rules if not rule.nullable]
         if any(column.nullable for column in never) or all(map(_silent, self.rules)):
@@ -152,7 +152,7 @@ class Conforms(Fact):
         yield partial(self._form, rule)
 
     def _column(self, builder: Builder, rule: Rule) -> tuple[SourceColumn, Expr]:
-        """The column and its nulls."""
+        """The rule's column and its null flag."""
         column = builder.table(self.inputs[0]).column(rule.column)
         if column.type.to_json() != rule.type:
             raise StatementError(
@@ -161,7 +161,7 @@ class Conforms(Fact):
         return column, builder.null(column) if rule.nullable else builder.constant(0)
 
     def _form(self, rule: Rule, builder: Builder) -> None:
-        """Null cells are empty, and the others within the bounds of type and schema."""
+        """Constrains null cells to be 0, and the others to lie within the bounds of the type and the rule."""
         column, null = self._column(builder, rule)
         source = column.source
         if column.type.is_hashed or column.type.wide:
@@ -182,7 +182,7 @@ class Conforms(Fact):
         builder.within(source, x, low, high, builder.negated(null))
 
     def _allowed(self, rule: Rule, builder: Builder) -> None:
-        """Each value is one of a group; a bit for each group but the last says of which."""
+        """Constrains each value to be allowed. The allowed values are split into groups, and bits select the group."""
         column, null = self._column(builder, rule)
         source, groups = column.source, member_groups(column, rule.allowed or ())
         x = _told_apart(builder, column)
@@ -200,7 +200,7 @@ class Conforms(Fact):
 
 
 def _told_apart(builder: Builder, column: SourceColumn) -> Expr:
-    """The column as one value: of a hashed one, its parts by a challenge."""
+    """The column as one field element; the parts of a hashed column are combined with powers of a challenge."""
     if not column.type.is_hashed:
         return builder.column(column)
     powers = builder.powers(builder.challenge("delta"), len(column.parts))

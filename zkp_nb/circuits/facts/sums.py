@@ -1,7 +1,7 @@
 """Facts about the columns of one table: sums, means, variances, null counts.
 
 Any number of sums take one operand, the columns combined by powers of a challenge that is drawn after
-the results are fixed: 448 bytes. Nulls count as nothing: their cells are 0.
+the results are fixed: 448 bytes. Nulls add nothing, because their cells are 0.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ class Average(DocumentModel):
 
     @property
     def mean(self) -> Fraction:
-        """The mean, exactly (of a duration: in seconds)."""
+        """The exact mean; in seconds for durations."""
         return Fraction(self.sum.removesuffix(" s")) / self.count
 
 
@@ -152,7 +152,7 @@ class _Summed(Fact):
             self.compile(builder)
 
     def compile(self, builder: Builder) -> None:
-        """The exact sums, and the numbers of values."""
+        """Constrains the exact sums and the counts of non-null values."""
         source, columns = self.columns_of(builder, [it.column for it in self.columns])
         cells, totals = list[Cell](), list[int]()
         for at, column in enumerate(columns):
@@ -233,7 +233,7 @@ class NullCounts(Fact):
         totals: list[int] = []
         for each, column in zip(self.columns, columns, strict=True):
             counted(source, column, source.extent.rows - each.nulls, cells, totals)
-        # A table without any companion has no nulls by its record alone; what is left is a proof of 0 = 0.
+        # If no column is nullable, the record alone shows the result, and the proof is of 0 = 0.
         combined_sum(builder, source, cells or [columns[0].cell(columns[0].parts[0])], totals or None)
 
 
@@ -242,8 +242,8 @@ class Variances(Fact):
     """Variances or standard deviations of columns, as sums, sums of squares and numbers of values.
 
     Attributes:
-        measure: what is shown.
-        ddof: 1 of a sample, 0 of a population, as in pandas.
+        measure: which of the two the sentence reports.
+        ddof: 1 for a sample, 0 for a population, as in pandas.
     """
 
     kind: ClassVar[str] = "variance"
@@ -293,13 +293,13 @@ class Variances(Fact):
             raise StatementError("There are too few values: a variance needs more values than `ddof`.")
         total, squares = number_cell(each.sum, column.type), square_cell(each.squares, column)
         if each.variance(0) < 0:
-            # Sums are proven modulo r: cells that are no numbers have such squares.
+            # Sums are proven modulo r, so cells outside their type could produce a negative variance.
             raise StatementError("No numbers have the sum and the sum of squares of the statement.")
         x, alpha = builder.column(column), builder.challenge("fact/alpha")
         builder.sum(source, x + alpha * (x * x), total + alpha * squares)
 
     def _counts(self, builder: Builder) -> None:
-        """The numbers of nulls."""
+        """Constrains the null counts."""
         source, columns = self.columns_of(builder, [each.column for each in self.columns])
         cells: list[Cell] = []
         totals: list[int] = []
@@ -312,7 +312,7 @@ class Variances(Fact):
 def combined_sum(
     builder: Builder, source: Source, cells: Sequence[Cell], totals: Sequence[int] | None
 ) -> None:
-    """sum_k alpha^k f_k adds up to sum_k alpha^k S_k; without totals, 0 times the first column to 0."""
+    """Constrains the sum of sum_k alpha^k f_k to be sum_k alpha^k S_k. Without totals, proves the trivial 0 = 0."""
     if totals is None:
         with builder.copying([cells[0].of]):
             builder.sum(source, 0 * builder.operand("sum", [(1, cells[0])]), builder.constant(0))
@@ -326,10 +326,10 @@ def combined_sum(
 
 
 def counted(source: Source, column: SourceColumn, count: int, cells: list[Cell], totals: list[int]) -> None:
-    """Appends the null companion and the number of its ones, where the column has a companion.
+    """Appends the column's null flag to `cells` and its null count to `totals`, if the column is nullable.
 
     Raises:
-        StatementError: it has none, and yet the count is not that of the rows.
+        StatementError: it is not nullable, but the count differs from the number of rows.
     """
     nulls = source.extent.rows - count
     if column.null is not None:

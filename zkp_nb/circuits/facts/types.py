@@ -25,7 +25,7 @@ from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.util.arrays import np
 
 MAX_COLUMNS: Final = 8
-"""Columns of one statement. A receipt that needs one of them carries the proofs of all."""
+"""The maximum number of columns in one statement. A receipt that needs one of them carries the proofs of all."""
 
 _FLOAT_WIDTH: Final = 62
 """Two intervals of this width cover the codes of one sign."""
@@ -97,12 +97,12 @@ class ColumnTypes(Statement):
         elif column.type.wide:
             _wide(builder, column, value, interval[0])
         else:
-            # No weight: behind a null stands 0, which every one of these types holds.
+            # Nulls need no mask: their cells are 0, which is in the range of all these types.
             builder.within(source, value, *interval)
 
 
 def _wide(builder: Builder, column: SourceColumn, value: Expr, least: int) -> None:
-    """`value - least` has 128 bits: two ranges of 64."""
+    """Range-checks `value - least` to 128 bits, as two halves of 64."""
 
     def high_words() -> Words:
         cells = to_ints(data_of(column).data[0])

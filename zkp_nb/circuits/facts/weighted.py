@@ -22,7 +22,7 @@ from zkp_nb.errors import StatementError
 
 
 class Weighted(DocumentModel):
-    """A column over the rows in which it and the weight have values.
+    """The sums of one column, over the rows in which neither it nor the weight is null.
 
     Attributes:
         weighted: the sum of value times weight, with the digits of both scales.
@@ -52,7 +52,7 @@ class WeightedMeans(Fact):
     """Means of columns, each row weighted by another column.
 
     Attributes:
-        weight: the column of weights; nothing is said about their signs.
+        weight: the column of weights; they may be negative.
     """
 
     kind: ClassVar[str] = "weighted-mean"
@@ -94,7 +94,7 @@ class WeightedMeans(Fact):
                 raise StatementError("The statement counts more rows than its table has.")
             x, no_x = builder.value(column)
             present = builder.negated(no_x)
-            # A cell is 0 where null, so that a product needs no mask of its own.
+            # A null cell is 0, so a product needs no mask.
             for moment, total in (
                 (x * w, decimal_number(each.weighted, scale(column) + scale(weight))),
                 (present * w, decimal_number(each.weights, scale(weight))),

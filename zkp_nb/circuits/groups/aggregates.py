@@ -1,4 +1,4 @@
-"""One aggregate of a group: which column types can hold it, its range, and which values are wrong."""
+"""One aggregate of a group: the column types that can hold it, and the bounds on its values."""
 
 from __future__ import annotations
 
@@ -37,10 +37,10 @@ class Aggregate(DocumentModel):
         name: its name.
         function: `sum`, `count` (values that are not null), `mean`, `median`, `size` (rows), `min`, `max`, `var` (of a
             sample), `quantile`.
-        column: of the input; None for `size`.
-        digits: to which a mean, median or variance is rounded, after the point; None of other totals, of exact medians,
-            and of exact means of columns without nulls.
-        share: of a quantile, which one: 0.9 is what a tenth of the values exceeds. 0.5 is a median.
+        column: the aggregated input column; None for `size`.
+        digits: the decimal places of a rounded mean, median or variance; None for other aggregates, exact medians,
+            and exact means of columns without nulls.
+        share: the level of a quantile, such as 0.9. For 0.5, use `median`.
     """
 
     name: Name
@@ -122,7 +122,7 @@ def check_aggregate(aggregate: AggregateColumns) -> None:
             if function == "sum" and column is not None
             else total.how_exact()
             if total.type.kind == "float64"
-            else "Drop the nulls in a step before.",
+            else "Drop the nulls in an earlier step.",
         )
     if column is not None and function in MEDIANS:
         if not of_times:
@@ -167,7 +167,7 @@ def rounding_bounds(aggregates: Sequence[Aggregate], source: Source) -> dict[str
 
 
 def totalled(aggregates: Sequence[Aggregate], source: TableBounds) -> Found:
-    """How far totals of groups can go. What type they have says nothing: it may be that of a witness table."""
+    """Bounds on the aggregates. They ignore the output's types, which are not proven if it is a witness table."""
     return {each.name: _totalled(each, source) for each in aggregates}
 
 
@@ -180,10 +180,10 @@ def _totalled(aggregate: Aggregate, source: TableBounds) -> ValueBound:
     if aggregate.digits is not None:
         return _rounded(aggregate.function, aggregate.digits, parts, source, aggregate.column)
     if aggregate.function in MEDIANS:
-        two = value + value  # between which it lies, so many parts of the way
+        two = value + value  # the quantile interpolates between two values
         return ValueBound(two.largest * parts, two.unit * parts, two.divisor)
     added = value.summed(rows)
-    # A mean that is not rounded is a fraction, of which nothing says that its column can hold it.
+    # An unrounded mean is a fraction, and nothing proves that its column can represent it.
     return added if aggregate.function == "sum" else ValueBound(added.largest, added.unit, rows)
 
 
@@ -194,7 +194,7 @@ def _rounded(function: Function, digits: int, parts: int, source: TableBounds, n
         value = value * value * 2
     unit = source.source.column(name).unit ** (2 if function == "var" else 1)
     front, over = (2 * each for each in Fraction(10**digits, unit).as_integer_ratio())
-    # The total itself is in a range of 64 bits at most.
+    # The aggregate itself is range-checked to at most 64 bits.
     rest = over * (10**digits * in_range(0, 2**64 - 1) + 1)
     if function == "mean":
         equation = cells.summed(rows) * front + ValueBound(rows * rest)

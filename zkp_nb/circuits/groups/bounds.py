@@ -33,14 +33,14 @@ def check_extreme(column: SourceColumn, total: SourceColumn) -> None:
         raise StatementError(
             f"Column {total.name!r} of the output is nullable, but a minimum or maximum must not be null.",
             why="A group whose values are all null has none.",
-            todo="Drop the nulls in a step before.",
+            todo="Drop the nulls in an earlier step.",
         )
 
 
 def extreme(
     builder: Builder, by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, *, lower: bool
 ) -> None:
-    """No value exceeds the output's extreme for its key, and that extreme is one of the values."""
+    """Constrains the output's value for each key to be the minimum (if `lower`) or the maximum of that key's values."""
     source, output = column.source, total.source
     units = [common_units(pair) for pair in zip([*by, column], [*keys, total], strict=True)]
     scale, (low, high) = units[-1][0], interval(column)
@@ -62,7 +62,7 @@ def extreme(
         looked_up, known = hash_rows([by, keys])
         return occurrences(known, keyed(looked_up, [*by, column]))
 
-    # Where it is not 0 the value is the bound.
+    # A nonzero mark forces the value to equal the bound.
     marked = builder.aux(source, "met", met)
     builder.require(source, marked * (value - bound))
     number = builder.aux(output, "values", counts)

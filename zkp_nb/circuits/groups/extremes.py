@@ -177,19 +177,19 @@ class Bounds:
     count: int
 
     def end(self, side: str) -> int:
-        """The cell of the `first` or the `last` of its values."""
+        """The cell of the minimum (`first`) or the maximum (`last`)."""
         return self.first if side == "first" else self.last
 
 
 def _width(bounds: Mapping[Members, Bounds]) -> int:
-    """Bits of the widest group."""
+    """The bit width of the largest difference between a group's maximum and minimum."""
     return max(each.last - each.first for each in bounds.values()).bit_length()
 
 
 def _entries(
     by: Sequence[SourceColumn], bounds: Mapping[Members, Bounds], sides: Sequence[str]
 ) -> list[Entry]:
-    """The groups as a public list: how many values, and one mark for each side; the key and the ends."""
+    """The groups as a public list. The weights are the count and a 1 for each side; the values are key and extremes."""
     ones = [1] * len(sides)
     return [
         ((each.count, *ones), (*slots(by, members), *[each.end(side) for side in sides]))
@@ -239,5 +239,5 @@ class _Ends:
         met = present & (cells.astype(bound.dtype, copy=False) == bound)
         row = np.full(len(self._partition.first), -1)
         for rows in (np.flatnonzero(present), np.flatnonzero(met)):
-            row[self._partition.of[rows]] = rows  # of several the last one stays
+            row[self._partition.of[rows]] = rows  # the last assignment wins
         return marked(len(cells), row[row >= 0])

@@ -31,7 +31,7 @@ Columns = Sequence[SourceColumn]
 
 
 def check_mean(column: SourceColumn, total: SourceColumn, digits: int) -> Rounding:
-    """How the cells of both are compared.
+    """Checks the column types, and returns the factors of the rounding equation.
 
     Raises:
         StatementError: the column of the output cannot hold rounded means of the input's.
@@ -76,9 +76,8 @@ def rounded_mean(
 def whole_quotient(builder: Builder, total: SourceColumn, *, negative: bool) -> None:
     """Range-checks a mean or variance against its type, so that the equations hold over the integers.
 
-    Args:
-        negative: whether it may be below 0. No variance is: but cells that are no numbers, such as a root of -1, would
-            have one.
+    `negative` says whether it may be below 0. It is false for variances, because cells outside their type, such as a
+    square root of -1 in the field, could produce a negative one.
     """
     low, high = interval(total)
     least = low if negative else 0

@@ -46,10 +46,10 @@ class Hidden(NamedTuple):
 
     Attributes:
         low, high: of each group, the greatest value of the lower side, and the least of the upper one.
-        odd: whether the lower side has one value more; then `high` is `low`. Of other quantiles, whether one value is
-            that.
-        rest: of other quantiles, how many of the parts into which the share is divided lie between `low` and it.
-        bound: of each row, that of the two which is its side's; its own value where it has no group.
+        odd: whether the quantile is one of the values, so that `high` is `low`. For a median, the count is then
+            odd.
+        rest: for other quantiles, the interpolation weight of `high` times the denominator of the share.
+        bound: for each row, `low` or `high` according to its side; its own value if it has no group.
         lower: whether it is on the lower side.
     """
 
@@ -64,10 +64,10 @@ class Hidden(NamedTuple):
     def of(
         cls, groups: Source, rows: Source, number: int, shares: Sequence[Fraction], column: SourceColumn
     ) -> Hidden:
-        """Those of the quantile of that number.
+        """The columns of the quantile with that index.
 
         Args:
-            shares: which ones there are.
+            shares: the levels of all quantiles of the statement.
 
         Raises:
             StatementError: the tables have other columns.
@@ -98,7 +98,7 @@ def check_median(column: SourceColumn, total: SourceColumn, digits: int | None) 
     if column.type.kind == "bool":
         raise StatementError(
             f"Column {column.name!r} is true or false, and has no median.",
-            todo="Convert it to whole numbers in a step before.",
+            todo="Convert it to integers in an earlier step.",
         )
     interval(column)
     interval(total)
@@ -111,9 +111,7 @@ def check_median(column: SourceColumn, total: SourceColumn, digits: int | None) 
 
 
 def relation(column: SourceColumn, total: SourceColumn, digits: int | None) -> Rounding:
-    """What both values in the middle together, and twice the median, are multiplied by, and half of how far they may be
-    apart then.
-    """
+    """The factors of `low + high` and of twice the median in their equation, and half of the equation's tolerance."""
     if digits is None:
         front, back = common_units([column, total], 2)
         return Rounding(front, back, 0)
@@ -121,7 +119,7 @@ def relation(column: SourceColumn, total: SourceColumn, digits: int | None) -> R
 
 
 def may_be_half(column: SourceColumn, total: SourceColumn, digits: int | None) -> bool:
-    """Whether nothing else shows that the output's value is a number of its type."""
+    """Whether the output needs its own range check, because the equation alone allows a fraction modulo r."""
     _, back, over = relation(column, total, digits)
     return over > 0 or back > 1
 
@@ -186,7 +184,7 @@ def in_the_middle(
     low, high, odd = hidden.low, hidden.high, builder.committed_bit(hidden.odd)
     least, greatest = interval(column)
     front, back, over = relation(column, total, digits)
-    # The half of an odd number is no number of the output's type, but one modulo r: no range has it.
+    # Half of an odd number exists modulo r, but fails every range check.
     above = total if (front, back, over) == (1, 1, 0) else high
     gap = builder.operand("gap", [(1, above.cell()), (-1, low.cell())])
     builder.known(gap, lambda: words(cells_of(above)) - words(cells_of(low)))
@@ -248,13 +246,13 @@ class Halves:
     """The values of each group, split at the median or at another quantile.
 
     Args:
-        first: of the output's first key alone.
+        first: whether to consider only the output's first key.
 
     Attributes:
         sizes: how many values each group has.
         above: how many of them are on the upper side.
-        low, high: the one or two next to the cut of each.
-        rests: how many parts of the way from the one to the other the quantile lies.
+        low, high: the values on either side of each group's quantile; equal if it is one of the values.
+        rests: the interpolation weight of `high`, times the denominator of the share.
     """
 
     def __init__(
@@ -281,7 +279,7 @@ class Halves:
 
     @cached_property
     def _places(self) -> Places:
-        """How far each value, in order, is behind the last one of its lower side."""
+        """The position of each sorted value relative to the last value of its group's lower side."""
         last = np.cumsum(self.sizes) - self.above - 1
         places: Places = np.arange(len(self._rows)) - np.repeat(last, self.sizes)
         return places
@@ -311,7 +309,7 @@ class Halves:
         return self._of_rows((self._places == 0) | (even & (self._places == 1)))
 
     def of_keys(self, found: Cells) -> Cells:
-        """What is found for each group, beside its key in the output; 0 where there is no such group."""
+        """Aligns one value per group with the output's keys; 0 for a key without a group."""
         if not len(found):
             return np.zeros(len(self._keys), found.dtype)
         groups = vectors.places(self._groups, self._keys)
@@ -334,7 +332,7 @@ def middle(sizes: Places, ordered: Cells, share: Fraction = HALF) -> tuple[Cells
     weight in parts.
 
     Args:
-        ordered: as `in_order` has them.
+        ordered: the cells in the order that `in_order` returns.
     """
     starts = np.cumsum(sizes) - sizes
     below, rests = _steps(sizes, share)

@@ -120,7 +120,7 @@ class Grouped(Fact):
 
 
 def summed(source: Source, names: Sequence[str]) -> list[SourceColumn]:
-    """The columns that are added up; a StatementError where one has no sum."""
+    """The summed columns. Raises `StatementError` if one has no exact sum."""
     columns = distinct(source, names) if names else []
     for column in columns:
         check_numeric(column)
@@ -128,10 +128,10 @@ def summed(source: Source, names: Sequence[str]) -> list[SourceColumn]:
 
 
 def key_slots(by: Sequence[SourceColumn], keys: Iterable[Sequence[Any]]) -> list[tuple[int, ...]]:
-    """Published keys as their fingerprints take them.
+    """The fingerprint coefficients of published keys.
 
     Raises:
-        StatementError: one is no key of these columns, or is there twice.
+        StatementError: a key does not fit these columns, or is repeated.
     """
     found = [key_members(by, key) for key in keys]
     if len(set(found)) != len(found):
@@ -172,7 +172,7 @@ class Partition:
         self.first, self.of, self._sizes = vectors.groups(hashes)
 
     def sizes(self) -> list[int]:
-        """Rows of each group."""
+        """The number of rows in each group."""
         found: list[int] = self._sizes.tolist()
         return found
 
@@ -186,7 +186,7 @@ class Partition:
         return vectors.group_sums(self.of, len(self.first), cells)
 
     def extremes(self, cells: Cells) -> tuple[list[int], list[int]]:
-        """Least and greatest cell of each group, of cells of at most 64 bits."""
+        """The least and the greatest cell of each group, for cells of at most 64 bits."""
         cells = cells.astype(np.uint64) if cells.dtype == np.bool_ else cells
         if not len(cells):
             return [], []

@@ -49,7 +49,7 @@ class GroupRates(Fact):
     """The rows of every group, and how many of them satisfy a predicate.
 
     Attributes:
-        by: the columns that make the groups.
+        by: the grouping columns.
         predicate: the outcome, its constants in the form of their columns' types.
         groups: every group, once.
     """

@@ -54,7 +54,7 @@ from zkp_nb.formats.cells.encoding import Cells
 
 
 class Totals:
-    """What the rows of a group add up to, on both sides."""
+    """The key and aggregate columns of a `GroupTable`, in its input and its output."""
 
     def __init__(self, statement: GroupTable, builder: Builder) -> None:
         self.source = builder.table(statement.inputs[0])
@@ -84,7 +84,7 @@ class Totals:
 
     @property
     def sums(self) -> Sequence[AggregateColumns]:
-        """Those that are proven together."""
+        """The aggregates that are proven together in one tally."""
         return [each for each in self.aggregates if not each.apart]
 
 
@@ -95,10 +95,10 @@ class GroupTable(Statement):
     Attributes:
         by: key columns, of the same names in both tables; rows with a null in one of them are left out.
         aggregates: the other columns of the output.
-        empty: the output may have rows for other keys, too, whose totals are 0: days without a sale. Only of sums and
-            numbers, as nothing else is known of them.
-        witnesses: where there are medians, what `groupmedians` has of groups and of rows; where there are variances,
-            what `groupvariances` has of groups.
+        empty: whether the output may also have rows of 0 for keys that the input lacks, such as days without a
+            sale. Only for sums and counts, because other aggregates of an empty group are undefined.
+        witnesses: for medians and quantiles, the two witness tables of `medians`; then, for variances,
+            the one of `variances`.
     """
 
     kind: ClassVar[str] = "group-table"
@@ -126,12 +126,12 @@ class GroupTable(Statement):
 
     @property
     def _medians(self) -> Sequence[int]:
-        """The numbers of the aggregates that are medians, or other quantiles."""
+        """The indices of the aggregates that are medians or other quantiles."""
         return [at for at, each in enumerate(self.aggregates) if each.function in MEDIANS]
 
     @property
     def _variances(self) -> Sequence[int]:
-        """The numbers of the aggregates that are variances."""
+        """The indices of the aggregates that are variances."""
         return [at for at, each in enumerate(self.aggregates) if each.function == "var"]
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -203,7 +203,7 @@ class GroupTable(Statement):
         builder.within(key.source, builder.column(key), *interval(key))
 
     def _hidden(self, builder: Builder, at: int) -> tuple[Totals, SourceColumn, Hidden]:
-        """The totals, the column of a median, and what the witness tables have for it."""
+        """The table columns, the input column of a quantile, and its witness columns."""
         totals = Totals(self, builder)
         column = totals.aggregate(at).column
         assert column is not None
@@ -230,7 +230,7 @@ class GroupTable(Statement):
         on_its_way(builder, column, total, digits, hidden, share)
 
     def _told(self, builder: Builder, at: int) -> MomentColumns:
-        """What the witness table has for a variance."""
+        """The witness columns of a variance."""
         return MomentColumns.of(
             builder.table(self.witnesses[-1]), self._variances.index(at), len(self._variances)
         )
@@ -295,7 +295,7 @@ class GroupTable(Statement):
 
     @staticmethod
     def _amounts(builder: Builder, totals: Totals, rows: Expr) -> tuple[Expr, Expr]:
-        """1 plus powers of delta times the values, and the same of the totals."""
+        """The tally weights of an input and an output row: the count plus the aggregates times powers of delta."""
         powers = builder.powers(builder.challenge("group/delta"), 1 + len(totals.sums))
         left, right = builder.constant(1), rows
         theirs: list[tuple[Expr, Cell]] = []

@@ -52,14 +52,14 @@ class Sums(NamedTuple):
 
 
 def check_variance(column: SourceColumn, total: SourceColumn, digits: int) -> Rounding:
-    """How the cells of both are compared.
+    """Checks the column types, and returns the factors of the rounding equation.
 
     Raises:
         StatementError: the column of the output cannot hold rounded variances of the input's.
     """
     if "duration" in (column.type.kind, total.type.kind):
         raise StatementError(
-            "The variance of a duration column cannot be proven.", todo="Take their seconds(...) before."
+            "The variance of a duration column cannot be proven.", todo="Convert it with seconds(...) first."
         )
     if digits > MAX_DIGITS:
         raise StatementError(
@@ -96,10 +96,10 @@ class MomentColumns(NamedTuple):
 
     @classmethod
     def of(cls, table: Source, at: int, count: int) -> MomentColumns:
-        """Those of the variance of that number.
+        """The columns of the variance with index `at`.
 
         Args:
-            count: how many there are.
+            count: the number of variances in the statement.
 
         Raises:
             StatementError: the table has other columns.
@@ -115,11 +115,11 @@ class MomentColumns(NamedTuple):
 
     @property
     def squares(self) -> list[tuple[int, Cell]]:
-        """What the sum of squares is made of."""
+        """The sum of squares as a linear combination of its two parts."""
         return [(1, self.low.cell()), (1 << PART, self.high.cell())]
 
     def sums(self) -> list[Sums]:
-        """Those of each row; needs the data."""
+        """The sums on each row; needs the data."""
         number, total, low, high = (to_ints(cells_of(column)) for column in self)
         parts = zip(low, high, strict=True)
         return [Sums(*each) for each in zip(number, total, (a + (b << PART) for a, b in parts), strict=True)]
@@ -128,7 +128,7 @@ class MomentColumns(NamedTuple):
 def told_sums(
     builder: Builder, by: Columns, keys: Columns, column: SourceColumn, told: MomentColumns
 ) -> None:
-    """The witness table says what the values of each key add up to, which are two at least."""
+    """Constrains the witness table to hold each key's count, sum and sum of squares, with a count of at least 2."""
     source, output = column.source, keys[0].source
     family = builder.family()
     theirs, ours = builder.fingerprints([by, keys], family.alpha)

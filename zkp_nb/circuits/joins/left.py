@@ -53,7 +53,7 @@ class JoinTables:
         self.output = builder.table(join.outputs[0])
         taken = [*join.left, *join.right]
         if sorted(each.name for each in taken) != sorted(self.output.names):
-            raise StatementError("The statement does not say of each column of its output where it is from.")
+            raise StatementError("The statement does not give the source of each output column.")
         from_left = {each.column: each.name for each in join.left}
         if len(join.on) != len(join.right_on) or not set(join.on) <= set(from_left):
             raise StatementError("The output of the join lacks the key columns of its left table.")
@@ -69,7 +69,7 @@ class JoinTables:
             )
         from_right = {each.column: self.output.column(each.name) for each in join.right}
         self.own_keys = [from_right.get(name) for name in join.right_on]
-        """Of each key column the right table's own one in the output, where it is there beside the left table's."""
+        """For each key column, the output column that holds the right table's copy of it, if there is one."""
 
 
 def lacks_columns(left: Source, taken: Sequence[Taken]) -> bool:
@@ -78,7 +78,7 @@ def lacks_columns(left: Source, taken: Sequence[Taken]) -> bool:
 
 
 class Join(Statement):
-    """What left and inner joins have in common.
+    """Base class of left and inner joins.
 
     Attributes:
         on: key columns of the left table.
@@ -115,7 +115,7 @@ class Join(Statement):
         left, right = (tables[each] for each in self.inputs)
         keys = dict(zip(self.on, self.right_on, strict=True))
         found: dict[str | None, ValueBound] = {each.name: right[each.column] for each in self.right}
-        for each in self.left:  # where a row has no left one, its key is the right table's
+        for each in self.left:  # a row without a left match takes its key from the right table
             others = [right[keys[each.column]]] if each.column in keys else []
             found[each.name] = of_any(left[each.column], *others)
         return found | {None: distance(left, self.on, right, self.right_on)}
@@ -130,7 +130,7 @@ class Join(Statement):
         return f" ({listed(renamed)})" if renamed else ""
 
     def _kept(self) -> str:
-        """For sentences: the columns of the left table, where not all are there."""
+        """For sentences: the kept columns of the left table, if some are dropped."""
         return f", reduced to {listed(quoted(each.name) for each in self.left)}" if self.reduced else ""
 
     def _key(self) -> str:
@@ -151,7 +151,7 @@ class Join(Statement):
 def same_rows(
     builder: Builder, rows: Sequence[SourceColumn], output: Sequence[SourceColumn], weight: Expr | int
 ) -> None:
-    """The rows of weight 1 are those of the output."""
+    """Constrains the rows of weight 1 to equal the output's rows as multisets."""
     family = builder.family()
     left, right = builder.copies([rows, output], family.alpha)
     family.left(rows[0].source, left, weight)
@@ -159,7 +159,7 @@ def same_rows(
 
 
 def _among_right(builder: Builder, tables: JoinTables) -> None:
-    """Key and right part of every row of the output are a row of the right table."""
+    """Looks up the key and the right-hand columns of every output row in the right table."""
     ours = [*tables.output_key, *tables.output_right]
     theirs = [*tables.right_key, *tables.right]
     family = builder.family()
@@ -177,7 +177,9 @@ def extended(
     rest: Sequence[SourceColumn],
     side: SourceColumn,
 ) -> None:
-    """The marked rows of a table of keys are those of the right table; the others hold nothing but a key."""
+    """Constrains the marked rows of the table of keys to be the right table's, and the others to be null but for the
+    key.
+    """
     mark = builder.committed_bit(side)
     family = builder.family()
     ours, theirs = builder.copies(
@@ -193,7 +195,7 @@ class LeftJoin(Join):
     """Every row of the left table, with the columns of the right row that has its key, or nulls.
 
     Attributes:
-        witnesses: none where every left row has a match; else the right table with the keys that it lacks.
+        witnesses: none where every left row has a match; else the right table, extended by the unmatched keys.
     """
 
     kind: ClassVar[str] = "left-join"
@@ -239,7 +241,7 @@ class LeftJoin(Join):
 
 @register
 class InnerJoin(Join):
-    """The rows of the left table whose key the right one has, with the columns of the row that has it.
+    """The rows of the left table that have a match in the right table, with the columns of that match.
 
     Attributes:
         witnesses: none where every left row has a match; else the right table's keys and those that it lacks.

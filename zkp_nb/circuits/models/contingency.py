@@ -73,19 +73,19 @@ class Contingency(Fact):
         for value, column in (
             (value, column) for each in self.pairs for value, column in zip(each.key, columns, strict=True)
         ):
-            # Constants may have all digits of a large float. Here that would pass for another value.
+            # A constant may spell out all digits of a large float, which would make one float look like two classes.
             if (
                 column.type.kind == "float64"
                 and isinstance(value, str)
                 and value != document_of(float(value), column)
             ):
-                raise StatementError("A pair of the statement does not have its floats as they are counted.")
+                raise StatementError("A pair of the statement has a float that is not in canonical form.")
         family = builder.family()
         family.left(source, builder.fingerprint(columns, family.alpha))
         family.listed([((each.rows,), key) for each, key in zip(self.pairs, keys, strict=True)])
 
     def check(self, columns: Sequence[SourceColumn]) -> None:
-        """Raises StatementError where such columns cannot be asked."""
+        """Raises `StatementError` if the statement does not support the types of these columns."""
 
 
 @register
@@ -116,7 +116,7 @@ class Confusion(Contingency):
         return list(dict.fromkeys(each.key[side] for side in range(2) for each in self.complete))
 
     def _measured(self, value: object) -> str:
-        """Precision, recall and their harmonic mean of a class, from whole numbers of rows."""
+        """The precision, recall and F1 score of a class, formatted for a sentence."""
         labelled, predicted, both = Counter[bool](), Counter[bool](), 0
         for each in self.complete:
             first, second = (side == value for side in each.key)
@@ -135,7 +135,7 @@ class Confusion(Contingency):
         return f"{value_text(value)}: {listed(shown)}"
 
     def check(self, columns: Sequence[SourceColumn]) -> None:
-        # Numbers and flags are compared as in Python, where True is 1.
+        # Booleans compare with numbers as in Python, where True is 1.
         kinds = [("number", None) if each.type.kind == "bool" else each.family for each in columns]
         if kinds[0] != kinds[1] or columns[0].type.kind == "duration":
             label, predicted = columns
@@ -181,7 +181,7 @@ class ChiSquared(Contingency):
 
     @cached_property
     def _margins(self) -> tuple[Counter[Any], Counter[Any]]:
-        """How many rows have each value, of either column."""
+        """The marginal counts of both columns."""
         margins = Counter[Any](), Counter[Any]()
         for each in self.complete:
             for margin, value in zip(margins, each.key, strict=True):
@@ -191,7 +191,7 @@ class ChiSquared(Contingency):
     @cached_property
     def _statistic(self) -> Fraction:
         first, second = self._margins
-        # By rows of the table, as fractions of one denominator add up faster.
+        # Sum by rows of the contingency table, which keeps the denominators small.
         parts = dict.fromkeys(first, Fraction(0))
         for each in self.complete:
             parts[each.key[0]] += Fraction(each.rows**2, second[each.key[1]])
@@ -200,7 +200,7 @@ class ChiSquared(Contingency):
 
     @property
     def statistic(self) -> Fraction:
-        """The sum of squared differences to what is expected, over that, exactly."""
+        """The exact sum of (observed - expected)^2 / expected."""
         return self._statistic
 
     @property

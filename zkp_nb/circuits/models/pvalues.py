@@ -15,10 +15,10 @@ from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, shown
 _CONTEXT: Final = Context(prec=60)
 _PI: Final = Decimal("3.14159265358979323846264338327950288419716939937510582097494459230781640628620899")
 _LEAST: Final = Decimal("0.000001")
-"""Lesser ones are not told apart."""
+"""Smaller p-values are reported only as below this one."""
 
 _FAR: Final = 60
-"""The complementary error function of the root of that is below 10^-27, and nothing beside `_LEAST`."""
+"""Above this x, erfc(sqrt(x)) is below 10^-27, which is negligible next to `_LEAST`."""
 
 _STIRLING: Final = tuple(
     Fraction(*each)
@@ -36,7 +36,7 @@ _STIRLING: Final = tuple(
 """Coefficients of Stirling's series for the logarithm of the gamma function (6.1.41)."""
 
 _LARGE: Final = 1000
-"""From there on the series has 50 digits."""
+"""From this argument on, the series is accurate to 50 digits."""
 
 
 def p_text(chance: Decimal) -> str:
@@ -45,7 +45,7 @@ def p_text(chance: Decimal) -> str:
 
 
 def of_chi_squared(statistic: Fraction, freedom: int) -> Decimal:
-    """How likely a chi-squared variable with whole degrees of freedom is at least that large (26.4.4, 26.4.5)."""
+    """The survival function of the chi-squared distribution with integer degrees of freedom (26.4.4, 26.4.5)."""
     with localcontext(_CONTEXT):
         half = _decimal(statistic) / 2
         term = (-half).exp()
@@ -63,7 +63,7 @@ def of_chi_squared(statistic: Fraction, freedom: int) -> Decimal:
 
 
 def of_t(squared: Fraction, freedom: Fraction) -> Decimal:
-    """How likely a variable of Student's distribution is at least that far from 0, on either side (26.5.4, 26.7.1).
+    """The two-sided tail probability of Student's t distribution (26.5.4, 26.7.1).
 
     Args:
         squared: the square of t.
@@ -76,7 +76,7 @@ def of_t(squared: Fraction, freedom: Fraction) -> Decimal:
         tail = (half * outside.ln()).exp()
         if tail < _LEAST / 1000 and squares > 1:
             return Decimal(0)
-        # The series of the incomplete beta function that takes fewer steps: of the tail, or of what lies between.
+        # Use the series of the incomplete beta function that converges faster: that of the tail or of its complement.
         near = inside <= outside
         by, first = (inside, Decimal("0.5")) if near else (outside, half)
         term = tail * inside.sqrt() / (first * _beta_with_half(half))
@@ -98,13 +98,13 @@ def _beta_with_half(a: Decimal) -> Decimal:
 
 
 def _log_gamma(z: Decimal) -> Decimal:
-    """Of large numbers, without half the logarithm of 2 pi."""
+    """ln(gamma(z)) for large z, without the constant term ln(2 pi) / 2."""
     series = sum((_decimal(each) / z ** (2 * at + 1) for at, each in enumerate(_STIRLING)), Decimal(0))
     return (z - Decimal("0.5")) * z.ln() - z + series
 
 
 def _erfc_of_root(square: Decimal) -> Decimal:
-    """The complementary error function of a root (7.1.6)."""
+    """erfc(sqrt(square)) (7.1.6)."""
     if square > _FAR:
         return Decimal(0)
     term, total, at = 2 * (square / _PI).sqrt() * (-square).exp(), Decimal(0), 0

@@ -1,4 +1,4 @@
-"""Linear regression: exact sums of products, from which everybody calculates the same coefficients.
+"""Linear regression: exact sums of products, from which every reader calculates the same coefficients.
 
 Two random linear combinations of all columns are multiplied row by row. The sum of the products is a
 polynomial whose coefficients are the sums of products of every two columns, so one proof covers them all,
@@ -34,10 +34,10 @@ from zkp_nb.errors import StatementError
 from zkp_nb.util.arrays import np
 
 MAX_ON: Final = 40
-"""Columns that explain another one: whoever reads the statement solves as many equations."""
+"""The maximum number of regressors. It bounds the linear system that a verifier solves."""
 
 MAX_BITS: Final = 5_000
-"""Those of the largest sum, times the number of equations: to solve them exactly takes a second then."""
+"""The limit on the bits of the largest sum times the number of equations. Solving exactly then takes about a second."""
 
 _STRANGE: Final = "No numbers have the sums of the statement."
 
@@ -62,8 +62,8 @@ class Regression(Fact):
     """The least squares regression of a column on others and a constant, over the rows in which all have values.
 
     Attributes:
-        target: what is explained.
-        on: what explains it.
+        target: the dependent variable.
+        on: the regressors.
         count: how many rows.
         sums: of the columns of `on` in order, then of the target.
         products: sums of the products of each two of them, and of their squares: first with first, first with second,
@@ -107,21 +107,21 @@ class Regression(Fact):
 
     @property
     def _totals(self) -> dict[tuple[int, int], str]:
-        """What the products of any two columns add up to. Number 0 is a column of ones, then come those of `on`."""
+        """The sum of products of every pair of columns. Column 0 is all ones, followed by `on` and the target."""
         return dict(zip(pairs(len(self.on) + 2), [str(self.count), *self.sums, *self.products], strict=True))
 
     @property
     def solution(self) -> Solution:
-        """What the sums make up.
+        """The least squares solution for the stated sums.
 
         Raises:
-            StatementError: no numbers have these sums, or there is no such solution.
+            StatementError: no numbers have these sums, or there is no unique solution.
         """
         return self._solution
 
     @cached_property
     def _solution(self) -> Solution:
-        # Whole numbers are faster than fractions: cells count units of the last digit.
+        # Integers are faster than fractions, so compute in units of each column's last digit.
         units = [10 ** len(total.partition(".")[2]) for total in (str(self.count), *self.sums)]
         totals = {pair: int(total.replace(".", "")) for pair, total in self._totals.items()}
         last, freedom = len(self.on) + 1, self.count - len(self.on) - 1
@@ -130,7 +130,7 @@ class Regression(Fact):
         if (last + 1) * max(map(int.bit_length, totals.values())) > MAX_BITS:
             raise StatementError(
                 f"The numbers are too large for a regression on {count_of(len(self.on), 'column')}.",
-                why="Whoever reads the statement solves its equations exactly.",
+                why="The verifier solves the normal equations in exact arithmetic.",
                 todo="Leave some columns out, or commit them with fewer digits.",
             )
         swept, determinant = self._swept(
@@ -150,14 +150,13 @@ class Regression(Fact):
         )
 
     def _swept(self, rows: list[list[int]]) -> tuple[list[list[int]], int]:
-        """A symmetric matrix with all rows but the last swept (Beaton, 1964), times their determinant; and that.
+        """Applies the sweep operator (Beaton, 1964) to all rows of a symmetric matrix but the last.
 
-        The last column has the coefficients then, and below them what is left over; the diagonal has that of the
-        inverse, negative. No division has a remainder (Bareiss, 1968). Of numbers, every determinant on the way is
-        above 0, as long as no column follows from those before it.
+        Returns the swept matrix times the determinant of the swept block, and that determinant. The last column then
+        holds the coefficients and the residual sum of squares; the diagonal holds that of the inverse, negated. All
+        divisions are exact (Bareiss, 1968). For real data with linearly independent columns, every pivot is positive.
 
-        Raises:
-            StatementError: one does, or there are no such numbers.
+        Raises `StatementError` if the columns are linearly dependent, or no real numbers have these sums.
         """
         before = 1
         for at, chosen in enumerate(rows[:-1]):
@@ -223,7 +222,7 @@ def complete(builder: Builder, source: Source, columns: Sequence[SourceColumn]) 
     if not nulls:
         return builder.constant(1)
     there = builder.bit(source, "complete", lambda: active(columns))
-    # Where a companion is not 0, the row is left out; where all are, it is not.
+    # The bit is 0 if any null flag is set, and 1 otherwise.
     alphas = builder.powers(builder.challenge("fact/alpha"), len(nulls))
     builder.require(source, there * builder.operand("nulls", list(zip(alphas, nulls, strict=True))))
     number = builder.operand("nulls", [(1, null) for null in nulls])

@@ -31,8 +31,8 @@ class PredictionErrors(Association):
     """The errors of one column as a prediction of another.
 
     Attributes:
-        columns: what is true, and what was predicted.
-        absolute: the sum of errors without their sign, if that is asked for.
+        columns: the actual and the predicted column.
+        absolute: the sum of absolute errors, if requested.
     """
 
     kind: ClassVar[str] = "prediction-errors"
@@ -65,7 +65,7 @@ class PredictionErrors(Association):
 
     @property
     def mean(self) -> Fraction:
-        """The mean error, exactly: above 0 where too much is predicted."""
+        """The exact mean error; positive if the predictions are too high."""
         (sums,) = self.pairs
         return (Fraction(sums.sum_y) - Fraction(sums.sum_x)) / sums.count
 
@@ -79,7 +79,7 @@ class PredictionErrors(Association):
         return [self.compile, *([] if self.absolute is None else [self._without_signs])]
 
     def _without_signs(self, builder: Builder) -> None:
-        """Each error, or its negative, is not negative; these add up to what is said."""
+        """Proves the sum of absolute errors, with a sign bit and a range check on each row."""
         source, columns = self.columns_of(builder, self.columns)
         gap = Gap.of(*columns)
         (x, no_x), (y, no_y) = (builder.value(each) for each in columns)
@@ -92,7 +92,7 @@ class PredictionErrors(Association):
 
 
 class Gap(NamedTuple):
-    """What a prediction is away from what is true, in units of which both are whole numbers.
+    """The difference between the predicted and the actual column, in a unit in which both are integers.
 
     Attributes:
         actual, predicted: both columns.
@@ -115,19 +115,19 @@ class Gap(NamedTuple):
 
     @property
     def scale(self) -> int:
-        """Digits after the point of both together."""
+        """The larger of the two columns' scales."""
         return max(each.type.scale or 0 for each in (self.actual, self.predicted))
 
     @property
     def width(self) -> int:
-        """Bits of the largest gap without its sign that the types allow, at most those of a range."""
+        """The bit width of the largest absolute error that the types allow, capped at `MAX_WIDTH`."""
         (low, high), (least, most) = (
             (unit * end for end in interval(column)) for column, unit in self._sides
         )
         return min(max(most - low, high - least).bit_length(), MAX_WIDTH)
 
     def errors(self) -> npt.NDArray[Any]:
-        """Of all rows, those without both values among them."""
+        """The error on every row, including rows with a null."""
         x, y = (numbers(column, unit, 2) for column, unit in self._sides)
         found: npt.NDArray[Any] = y - x
         return found

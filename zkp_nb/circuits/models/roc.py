@@ -39,11 +39,11 @@ class Auc(Fact):
     """The area under the ROC curve of a score, over the rows that have one.
 
     Attributes:
-        outcome: what the score is to tell, its constants in the form of their columns' types.
-        score: a column with an order.
+        outcome: the predicate that defines a positive row, with its constants as literals.
+        score: a column of an ordered type.
         positive: how many rows have the outcome.
         negative: how many have not.
-        ranks: what the ranks of the positive rows add up to; equal scores have the mean of theirs.
+        ranks: the rank sum of the positive rows; tied scores have their average rank.
         witnesses: the rank of each row, and whether it is positive.
     """
 
@@ -104,7 +104,7 @@ class Auc(Fact):
         return source, held.column(RANK), held.column(POSITIVE)
 
     def _told(self, builder: Builder) -> None:
-        """Positive are the rows with a score and the outcome."""
+        """Constrains a row to be positive exactly if it has a score and satisfies the outcome."""
         source, ranks, positive = self._held(builder)
         check_size([self.outcome])
         tree = resolve(self.outcome, source)
@@ -113,7 +113,7 @@ class Auc(Fact):
         builder.require(source, builder.column(positive) - builder.both(there, outcome))
 
     def _summed(self, builder: Builder) -> None:
-        """The ranks of the positive rows, and how many there are of either kind."""
+        """Constrains the rank sum of the positive rows, and the numbers of positive and negative rows."""
         source, ranks, marked = self._held(builder)
         there, positive = builder.negated(builder.null(ranks)), builder.committed_bit(marked)
         total = decimal_number(self.ranks, ranks.type.scale or 0)

@@ -34,7 +34,7 @@ from zkp_nb.errors import StatementError
 
 
 class Sample(DocumentModel):
-    """One group: its key, and number, sum and sum of squares of its values."""
+    """One group: its key, and the count, sum and sum of squares of its values."""
 
     key: tuple[Any]
     count: Annotated[int, Field(gt=1)]
@@ -58,8 +58,8 @@ class TTest(Fact):
     """Welch's t-test of a column's means in two groups.
 
     Attributes:
-        column: whose means are compared.
-        by: what makes the groups; rows without a value in either column are left out.
+        column: the column whose means are compared.
+        by: the grouping column; rows without a value in either column are left out.
         groups: both groups, in the order of their keys.
     """
 
@@ -93,7 +93,7 @@ class TTest(Fact):
 
     @property
     def difference(self) -> Fraction:
-        """The first mean less the second one, exactly."""
+        """The exact difference between the first mean and the second."""
         first, second = self.groups
         return first.mean - second.mean
 
@@ -104,7 +104,7 @@ class TTest(Fact):
 
     @property
     def freedom(self) -> Fraction:
-        """Degrees of freedom after Welch and Satterthwaite, exactly."""
+        """The exact Welch-Satterthwaite degrees of freedom."""
         parts = sum(each.error**2 / (each.count - 1) for each in self.groups)
         return self._error**2 / parts
 
@@ -138,7 +138,7 @@ class TTest(Fact):
         ]
         errors = [each.error for each in self.groups]
         if min(errors) < 0:
-            # Sums are proven modulo r: cells that are no numbers have such squares.
+            # Sums are proven modulo r, so cells outside their type could produce a negative variance.
             raise StatementError("No numbers have the sums of the statement.")
         if not any(errors):
             raise StatementError(f"Column {self.column!r} is constant in both groups, and has no t.")

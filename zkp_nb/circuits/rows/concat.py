@@ -22,7 +22,7 @@ from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
 MAX_TABLES = 8
-"""Tables that one proof puts together."""
+"""The maximum number of tables that one proof concatenates."""
 
 
 class Together(Statement):
@@ -51,12 +51,12 @@ class Together(Statement):
 
 
 def columns_as(source: Source, output: Source) -> list[SourceColumn]:
-    """The columns of a table by the names of the output's, in their order."""
+    """The input's columns that have the names of the output's, in the output's order."""
     return [source.column(name) for name in output.names]
 
 
 def reduced(sources: Sequence[Source], names: Sequence[str]) -> tuple[str, ...] | None:
-    """The parameter `columns`, where the output has columns of these names from its inputs.
+    """The value of `columns` for an output with these column names: None if no input has other columns.
 
     Raises:
         StatementError: an input lacks one of them.
@@ -85,7 +85,7 @@ class Several(FromSeveral, Together):
 
 
 def check_rows(sources: Sequence[Source], output: Source) -> None:
-    """Refuses an output that cannot have the rows of all inputs."""
+    """Rejects an output whose row count is not the sum of the inputs' row counts."""
     if sum(source.extent.rows for source in sources) != output.extent.rows:
         raise StatementError("The output does not have as many rows as the inputs together.")
 
@@ -168,5 +168,5 @@ class Append(Together):
 
 
 def row_tag(builder: Builder, source: Source, before: int) -> Expr:
-    """What makes a row's number part of its value: delta times it, counted from `before`."""
+    """The term that adds a row's position to its fingerprint: delta * (index + before)."""
     return builder.challenge("order/delta") * (builder.index(source) + before)

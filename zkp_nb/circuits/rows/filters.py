@@ -39,7 +39,7 @@ class Filter(RowsStatement):
 
     Attributes:
         predicate: its constants in the form of their columns' types.
-        witnesses: none, or one table of bits: a column for each question of the predicate that needs one.
+        witnesses: none, or one table of bits: a column for each atom of the predicate that needs one.
         near: the columns whose comparisons also prove their types; see `gadgets.near`.
     """
 
@@ -76,7 +76,7 @@ class Filter(RowsStatement):
         source = tables[self.inputs[0]]
         found: dict[str | None, ValueBound] = {None: apart([self.predicate], source)}
         for atom in atoms(resolve(self.predicate, source.source)):
-            # Every row is proven to be within a range of a threshold, on either side.
+            # The comparison range-checks every row's distance from the threshold, on either side of it.
             if isinstance(atom, (AtLeast, Within)) and not atom.column.nullable:
                 name = atom.column.name
                 cuts = (atom.threshold,) if isinstance(atom, AtLeast) else (atom.first, atom.last)
@@ -100,7 +100,7 @@ class Filter(RowsStatement):
         family.right(output[0].source, right)
 
     def _select_none(self, builder: Builder, bit: Expr, output: Source) -> None:
-        """No row satisfies the predicate. That the output has none is public in its record."""
+        """Constrains no row to satisfy the predicate. The output's record already shows that it is empty."""
         source = builder.table(self.inputs[0])
         if self.columns != compared(source, [output]):
             raise StatementError("The statement names other columns than its tables have.")

@@ -26,7 +26,7 @@ from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
 _ROOM: Final = 7
-"""Operands for the keys of folds in one proof."""
+"""The number of operands that one proof has for the keys of folds."""
 
 
 @register
@@ -34,7 +34,7 @@ class Folds(Splitting):
     """Each row of the input is in exactly one fold.
 
     Attributes:
-        outputs: the folds; then, where they are named, for each fold the rows of the input outside of it.
+        outputs: the folds, optionally followed by the training rows of each fold.
         count: how many folds.
         key: columns whose values occur in one fold only, nulls aside.
         witnesses: the rows left after the first seven folds, and so on; then the table of keys with their folds.
@@ -57,7 +57,7 @@ class Folds(Splitting):
 
     @property
     def rest(self) -> tuple[str, ...]:
-        """What lies outside of each; empty where that is not named."""
+        """The training rows of each fold; empty if the statement does not name them."""
         return self.outputs[self.count :]
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -102,7 +102,7 @@ class Folds(Splitting):
         return distinct(builder.table(dataset), self.key)
 
     def _keys(self, builder: Builder) -> tuple[list[SourceColumn], SourceColumn]:
-        """Keys of the table of keys, and the number of each one's fold."""
+        """The key columns of the table of keys, and its column of fold numbers."""
         assert self.key is not None
         *keys, number = builder.table(self.witnesses[-1]).columns
         if len(keys) != len(self.key) or any(each.nullable for each in (*keys, number)):
@@ -116,7 +116,7 @@ class Folds(Splitting):
         compile_distinct(builder, number.source, keys)
 
     def _placed(self, first: int, last: int, builder: Builder) -> None:
-        """Keys of these folds stand in the table of keys, with the number of their fold."""
+        """Looks up the keys of these folds, each with its fold number, in the table of keys."""
         keys, number = self._keys(builder)
         placed = [(self._key(builder, fold), at) for at, fold in enumerate(self.folds)][first:last]
         found_among(builder, placed, keys, number)

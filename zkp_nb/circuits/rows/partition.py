@@ -22,14 +22,14 @@ STEP: Final = 7
 
 
 def rests(parts: int) -> int:
-    """How many tables of rows that are left a partition into so many parts needs."""
+    """The number of remainder tables that a partition into this many parts needs."""
     return max(0, -(-(parts - _LAST) // STEP))
 
 
 def column_names(
     builder: Builder, parent: str, parts: Sequence[str], columns: Sequence[str] | None
 ) -> tuple[str, ...]:
-    """The columns of which rows are made.
+    """The names of the compared columns.
 
     Raises:
         StatementError: the tables have other columns than `columns` says.
@@ -44,8 +44,8 @@ def partition(parent: str, parts: Sequence[str], left: Sequence[str], names: Seq
     """Each row of the parent is in exactly one of the parts.
 
     Args:
-        left: the tables of rows that are left, see `rests`.
-        names: the columns of which rows are made.
+        left: the remainder tables; see `rests`.
+        names: the compared columns.
     """
     assert len(left) == rests(len(parts))
     tasks: list[Task] = []

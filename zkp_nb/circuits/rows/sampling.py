@@ -85,7 +85,7 @@ class Sample(RowsStatement):
 
     def sentence(self, names: Mapping[str, str]) -> str:
         output, source = name_of(names, self.outputs[0]), name_of(names, self.inputs[0])
-        # Nothing but ASCII: among seeds that look alike, be it by a dash, the prover could choose the sample he likes.
+        # Escape all but ASCII, or the prover could choose among seeds that look alike, and so choose the sample.
         seed = spelled(self.seed).encode("ascii", "backslashreplace").decode()
         return (
             f"{output} is exactly the {count_of(self.size, 'row')} of {source}{self.of_columns()} that the seed "

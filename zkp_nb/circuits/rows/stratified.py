@@ -39,7 +39,7 @@ class Stratified(Splitting):
     Attributes:
         label: the column of classes, without nulls.
         tolerance: how far the share of a class in a part may be from that in the whole, as decimal text.
-        witnesses: rows that are left, of more than eight parts; then the table of classes.
+        witnesses: the remainder tables, if there are more than eight parts; then the table of classes.
     """
 
     kind: ClassVar[str] = "stratified-split"
@@ -97,7 +97,7 @@ class Stratified(Splitting):
         compile_distinct(builder, label.source, [label])
 
     def _counted(self, at: int, builder: Builder) -> None:
-        """The part has so many rows of each class, and none of another or of no class."""
+        """Constrains the part's count of each class, and that it has no other labels or nulls."""
         part = builder.table(self.outputs[at])
         label, counts = self._classes(builder)
         family = builder.family()
@@ -106,7 +106,7 @@ class Stratified(Splitting):
         family.tally(label.source, theirs, builder.column(counts[at]), left=False)
 
     def _close(self, at: int, rows: Sequence[int], builder: Builder) -> None:
-        """n c_k and n_k times all rows of the class are at most the tolerance apart."""
+        """Range-checks `abs(n c_k - n_k c)` against the tolerance for each class; see `limit`."""
         label, counts = self._classes(builder)
         most = limit(self.tolerance, rows, at)
         weights = _weights(rows, at)
@@ -120,13 +120,16 @@ class Stratified(Splitting):
 
 
 def limit(tolerance: str, rows: Sequence[int], at: int) -> int:
-    """The greatest |n c_k - n_k c| within the tolerance, of part k of n_k rows."""
+    """The greatest `abs(n c_k - n_k c)` that the tolerance allows.
+
+    The table has n rows, c of them in the class; part k has n_k rows, c_k of them in the class.
+    """
     bound = Fraction(tolerance) * sum(rows) * rows[at]
     return bound.numerator // bound.denominator
 
 
 def _weights(rows: Sequence[int], at: int) -> list[int]:
-    """What the numbers of rows in the parts are multiplied by in n c_k - n_k c."""
+    """The coefficient of each part's class count in `n c_k - n_k c`."""
     return [sum(rows) * (part == at) - rows[at] for part in range(len(rows))]
 
 

@@ -17,18 +17,18 @@ from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import ColumnMissing, StatementError
 
 MAX_SPLIT: Final = 6
-"""Parts of a split; folds may be more."""
+"""The maximum number of parts of a split. `Folds` allows more."""
 
 NOT_RANDOM: Final = "The assignment is not proven to be random"
 SPLIT_LIMITS: Final = f"{NOT_RANDOM}, and duplicate rows can be in different parts."
-"""What the sentence of a split must not be taken for."""
+"""The caveat in the sentence of every split."""
 
 
 class RowsStatement(Statement):
     """A statement that compares whole rows.
 
     Attributes:
-        columns: the columns of which rows are made, where the output has not all that the input has; in the
+        columns: the compared columns, if the output lacks some of the input's; in the
             output's order.
     """
 
@@ -130,7 +130,7 @@ class RowsOf(RowsStatement):
 
 
 class Splitting(RowsStatement):
-    """A statement that divides the rows of the input among its outputs, by no rule."""
+    """A statement that divides the rows of the input among its outputs in a way that the prover chooses."""
 
     def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
         source, parts = name_of(names, self.inputs[0]), listed(name_of(names, part) for part in self.outputs)
