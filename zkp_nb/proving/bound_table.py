@@ -1,4 +1,4 @@
-"""What a claim is stated about: a committed table, and the tables it may have come from."""
+"""The subject of a claim: a committed table with its data, and the tables that it may derive from."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from zkp_nb.srs import table_depth
 from zkp_nb.table import Table
 
 _SAMPLED: Final = 2**16
-"""Rows from which on a part of all values is looked at."""
+"""Above this many rows, similarity is estimated from a sample."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -75,7 +75,7 @@ class BoundTable:
 
     @cached_property
     def likeness(self) -> dict[str, float]:
-        """How much of this table each parent has, by its id: columns, their values, and whole rows.
+        """The similarity of each parent to this table, by dataset id: shared columns, values and whole rows.
 
         Used for error messages: of several possible parents, users mean the most similar one.
         """
@@ -116,7 +116,7 @@ def _likeness(parent: BoundTable, child: BoundTable) -> float:
     source, output = parent.source, child.source
     found, shared = 0.0, []
     for name in output.names:
-        # Other columns of that name, or of another type, are none that it has.
+        # Skip columns that the parent lacks or has with an incompatible type.
         with suppress(StatementError):
             found += 1 + _known(source, output, [name])
             shared.append(name)
@@ -127,7 +127,7 @@ def _known(source: Source, output: Source, names: list[str]) -> float:
     """The share of the output's rows, in these columns, that the source has."""
     theirs, ours = hash_rows([[each.column(name) for name in names] for each in (source, output)])
     if max(len(theirs), len(ours)) > _SAMPLED:
-        # By their hashes, so that both sides look at the same values.
+        # Sample by hash, so that both sides keep the same values.
         theirs, ours = (each[each % 64 == 0] for each in (theirs, ours))
     return float(np.mean(vectors.known(theirs, ours))) if len(ours) else 0.0
 

@@ -14,7 +14,7 @@ from zkp_nb.formats.cells.columns import Column
 from zkp_nb.proving.bound_table import BoundTable
 
 Keys = str | Sequence[str]
-"""Columns as a user names them."""
+"""One column name, or several."""
 
 State = Callable[[BoundTable], Statement]
 
@@ -25,17 +25,17 @@ class Claim:
 
     Attributes:
         text: the claim as one would write it.
-        predicate: of a filter, for those who look for the origin of a frame.
-        formulas: of calculated columns, by name, for the same.
-        changes: columns that a change sets, which leaves all others as they were; for the same.
-        makes: the column that a change sets, as it makes it of a table; for steps in between.
-        rounds: the same where its values mostly have no last digit: rounded to so many after the point.
-        steps: changes of one column, each of what the one before has made, where it takes several.
-        drops: columns that the frame need not have any more after the change.
-        found: changes that only a parent and the frame tell, such as a column of flags for each value.
+        predicate: the predicate of a filter; a hint for lineage inference.
+        formulas: the formulas of calculated columns, by name; also a hint.
+        changes: the only columns that the operation sets; also a hint.
+        makes: computes the changed column from a table, to build intermediate tables.
+        rounds: like `makes`, rounded to a given scale; for results that are not finite decimals.
+        steps: successive changes of one column, if it takes several.
+        drops: columns that the operation may remove.
+        found: finds changes by comparing a parent with the frame, such as one-hot columns.
         publishes: a model that it discloses, as text.
         model: a copy of that model, and its method; its predictions may be proven from then on.
-        others: frames beside the parents whose columns the frame may have: it is committed in their types.
+        others: frames other than the parents that supply columns; those columns keep their types.
         of_floats: its statement as a plan, for an explicit claim that calculates with a float64 column.
         sql: the text of a query, and the names that it gives to `others`.
     """

@@ -59,7 +59,7 @@ def test_counts_are_those_of_pandas(column: str) -> None:
 
 def test_values_of_text_are_named_by_who_knows_them() -> None:
     subject = committed(FRAME, "people")
-    with pytest.raises(StatementError, match="holds hashes alone") as caught:
+    with pytest.raises(StatementError, match="holds only hashes") as caught:
         claims.value_counts("state").state(subject)
     assert "df['state'].unique()" in caught.value.todo
     case = Case(claims.value_counts("state", FRAME.state.unique()), subject)

@@ -194,7 +194,7 @@ def test_other_values_or_other_places_are_refused() -> None:
 def test_what_cannot_be_shown() -> None:
     with pytest.raises(StatementError, match="has no row 5"):
         of(claims.opening(5))
-    with pytest.raises(StatementError, match="hashes alone"):
+    with pytest.raises(StatementError, match="only hashes"):
         claims.opening(0, "name").state(committed(FRAME, "t"))
     with pytest.raises(StatementError, match="by their integer positions"):
         of(claims.opening([True]))

@@ -171,7 +171,7 @@ def test_other_cells_are_refused() -> None:
 def test_what_has_no_order_or_must_be_named() -> None:
     with pytest.raises(StatementError, match="too wide to compare"):
         claims.group_extremes("k", "s").state(committed(FRAME, "t"))
-    with pytest.raises(StatementError, match="holds hashes alone"):
+    with pytest.raises(StatementError, match="holds only hashes"):
         claims.group_extremes("s", "v").state(committed(FRAME, "t"))
     with pytest.raises(StatementFalse, match="not among those named"):
         claims.group_extremes("s", "v", known={"s": ["a"]}).state(committed(FRAME, "t"))

@@ -106,7 +106,7 @@ def test_a_group_that_is_left_out_is_refused_although_it_adds_up_to_nothing() ->
 
 
 def test_texts_must_be_named() -> None:
-    with pytest.raises(StatementError, match="holds hashes alone"):
+    with pytest.raises(StatementError, match="holds only hashes"):
         claims.group_by("s").state(committed(FRAME, "t"))
     with pytest.raises(StatementFalse, match="not among those named"):
         claims.group_by("s", known={"s": ["a"]}).state(committed(FRAME, "t"))

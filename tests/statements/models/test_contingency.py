@@ -100,7 +100,7 @@ def test_what_is_no_prediction() -> None:
             )
     with pytest.raises(StatementError, match="a column is named twice"):
         claims.confusion("ill", "ill").state(subject)
-    with pytest.raises(StatementError, match="holds hashes alone"):
+    with pytest.raises(StatementError, match="holds only hashes"):
         claims.confusion("animal", "guess").state(subject)
     with pytest.raises(StatementFalse, match="not among those named"):
         claims.confusion("animal", "guess", known={"animal": ["cat"], "guess": ["cat"]}).state(subject)

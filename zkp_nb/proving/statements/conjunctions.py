@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.conjunctions`."""
+"""Combines several statements into one conjunction."""
 
 from __future__ import annotations
 

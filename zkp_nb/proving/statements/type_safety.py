@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.type_safety`."""
+"""Chooses the type proofs that cover the column properties that a statement relies on."""
 
 from __future__ import annotations
 

@@ -54,26 +54,25 @@ _NAME: Final = r"`(?P<odd>[^`]+)`|[A-Za-z_\x80-\U0010ffff][\w\x80-\U0010ffff]*"
 
 
 def read_predicate(text: str) -> Predicate:
-    """The predicate that a text means.
+    """Parses a predicate.
 
     Raises:
-        StatementError: it is none; says what is not understood.
+        StatementError: the syntax is not supported; the message names the part.
     """
     return _Reader(text).predicate()
 
 
 def read_formula(text: str) -> Formula:
-    """The arithmetic that a text means: columns and numbers with `+`, `-`, `*`, and
-    `seconds(...)` of durations.
+    """Parses a formula: columns and numbers with `+`, `-` and `*`, and `seconds(...)` of durations.
 
     Raises:
-        StatementError: it is none; says what is not understood.
+        StatementError: the syntax is not supported; the message names the part.
     """
     return _Reader(text).formula()
 
 
 def replace_unquoted(pattern: str, by: Callable[[re.Match[str]], str], text: str) -> str:
-    """`re.sub` that leaves quoted texts and comments as they are."""
+    """Like `re.sub`, but skips string literals and comments."""
 
     def replace(found: re.Match[str]) -> str:
         return found[0] if found["kept"] else by(found)
@@ -107,10 +106,10 @@ class _Reader:
             raise StatementError(f"The expression holds a number of more than {_MAX_BITS:,} bits.")
 
     def _stand_in(self, found: re.Match[str]) -> str:
-        """For names in backticks, and for those that Python takes for others: it reads the micro sign as a mu."""
+        """A placeholder for a name in backticks, or one that Python would normalize (the micro sign becomes a mu)."""
         if not found["odd"] and (found[0].isascii() or not found[0].isidentifier()):
             return found[0]
-        # No other name of the text that is parsed has such letters.
+        # Cannot collide with a real name, because all non-ASCII names are replaced.
         name = f"ø{len(self._odd)}ø"
         self._odd[name] = found["odd"] or found[0]
         return name

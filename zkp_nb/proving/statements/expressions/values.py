@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.expressions.values`."""
+"""Reads values from a column's data, for statements that disclose them."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from zkp_nb.formats.cells.encoding import Cells, to_ints
 from zkp_nb.formats.cells.vectors import taken
 
 COMMON: Final = 10
-"""Rows that hold a value, at least, for a statement to name it where neither the user nor the code does."""
+"""The minimum number of rows with a value for a statement to disclose it, unless the user or the code names it."""
 
 
 def value_at(column: SourceColumn, row: int) -> object:
     """The value in a row that is not null.
 
     Raises:
-        StatementError: it is text or bytes that nobody has seen.
+        StatementError: it is a string or bytes value of which only the hash is known.
     """
     data = data_of(column)
     cells = tuple(to_ints(vector[row : row + 1])[0] for vector in data.data)
@@ -31,7 +31,7 @@ def value_at(column: SourceColumn, row: int) -> object:
 
 
 def some_values(column: SourceColumn) -> Cells:
-    """The cells that are not null, at least one.
+    """The non-null cells of a column, which must have at least one.
 
     Raises:
         StatementFalse: all are null.

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.aggregate_bounds`."""
+"""States that a sum or a mean lies between two bounds, without disclosing it."""
 
 from __future__ import annotations
 

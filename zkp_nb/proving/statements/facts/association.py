@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.association`."""
+"""States covariances and Pearson correlations."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def state_covariances(subject: BoundTable, names: Sequence[str], ddof: int) -> C
 
     Raises:
         StatementFalse: too few rows have values in both columns of a pair.
-        StatementError: a column is no number, or there are too many.
+        StatementError: a column is not numeric, or there are too many.
     """
     if ddof not in (0, 1):
         raise StatementError("ddof must be 1 for a sample or 0 for a population.")
@@ -45,7 +45,7 @@ def pairs_of(subject: BoundTable, names: Sequence[str], least: int) -> tuple[Pai
     """The sums of every pair of the columns; raises as `state_covariances`.
 
     Args:
-        least: how many rows have values in both.
+        least: the minimum number of rows in which both columns are not null.
     """
     columns = distinct(source_of(subject), names)
     if len(columns) < 2:

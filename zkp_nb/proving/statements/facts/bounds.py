@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.bounds`."""
+"""States that all values of a column lie between two bounds."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.dependency`."""
+"""States a functional dependency, and builds its witness table of keys."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def state_dependency(subject: BoundTable, names: Sequence[str], dependents: Sequ
     if several:
         raise StatementFalse(
             f"In `{subject.name}`, rows with the same {listed(names)} differ in {listed(dependents)}.",
-            why=f"That is {count_of(several, 'combination')} of values more than there are keys.",
+            why=f"They have {count_of(several, 'combination')} of values more than there are keys.",
         )
     statement = Dependency(inputs=(subject.dataset_id,), columns=tuple(names), dependents=tuple(dependents))
     if not vectors.repeated(keys[there]):

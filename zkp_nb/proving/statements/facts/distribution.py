@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.distribution`."""
+"""States value counts, histograms, and how many rows satisfy a predicate."""
 
 from __future__ import annotations
 
@@ -31,15 +31,13 @@ from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.statements.gadgets.predicate_witness import with_bits
 from zkp_nb.table import column_of
 
-# -- results from the data ------------------------------------------------------------------------
-
 
 def state_value_counts(subject: BoundTable, name: str, values: Iterable[object] | None) -> ValueCounts:
     """Counts and states how often each value occurs, the most frequent first.
 
     Args:
         values: all values that may occur; needed for text and bytes, which a table holds as hashes, where the
-            frame is not at hand.
+            frame is not available.
 
     Raises:
         StatementFalse: others occur.
@@ -51,7 +49,7 @@ def state_value_counts(subject: BoundTable, name: str, values: Iterable[object] 
     given = None if values is None else [each for each in dict.fromkeys(values) if not is_null(each)]
     if given is None and column.type.is_hashed:
         raise StatementError(
-            f"Column {name!r} is {column.type.describe()}, of which a committed table holds hashes alone.",
+            f"Column {name!r} is {column.type.describe()}, of which a committed table holds only hashes.",
             todo=f"Name the values: value_counts({name!r}, df[{name!r}].unique()).",
         )
     found = _counted(column)
@@ -98,12 +96,12 @@ def values_in(frame: Any, column: SourceColumn) -> list[object] | None:
     """The distinct values of a column of a frame of pandas or polars, or of an Arrow table, if it is one.
 
     Raises:
-        StatementError: it holds lists or records, which no statement names.
+        StatementError: it holds lists or records, which a statement cannot list.
     """
     if column.type.kind == "nested":
         raise StatementError(
             f"Column {column.name!r} holds lists or records, which a statement cannot name.",
-            todo="Make a column of what is to be named first.",
+            todo="Extract the field or element into a column of its own first.",
         )
     try:
         distinct = column_of(frame, column.name).unique()
@@ -136,7 +134,7 @@ def state_histogram(subject: BoundTable, name: str, edges: Sequence[object]) -> 
     cells = np.sort(vectors.taken(cells_of(column), present))
     low, high = (int(cells[0]), int(cells[-1])) if len(cells) else (0, 0)
     cells = cells.astype(np.uint64) if cells.dtype == np.bool_ else cells
-    # A cut beyond the cells may not fit their type.
+    # A bin edge outside the data's range may not fit the array's dtype.
     places = [
         0 if cut <= low else len(cells) if cut > high else int(np.searchsorted(cells, cells.dtype.type(cut)))
         for cut in cuts
@@ -156,7 +154,7 @@ def state_share(subject: BoundTable, predicate: Predicate) -> Share:
     """Counts and states how many rows satisfy the predicate.
 
     Raises:
-        StatementError: it cannot be asked of this table.
+        StatementError: the predicate does not fit this table's columns.
     """
     source = source_of(subject)
     predicate = literals(predicate, source)

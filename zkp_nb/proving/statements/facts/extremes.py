@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.extremes`."""
+"""States the minima and maxima of columns."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.float_sums`."""
+"""Computes the rounded sum of a float64 column exactly as its circuit does."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.keys`."""
+"""States unique keys and foreign keys."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def state_unique(subject: BoundTable, names: Sequence[str]) -> Unique:
     if not really:
         raise StatementError(
             "Two different texts have hashes that start with the same 64 bits.",
-            why="The proof tells texts apart by these bits. Of tables of a million texts, one in 30 million has such.",
+            why="The proof compares only these bits. For a million strings, a collision has odds of 1 in 30 million.",
             todo="Name one more column.",
         )
     raise StatementFalse(

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.moments`."""
+"""States skewness and kurtosis."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def state_shape(cls: type[S], subject: BoundTable, names: Sequence[str], bias: b
 
     Raises:
         StatementFalse: a column has too few values, or is constant.
-        StatementError: a column is no number, or too wide, or there are too many.
+        StatementError: a column is not numeric or too wide, or there are too many.
     """
     columns = distinct(source_of(subject), names)
     for column in columns:

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.opening`."""
+"""States the values of chosen rows."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ from zkp_nb.table import column_of
 
 
 def state_opening(subject: BoundTable, rows: Sequence[int], names: Sequence[str]) -> Opening:
-    """Shows rows.
+    """States the values of the given rows.
 
     Args:
         rows: their numbers, from 0; negative ones count from the end.
         names: columns; all where none is named.
 
     Raises:
-        StatementError: there is no such row, or texts are not at hand.
+        StatementError: there is no such row, or the original strings are not available.
     """
     source = source_of(subject)
     columns = distinct(source, names or source.names)
@@ -74,8 +74,8 @@ def _values(subject: BoundTable, column: SourceColumn, rows: Sequence[int]) -> l
     texts = _texts(subject.frame, column.name, rows)
     if texts is None:
         raise StatementError(
-            f"Column {column.name!r} is {column.type.describe()}, of which a committed table holds hashes alone.",
-            todo="Prove it of the frame and not of its dataset, or name other columns.",
+            f"Column {column.name!r} is {column.type.describe()}, of which a committed table holds only hashes.",
+            todo="Prove it on the frame instead of its dataset, or name other columns.",
         )
     found: list[Any] = []
     committed = zip(*(to_ints(vector[list(rows)]) for vector in data.data), strict=True)

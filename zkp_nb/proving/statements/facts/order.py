@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.order`."""
+"""States that a table is sorted."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 
 
 def longest_order(subject: BoundTable, names: Sequence[str], descending: Sequence[bool]) -> Sorted:
-    """The order of all columns; or of the first ones, where the others have none or a proof has no room for them.
+    """States the order by the longest prefix of the columns that holds and fits into one proof.
 
-    Raises as `state_sorted` does of the first column.
+    Raises as `state_sorted` does for the first column.
     """
     for size in range(len(names), 1, -1):
         with suppress(StatementError):
@@ -30,7 +30,7 @@ def state_sorted(subject: BoundTable, names: Sequence[str], descending: bool | S
     """States that the rows are in the order of some columns.
 
     Args:
-        descending: for all of them, or for each.
+        descending: one direction for all columns, or one for each.
 
     Raises:
         StatementFalse: they are not.

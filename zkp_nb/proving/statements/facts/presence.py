@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.presence`."""
+"""States that given rows occur in a table, or that they do not."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ def state_rows(cls: type[R], subject: BoundTable, given: Sequence[Mapping[str, o
         given: for each row its values by column, all of the same columns; None for null.
 
     Raises:
-        StatementFalse: it is otherwise.
-        StatementError: a value cannot be one of its column.
+        StatementFalse: a row is missing (`Contains`) or present (`Lacks`).
+        StatementError: a value does not fit its column's type.
     """
     source = source_of(subject)
     if not given or any(set(row) != set(given[0]) for row in given):

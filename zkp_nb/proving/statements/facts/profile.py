@@ -23,9 +23,9 @@ def state_profile(
     names: Sequence[str],
     of_floats: Callable[[BoundTable, Sequence[SourceColumn]], Sequence[Statement]],
 ) -> Statement:
-    """States what is known of columns: nulls; least and greatest values; means and deviations; distinctness.
+    """States the null counts, extremes, means, standard deviations and uniqueness of columns.
 
-    Each where it exists or holds; distinctness of as many columns as one receipt has room for.
+    Each is stated where it is defined or holds; uniqueness for as many columns as fit into one receipt.
 
     Args:
         names: the columns; all where none is named.
@@ -60,7 +60,7 @@ def _has_ends(subject: BoundTable, name: str) -> bool:
 
 
 def _has_spread(column: SourceColumn) -> bool:
-    """Whether the column is of numbers whose squares add up, at least two of them."""
+    """Whether the column has a provable variance: it is numeric and has at least two values."""
     try:
         check_squares(column)
     except StatementError:

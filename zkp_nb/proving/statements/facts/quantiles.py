@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.quantiles`."""
+"""States quantiles of a column."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.statements.expressions.values import some_values
 
 _LONGEST: Final = 30
-"""Digits after the point of a share."""
+"""The maximum number of decimal places of a share."""
 
 
 def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], method: Method) -> Quantiles:
@@ -52,10 +52,10 @@ def state_quantiles(subject: BoundTable, name: str, shares: Sequence[object], me
 
 
 def share_text(share: object) -> str:
-    """A share as decimal text; a StatementError where it is none."""
+    """Formats a share as a decimal string. Raises `StatementError` unless it is between 0 and 1."""
     try:
         number = Decimal(str(share))
-        # Bounded first: the plain form of a tiny number is as long as its exponent is large.
+        # Check the exponent first: without one, a tiny number would expand to a huge string.
         text = plain(number) if 0 <= number <= 1 and number.adjusted() > -_LONGEST else ""
     except InvalidOperation:
         text = ""

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.schema`."""
+"""States that columns have no nulls, or conform to a schema."""
 
 from __future__ import annotations
 
@@ -16,8 +16,6 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
-
-# -- from the data --------------------------------------------------------------------------------
 
 
 def state_not_null(subject: BoundTable, names: Sequence[str]) -> NotNull:

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.sums`."""
+"""States sums, means, variances and null counts."""
 
 from __future__ import annotations
 
@@ -22,9 +22,6 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, source_of
 
 _NO_FLOATS: Final[Mapping[str, str]] = MappingProxyType({})
-
-
-# -- results from the data ------------------------------------------------------------------------
 
 
 def state_sums(subject: BoundTable, names: Sequence[str], floats: Mapping[str, str] = _NO_FLOATS) -> Sums:

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.facts.weighted`."""
+"""States weighted means."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def state_weighted(subject: BoundTable, weight: str, names: Sequence[str]) -> We
 
     Raises:
         StatementFalse: no row has a value and a weight, or the weights add up to 0.
-        StatementError: a column is no number, or there are too many.
+        StatementError: a column is not numeric, or there are too many.
     """
     source = source_of(subject)
     columns, by = distinct(source, names), source.column(weight)

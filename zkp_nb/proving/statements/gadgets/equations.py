@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.gadgets.equations`."""
+"""Checks a row-wise change against the data before it is stated."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.gadgets.matching`."""
+"""Builds the witness table of keys, which proves which keys two tables share."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from zkp_nb.table import Table
 from zkp_nb.table.natural import cast
 
 SIDE: Final = "side"
-"""Name of the mark's column in a table of keys: the last one."""
+"""The name of the marker column, the last in a table of keys."""
 
 
 def key_table(

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.gadgets.near`."""
+"""Chooses the columns whose comparisons also prove their types."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def near_columns(tree: Tree) -> tuple[str, ...]:
 
 
 def _is_near(column: SourceColumn, thresholds: Collection[int]) -> bool:
-    # The window does not move with the thresholds, or each filter would tell more about the extremes.
+    # The window is independent of the thresholds; otherwise each filter would leak more about the extremes.
     width = width_of(column.type)
     if width is None or column.source.extent.rows < FEWEST_ROWS:
         return False

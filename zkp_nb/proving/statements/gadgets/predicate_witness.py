@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.gadgets.predicate_witness`."""
+"""Commits a witness table of bits for a predicate that is too large for one proof."""
 
 from __future__ import annotations
 

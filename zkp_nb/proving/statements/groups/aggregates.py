@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.aggregates`."""
+"""Checks an aggregate column of a grouped table against the data."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from zkp_nb.proving.statements.groups.medians import wrong_medians
 from zkp_nb.proving.statements.groups.variances import wrong_variances
 
 Taken = Function | Fraction
-"""What is taken of a column; a share of 1 stands for that quantile."""
+"""An aggregate function, or a fraction between 0 and 1 for that quantile."""
 
 
 def wrong_totals(
     by: Sequence[SourceColumn], keys: Sequence[SourceColumn], aggregate: AggregateColumns
 ) -> int:
-    """How many totals are other ones."""
+    """The number of groups whose aggregate in the output is wrong."""
     function, column, total, digits, share = aggregate
     if column is not None and function in EXTREMES:
         return wrong_extremes(by, keys, column, total, lower=function == "min")

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.bounds`."""
+"""Checks the minima and maxima of a grouped table against the data."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from zkp_nb.formats.cells.encoding import to_ints
 def wrong_extremes(
     by: Columns, keys: Columns, column: SourceColumn, total: SourceColumn, *, lower: bool
 ) -> int:
-    """How many values of the output are not the extremes of their groups; those without any count."""
+    """The number of output values that are not their group's extreme. Nulls and empty groups count as wrong."""
     units = common_units([column, total])
     rows = active([*by, column])
     theirs, ours = hash_rows([by, keys])

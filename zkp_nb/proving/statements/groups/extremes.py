@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.extremes`."""
+"""States the minima and maxima of groups as a published list."""
 
 from __future__ import annotations
 
@@ -20,8 +20,6 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.errors import StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 from zkp_nb.proving.statements.groups.published import Known, by_key, partition_by, published_keys
-
-# -- results from the data ------------------------------------------------------------------------
 
 
 def state_group_extremes(
@@ -68,7 +66,7 @@ def state_group_extremes(
 
 
 def _extremes(column: SourceColumn, partition: Partition) -> list[tuple[int, Any, Any]]:
-    """Number of values, least and greatest of each group."""
+    """The count, minimum and maximum of each group."""
     present = present_of(column)
     with_values = Partition(partition.of[present].view(np.uint64))
     groups = partition.of[present][with_values.first].tolist()

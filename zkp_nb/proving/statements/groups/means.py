@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.means`."""
+"""Checks the rounded means of a grouped table against the data."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def wrong_means(by: Columns, keys: Columns, column: SourceColumn, total: SourceC
     if not counts.all():
         raise StatementError(
             f"A group has no values in column {column.name!r}, and so no mean.",
-            todo="Drop the nulls in a step before.",
+            todo="Drop the nulls in an earlier step.",
         )
     pairs = zip(to_ints(rests), counts.tolist(), strict=True)
     return sum(abs(rest) > over * count for rest, count in pairs)

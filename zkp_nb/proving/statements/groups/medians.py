@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.medians`."""
+"""Checks the medians and quantiles of a grouped table, and builds their witness tables."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def wrong_medians(
     """How many values of the output are not the medians of their groups, or other quantiles.
 
     Args:
-        first: look at the first one alone, which takes less time.
+        first: check only the first group, which is faster.
 
     Raises:
         StatementError: a group has no values.
@@ -62,7 +62,7 @@ def wrong_medians(
     if not halves.of_keys(halves.sizes).all():
         raise StatementError(
             f"A group has no values in column {column.name!r}, and so no {'median' if share == HALF else 'quantile'}.",
-            todo="Drop the nulls in a step before.",
+            todo="Drop the nulls in an earlier step.",
         )
     front, back, over = relation(column, total, digits)
     ends = [to_ints(halves.of_keys(each)) for each in (halves.low, halves.high, halves.rests)]

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.published`."""
+"""States the sizes and sums of groups as a published list."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.statements.facts.distribution import values_in
 
 Known = Mapping[str, Iterable[object]]
-"""The values of columns of text, by name."""
+"""The possible values of string columns, by column name."""
 
 
 def partition_by(keys: Sequence[SourceColumn]) -> Partition:
@@ -75,7 +75,7 @@ def state_grouped(
 
     Args:
         known: for key columns of text or bytes, which a table holds as hashes: their values; by default those of
-            the frame where it is at hand.
+            the frame, if it is available.
 
     Raises:
         StatementFalse: a text occurs that is not among those named.
@@ -114,7 +114,7 @@ def _published_values(
     present = present_of(column)[rows].tolist()
     if column.type.is_hashed and known is None:
         raise StatementError(
-            f"Column {column.name!r} is {column.type.describe()}, of which a committed table holds hashes alone.",
+            f"Column {column.name!r} is {column.type.describe()}, of which a committed table holds only hashes.",
             todo=f"Name its values: known={{{column.name!r}: df[{column.name!r}].unique()}}.",
         )
     named: dict[Any, Any] = {}

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.rates`."""
+"""States how often an outcome occurs in each group."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def state_group_rates(
 
     Raises:
         StatementFalse: a text occurs that is not among those named.
-        StatementError: the predicate cannot be asked, there are too many groups, or values must be named.
+        StatementError: the predicate is not valid, there are too many groups, or values must be named.
     """
     source = source_of(subject)
     keys, predicate = distinct(source, by), literals(predicate, source)

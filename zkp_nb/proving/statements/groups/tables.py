@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.tables`."""
+"""States that a committed table is a group-by of another."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def state_group_table(
 def _hidden_tables(
     parent: BoundTable, child: BoundTable, by: Sequence[str], aggregates: Sequence[Aggregate]
 ) -> dict[str, Table]:
-    """What medians and variances need, by names for it; nothing where there are none."""
+    """The witness tables for medians and variances, by name; empty if there are no such aggregates."""
     source, output = source_of(parent), source_of(child)
     theirs, ours = ([each.column(name) for name in by] for each in (source, output))
     medians, variances = (
@@ -120,7 +120,7 @@ def _aggregate(
 
 
 def _share(share: Fraction) -> str:
-    """A share as statements write it."""
+    """Formats a quantile's share as a decimal string."""
     text = f"{float(share):.3f}".rstrip("0")
     if Fraction(text) != share or not 0 < share < 1:
         raise StatementError(
@@ -168,7 +168,7 @@ def _holds(parent: BoundTable, child: BoundTable, by: Sequence[str], aggregate: 
     check_aggregate(total)
     theirs, ours = ([each.column(key) for key in by] for each in (source, output))
     function, column, found, digits, share = total
-    # Of the columns that are tried, one group tells most.
+    # Checking one group first rejects most wrong candidates cheaply.
     median = column if function in MEDIANS else None
     if median is not None and wrong_medians(theirs, ours, median, found, digits, share, first=True):
         return False

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.variances`."""
+"""Checks the variances of a grouped table, and builds their witness table."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.table import Table
 
 _NARROW: Final = 1 << 31
-"""Below that, squares have at most 63 bits."""
+"""Below this magnitude, squares fit in 63 bits."""
 
 
 def hidden_sums(by: Columns, keys: Columns, columns: Columns) -> Table:
@@ -53,7 +53,7 @@ def wrong_variances(
     if any(each.number < 2 for each in groups):
         raise StatementError(
             f"A group has fewer than two values in column {column.name!r}, and so no variance.",
-            todo="Drop such groups in a step before.",
+            todo="Drop such groups in an earlier step.",
         )
     pairs = zip(groups, to_ints(cells_of(total)), strict=True)
     return sum(
@@ -62,7 +62,7 @@ def wrong_variances(
 
 
 def sums_of(partition: Partition, cells: Cells, there: Mask) -> list[Sums]:
-    """Those of each group of some rows.
+    """The count, sum and sum of squares of each group.
 
     Args:
         there: which of the rows are not null.
@@ -76,7 +76,7 @@ def sums_of(partition: Partition, cells: Cells, there: Mask) -> list[Sums]:
 
 
 def _groups(by: Columns, keys: Columns, column: SourceColumn) -> list[Sums]:
-    """Those of each key of the output."""
+    """The count, sum and sum of squares for each key of the output."""
     theirs, ours = hash_rows([by, keys])
     rows = active(by)
     partition = Partition(theirs[rows])

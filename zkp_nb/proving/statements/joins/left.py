@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.joins.left`."""
+"""States left and inner joins, and works out which input each output column comes from."""
 
 from __future__ import annotations
 
@@ -29,13 +29,10 @@ from zkp_nb.proving.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
 
 _LEFT, _RIGHT = ("_x",), ("_y", "_right")
-"""What pandas and polars put behind names that both tables have, where nobody chooses something else."""
+"""The default suffixes of pandas and polars for column names that both tables have."""
 
 _PROBE: Final = 256
-"""Rows that are looked at before all of them."""
-
-
-# -- from the data ----------------------------------------------------------------------------------
+"""The number of rows that are checked before the whole column is."""
 
 
 def state_join(
@@ -59,7 +56,7 @@ def state_join(
 
 
 def _needed(tables: JoinTables, cls: type[LeftJoin] | type[InnerJoin], rows: int) -> dict[str, Table]:
-    """The table of keys of a left or inner join, where it has one; raises where the output is no such join."""
+    """Checks the join against the data, and returns its table of keys if some left row has no match."""
     check_distinct(tables.right_key)
     matched = known_in(tables.left_key, tables.right_key)
     kept = np.ones_like(matched) if cls is LeftJoin else matched
@@ -94,7 +91,7 @@ def state_by_names(
     right_on: Sequence[str],
     needed: Callable[[JoinTables], Mapping[str, Table]],
 ) -> Join:
-    """States a join whose columns are those that their names say.
+    """States a join, inferring the source of each output column from its name.
 
     Args:
         needed: the witness tables of the statement, by name; it raises where the output is no such join.
@@ -151,7 +148,7 @@ def origins(
 
     Args:
         on, right_on: key columns. One column may hold both under the right table's name.
-        turned: code called the right table the left one, as in `right.merge(left)`.
+        turned: whether the user's code had the tables the other way round, as in `right.merge(left)`.
 
     Raises:
         StatementError: a column is in neither table, or none is from the right one.
@@ -161,7 +158,7 @@ def origins(
         if name not in sides:
             known = {column for column, ours in sides.values() if not ours}
             found = _renamed(output, name, on, right, right_on, known)
-            sides[name] = (found or right.column(name).name), False  # which says that it has none
+            sides[name] = (found or right.column(name).name), False  # raises ColumnMissing
     keys = {
         theirs: ours for ours, theirs in zip(on, right_on, strict=True) if (ours, True) not in sides.values()
     }
@@ -204,7 +201,7 @@ def _renamed(
         with suppress(StatementError):
             keys = [[table.column(each) for each in by] for table, by in ((output, on), (right, right_on))]
             held, has = hash_rows([[*keys[0], ours], [*keys[1], theirs]])
-            # Most columns are told by their first rows.
+            # The first rows rule out most candidates.
             if all(vectors.known(has, held[rows]).all() for rows in (there[:_PROBE], there)):
                 return theirs.name
     return None
@@ -213,7 +210,7 @@ def _renamed(
 def taken_from(
     names: Sequence[str], left: Sequence[str], right: Sequence[str], *, turned: bool = False
 ) -> dict[str, tuple[str, bool]]:
-    """Which column each one of a join is, and whether it is one of the left table, as far as names tell.
+    """For each output column whose name shows it: the source column, and whether it is from the left table.
 
     A name that both tables have appears twice, with a suffix on one or both; the left table's comes first, or last if
     the join was `turned`.
@@ -238,13 +235,13 @@ def taken_from(
 
 
 def _side(name: str, column: str) -> int:
-    """0 for the left table's, 2 for the right one's, 1 where the suffix does not say it."""
+    """The table that a column's suffix indicates: 0 for left, 2 for right, 1 if unknown."""
     suffix = name.removeprefix(column)
     return 0 if suffix in _LEFT else 2 if suffix in _RIGHT else 1
 
 
 def check_distinct(key: Sequence[SourceColumn]) -> None:
-    """Refuses a key that is not distinct."""
+    """Raises `StatementFalse` if a key occurs twice."""
     (hashes,) = hash_rows([key])
     keys = keyed(hashes, key)
     repeated = vectors.repeated(keys)
@@ -258,7 +255,7 @@ def check_distinct(key: Sequence[SourceColumn]) -> None:
 
 
 def check_left(tables: JoinTables, wanted: Mask, held: Mask) -> None:
-    """Some rows of the output are the wanted ones of the left table."""
+    """Checks that the `held` rows of the output are the `wanted` rows of the left table."""
     ours, theirs = hash_rows([tables.left, tables.output_left])
     missing, other = surplus(ours[wanted], theirs[held])
     if missing or other:
@@ -270,7 +267,7 @@ def check_left(tables: JoinTables, wanted: Mask, held: Mask) -> None:
 
 
 def check_right(tables: JoinTables, held: Mask) -> None:
-    """Some rows of the output hold what the right table has for the key of the left one, or nulls."""
+    """Checks that the `held` rows of the output have the right table's values for their key, or nulls if unmatched."""
     matched = known_in(tables.output_key, tables.right_key)
     ours, theirs = hash_rows([[*tables.output_key, *tables.output_right], [*tables.right_key, *tables.right]])
     wrong = matched & ~vectors.known(theirs, ours)

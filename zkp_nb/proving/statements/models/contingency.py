@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.models.contingency`."""
+"""States a confusion matrix or a chi-squared test."""
 
 from __future__ import annotations
 

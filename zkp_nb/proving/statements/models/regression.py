@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.models.regression`."""
+"""States a linear regression."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def state_regression(subject: BoundTable, target: str, on: Sequence[str]) -> Reg
 
     Raises:
         StatementFalse: too few rows have values in all columns.
-        StatementError: a column is no exact number, or follows from the others.
+        StatementError: a column is not an exact numeric type, or the regressors are linearly dependent.
     """
     columns = distinct(source_of(subject), [*on, target])
     for column in columns:

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.models.residuals`."""
+"""States the prediction errors of a regression model."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def state_errors(subject: BoundTable, actual: str, predicted: str, *, absolute: 
 
     Raises:
         StatementFalse: no row has both values.
-        StatementError: a column is no exact number, or errors are too large to be proven without their sign.
+        StatementError: a column is not an exact numeric type, or the absolute errors are too large to prove.
     """
     columns = (actual, predicted)
     pairs = pairs_of(subject, columns, least=1)
@@ -31,7 +31,7 @@ def state_errors(subject: BoundTable, actual: str, predicted: str, *, absolute: 
         if int(sizes.max()).bit_length() > gap.width:
             raise StatementError(
                 f"{predicted!r} is too far from {actual!r} in some rows for a proof.",
-                why=f"Errors without their sign are proven up to {MAX_WIDTH} bits.",
+                why=f"Absolute errors are proven up to {MAX_WIDTH} bits.",
                 todo="Leave out `absolute`.",
             )
         total = decimal_text(sum(sizes.tolist()), gap.scale)

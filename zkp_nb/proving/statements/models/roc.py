@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.models.roc`."""
+"""States the area under the ROC curve, and builds its witness table of ranks."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def state_auc(subject: BoundTable, outcome: Predicate, score: str) -> Auc:
                 f"{count_of(unlabelled, 'row')} of `{subject.name}` {'has' if unlabelled == 1 else 'have'} a value in "
                 f"{score!r} and none in {outcome.column!r}.",
                 why="They would count as negative.",
-                todo=f"Leave them out before: dropna(subset=[{outcome.column!r}]).",
+                todo=f"Drop them first: dropna(subset=[{outcome.column!r}]).",
             )
     ranks = ranked(subject, (), score, RANK, "average", descending=False)
     hidden = WitnessTables(subject)
@@ -68,7 +68,7 @@ def state_auc(subject: BoundTable, outcome: Predicate, score: str) -> Auc:
 
 
 def _as_flag(outcome: Predicate, source: Source) -> Predicate:
-    """The outcome; of a column of 0 and 1 that stands for itself, whether it is 1."""
+    """Rewrites `label == True` to `label == 1` for a numeric column of only 0 and 1."""
     match outcome:
         case Compare(op="==", column=name, value=True) if source.column(name).type.kind in ("int", "decimal"):
             column = source.column(name)

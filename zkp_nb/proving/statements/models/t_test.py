@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.models.t_test`."""
+"""States Welch's t-test."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def state_t_test(subject: BoundTable, name: str, by: str, known: Known) -> TTest
 
     Raises:
         StatementFalse: there are not two groups, or one has fewer than two values.
-        StatementError: the column is no exact number, or is constant in both groups, or keys must be named.
+        StatementError: the column is not an exact numeric type, or is constant in both groups, or keys must be named.
     """
     column, key = distinct(source_of(subject), [name, by])
     check_squares(column)

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.balance`."""
+"""States the class counts of the parts of a split."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from zkp_nb.proving.statements.facts.distribution import state_value_counts, val
 
 
 def state_balance(parts: Sequence[BoundTable], name: str, values: Iterable[object] | None) -> Balance:
-    """Counts and states the classes of each part; Raises as `state_value_counts`."""
+    """Counts and states the classes of each part. Raises as `state_value_counts`."""
     if not 1 <= len(parts) <= MAX_PARTS:
         raise StatementError(f"Classes can be counted only in 1 to {MAX_PARTS} tables.")
     known = None if values is None else list(values)
@@ -25,7 +25,7 @@ def state_balance(parts: Sequence[BoundTable], name: str, values: Iterable[objec
             if labels is None:
                 raise StatementError(
                     f"Column {name!r} of `{part.name}` is {column.type.describe()}, of which a committed table holds "
-                    "hashes alone.",
+                    "only hashes.",
                     todo=f"Name the labels: class_balance({name!r}, other, values=[...]).",
                 )
         counted = state_value_counts(part, name, labels)

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.concat`."""
+"""States that a table is a concatenation of others, or another with rows appended."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from zkp_nb.proving.bound_table import BoundTable, source_of
 
 
 def check_number(parents: Sequence[BoundTable]) -> None:
-    """Refuses more tables, or fewer, than one proof puts together."""
+    """Rejects a number of tables that one proof cannot concatenate."""
     if not 2 <= len(parents) <= MAX_TABLES:
         raise StatementError(
             f"One statement can concatenate only 2 to {MAX_TABLES} tables.", todo="Do it in several steps."
@@ -22,10 +22,10 @@ def check_number(parents: Sequence[BoundTable]) -> None:
 
 
 def state_concat(parents: Sequence[BoundTable], child: BoundTable) -> Concat:
-    """States that the child has the rows of all parents, in their order where it has.
+    """States that the child is the concatenation of the parents, including the row order if it is preserved.
 
     Raises:
-        StatementFalse: it has not.
+        StatementFalse: it is not.
         StatementError: the tables cannot be compared, or there are not 2 to 8 parents.
     """
     check_number(parents)

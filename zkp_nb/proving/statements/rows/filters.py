@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.filters`."""
+"""States that a table is a filter of another."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def state_filter(parent: BoundTable, child: BoundTable, predicate: Predicate) ->
 
     Raises:
         StatementFalse: it is not.
-        StatementError: the tables cannot be compared, or the predicate cannot be asked of the parent.
+        StatementError: the tables cannot be compared, or the predicate does not fit the parent's columns.
     """
     source, output = source_of(parent), source_of(child)
     columns = compared(source, [output])

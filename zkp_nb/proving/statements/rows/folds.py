@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.folds`."""
+"""States that tables are cross-validation folds of another."""
 
 from __future__ import annotations
 
@@ -32,9 +32,9 @@ def state_folds(
     """States that the parts are folds of the parent.
 
     Args:
-        folds: the first of them is what is claimed about.
-        outside: none, or for each fold the rows outside of it.
-        key: what is in one fold only.
+        folds: the first one is the subject of the claim.
+        outside: empty, or the training rows of each fold.
+        key: columns whose values must occur in only one fold.
 
     Raises:
         StatementFalse: they are not.
@@ -45,7 +45,7 @@ def state_folds(
             f"There must be 2 to {MAX_PARTS} folds, and either one complement for each fold or none."
         )
     if [each.dataset_id for each in outside] == [each.dataset_id for each in folds[::-1]]:
-        outside = ()  # Of two folds, each is what lies outside of the other.
+        outside = ()  # With two folds, each is the other's training set.
     columns = split_columns(parent, folds)
     for fold, rest in zip(folds, outside, strict=False):
         if split_columns(parent, [rest, fold]) != columns:
@@ -79,7 +79,7 @@ def _key_table(parent: BoundTable, folds: Sequence[BoundTable], key: Sequence[st
         shared = int(np.count_nonzero(np.unique(np.concatenate(seen), return_counts=True)[1] > 1))
         raise StatementFalse(
             f"{count_of(shared, 'value')} of {listed(key)} {'is' if shared == 1 else 'are'} in two folds or more.",
-            why="Each was to be in one fold only.",
+            why="The claim needs each value to be in only one fold.",
         )
     rows = different(columns, active(columns))
     if not len(rows):

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.partition`."""
+"""Builds the witness tables for a partition into more than eight parts."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from zkp_nb.proving.statements.witness_tables import WitnessTables
 
 
 def hide_rests(parent: BoundTable, parts: Sequence[BoundTable], hidden: WitnessTables) -> None:
-    """Adds the tables of rows that are left."""
+    """Adds the remainder tables as witnesses."""
     names = parts[0].table.names
     source = source_of(parent)
     columns = [source.column(name) for name in names]

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.sampling`."""
+"""States that a table is the sample that a public seed draws from another."""
 
 from __future__ import annotations
 

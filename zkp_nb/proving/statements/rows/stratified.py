@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.stratified`."""
+"""States a stratified split, and builds its witness table of class counts."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def state_stratified(
     """States that the parts are a stratified split of the parent.
 
     Raises:
-        StatementFalse: they are no split, or a share is farther off.
+        StatementFalse: they are not a split, or a share is outside the tolerance.
         StatementError: the tables cannot be compared, labels are null, or nothing can commit the table of classes.
     """
     text = share_text(tolerance)
@@ -76,7 +76,7 @@ def _class_table(parent: BoundTable, parts: Sequence[BoundTable], label: str) ->
     if not present_of(column).all():
         raise StatementError(
             f"Column {label!r} of `{parent.name}` holds nulls, and a row without a label is of no class.",
-            todo="Fill them in a step before, with a label of their own.",
+            todo="Fill them in an earlier step, with a label of their own.",
         )
     whole, *hashes = hash_rows([[column], *([each] for each in others)])
     rows = different([column], present_of(column))

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.subsets`."""
+"""States that tables have the same rows as another, a subset of its rows, or a split of them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def state_same_rows(parent: BoundTable, child: BoundTable) -> SameRows:
     """States that the child has the rows of the parent, in any order.
 
     Raises:
-        StatementFalse: it has not.
+        StatementFalse: it does not.
         StatementError: the tables cannot be compared.
     """
     source, output = source_of(parent), source_of(child)
@@ -53,7 +53,7 @@ def state_rows_of(parent: BoundTable, child: BoundTable) -> RowsOf:
 
 
 def is_split(parent: BoundTable, parts: Sequence[BoundTable]) -> bool:
-    """Whether each row of the parent is in exactly one of the parts, two at least."""
+    """Whether there are at least two parts, and each row of the parent is in exactly one of them."""
     if len(parts) < 2 or sum(part.table.n_rows for part in parts) != parent.table.n_rows:
         return False
     try:
@@ -64,7 +64,7 @@ def is_split(parent: BoundTable, parts: Sequence[BoundTable]) -> bool:
 
 
 def split_columns(parent: BoundTable, parts: Sequence[BoundTable]) -> tuple[str, ...] | None:
-    """The parameter `columns` of a statement that each row of the parent is in exactly one of the parts.
+    """Checks that the parts are a split of the parent, and returns the statement's `columns`.
 
     Raises:
         StatementFalse: some are not.
@@ -88,7 +88,7 @@ def state_split(parent: BoundTable, parts: Sequence[BoundTable]) -> Split:
     """States that each row of the parent is in exactly one of the parts; raises as `split_columns`."""
     if not 2 <= len(parts) <= MAX_SPLIT:
         raise StatementError(
-            f"A split must have 2 to {MAX_SPLIT} parts.", todo="Claim folds, which may be more."
+            f"A split must have 2 to {MAX_SPLIT} parts.", todo="Claim folds, which allow more parts."
         )
     columns = split_columns(parent, parts)
     return Split(
