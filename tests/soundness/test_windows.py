@@ -290,6 +290,17 @@ def test_the_ends_of_an_interval_that_hold_on_some_rows_stay_a_product():
         assert FieldForger(plan, inputs, table(m=[count]), lies).violated() or count == 1
 
 
+@pytest.mark.parametrize(("count", "holds"), [(3, True), (1, False)])
+def test_a_square_beside_an_interval_stays_a_square(count, holds, monkeypatch):
+    """The bit of an infinity is the square of its sign. With the sign as its weight, a row could count as -1."""
+    is_infinite = call("not", call("is_finite", call("*", Y, number(2))))
+    plan = counted("and", call(">=", X, number(2)), call("<", X, number(5)), is_infinite)
+    inputs = {"t": from_frame(pd.DataFrame({"x": [3] * 4, "y": [np.inf, np.inf, -np.inf, 1.0]}))}
+    choices = honest_choices(plan, inputs, table(m=[3]))
+    forger = FieldForger(plan, inputs, table(m=[count]), {"total 0": [count]}, choices)
+    assert (forged(monkeypatch, plan, forger).violations() == []) == holds
+
+
 # -- weighted totals and sums without a key -----------------------------------------------------------
 
 

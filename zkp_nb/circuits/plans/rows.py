@@ -6,6 +6,7 @@ from collections import ChainMap
 from collections.abc import Callable, Collection, Hashable, Sequence
 from functools import cached_property, partial
 from itertools import accumulate, combinations
+from math import prod
 from typing import Any, Final, TypeVar, cast
 
 from zkp_nb.circuits.plans import integers
@@ -63,8 +64,10 @@ class Rows:
             if total is not None and total >= -1 and a in factors and b in factors:
                 factors[factors.index(a)] = (Term(a, 0, 1) + Term(b, 0, 1) - 1).linear
                 factors.remove(b)
-        is_same = len(factors) == len(bit.products[0][1])
-        return bit if is_same else all_bits(Term(form, 0, 1, self.space) for form in factors)
+        if len(factors) == len(bit.products[0][1]):
+            return bit
+        # Repeated factors stay: a factor need not be a bit, as in the square of a sign.
+        return prod((Term(form, -1, 1, self.space) for form in factors), start=ONE).within(0, 1)
 
     def once(self, key: Hashable, make: Callable[[], T]) -> T:
         """Terms that are made only if they are not known of these rows, or of rows that include them."""
