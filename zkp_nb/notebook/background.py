@@ -29,18 +29,18 @@ from zkp_nb.table.exports import is_of
 from zkp_nb.verification.verdict import made_by
 
 _MOST_PARTS: Final = 5
-"""Beside a frame, of one that was split."""
+"""The maximum number of other parts of a split."""
 
 _MOST_NOTES: Final = 5
 
 
 @dataclass(frozen=True)
 class Job:
-    """A content, and what its code says of it.
+    """A version to commit and prove, with what its code shows about its derivation.
 
     Attributes:
         files: what the cell read from files: the code of each call, and its frame's layout and version.
-        table: the frame's cells. While they live, reading the frame again only compares it with them.
+        table: the frame's cells. While they are alive, rereading the frame only compares it with them.
         is_displayed: no variable holds it.
     """
 
@@ -60,11 +60,11 @@ class Worker:
 
     Args:
         versions: the tracker's, by digest.
-        tell: called after each change of a state.
+        tell: called whenever the state of a version changes.
 
     Attributes:
         isolation: must be told when the user's code runs.
-        unwritten: jobs that failed as the disk was full, or the server out of reach.
+        unwritten: jobs that failed because the vault or the ledger could not be written.
         unlogged: why the latest optional results were not logged, a line each.
     """
 
@@ -89,7 +89,7 @@ class Worker:
         self._tell()
 
     def wait(self, progress: Progress | None) -> None:
-        """Waits for all jobs; what could not be written is tried again."""
+        """Retries failed writes, and waits for all jobs."""
         for _ in range(len(self.unwritten)):
             job = self.unwritten.pop(0)
             job.version.state, job.version.trouble = "pending", ""
@@ -103,7 +103,7 @@ class Worker:
                 finished.wait(0.1)
 
     def stop(self) -> None:
-        """Stops the proof that is being made, drops those that wait, and ends the thread."""
+        """Interrupts the running proof, drops the queued ones, and ends the thread."""
         self._stop.set()
         self.unwritten.clear()
         while True:
@@ -204,7 +204,7 @@ class Worker:
         )
 
     def _parts_beside(self, version: Version, frame: Any) -> list[Version]:
-        """What the same cell made of the same frames, with the same columns: `a, b = train_test_split(loans)`."""
+        """The possible other parts of a split: versions from the same cell and parents, with the same columns."""
         columns = frame.column_names if is_of(frame, "datasets", "Dataset") else frame.columns
         names = [*map(str, columns)]
         beside = [
@@ -224,14 +224,14 @@ class Worker:
 
 
 def _derivation(job: Job) -> FromCode | None:
-    """Its code, with the datasets of what that read, which are committed by now."""
+    """The job's code, with the dataset ids of its inputs, which are committed by now."""
     ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
     files = [(site, layout, each.dataset.id) for site, layout, each in job.files if each.dataset]
     return job.code and replace(job.code, parents=ids, captured=files)
 
 
 def _bug(error: Exception) -> str:
-    """What the user is told of an exception that is not ours. Its message may hold a cell value."""
+    """The message for an unexpected exception. It omits the exception's text, which may hold a cell value."""
     trace = error.__traceback__
     while trace is not None and trace.tb_next is not None:
         trace = trace.tb_next
@@ -243,7 +243,7 @@ def _bug(error: Exception) -> str:
 
 
 def committed(parents: Collection[Version]) -> list[Dataset]:
-    """The parents' datasets; of a parent that could not be committed, those of its own parents."""
+    """The parents' datasets. A parent that could not be committed is replaced by its own parents."""
     found: dict[str, Dataset] = {}
     waiting, seen = list(parents), set()
     while waiting:
@@ -259,18 +259,18 @@ def committed(parents: Collection[Version]) -> list[Dataset]:
 
 
 def _tells(receipt: Receipt, dataset_id: str, code: str) -> bool:
-    """Whether a receipt proves exactly where a dataset came from, or says what this very code says."""
+    """Whether a receipt derives a dataset, and is either exact or was made from this same code."""
     entry = receipt.file.entry
     return dataset_id in made_by(entry) and (receipt.exact or session.project().source_of(receipt) == code)
 
 
 def _cell(version: Version) -> int | None:
-    """The number of the cell that made a content."""
+    """The number of the cell that made a version."""
     return version.variables[0].cell if version.variables else None
 
 
 def _tell_of_split(part: Version, receipt: Receipt) -> None:
-    """Gives a part the receipt of a split: it says more than what was found before the last part was known."""
+    """Gives an earlier part the receipt of the whole split, which is stronger than its own `rows-of`."""
     before, entry = (each and each.file.entry for each in (part.receipt, receipt))
     if isinstance(before, ProofEntry) and isinstance(entry, ProofEntry):
         is_part = part.dataset is not None and part.dataset.id in entry.named().get("outputs", ())

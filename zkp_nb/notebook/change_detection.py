@@ -31,21 +31,21 @@ _STORAGE: Final = ("_ndarray", "_data", "_mask", "_pa_array", "_left", "_right")
 """Where the extension arrays of pandas keep their values."""
 
 _MUTABLE: Final = (list, dict, tuple, bytearray, memoryview, np.ndarray)
-"""Cells that can change, or hold something that can."""
+"""Cell types that are mutable, or can contain mutable values."""
 
 _MAX_ELEMENTS: Final = 200
 
 Span = tuple[int, int]
-"""The first address of some memory, and the one behind it."""
+"""A half-open range of memory addresses."""
 
 
 def writes_past(code: str) -> bool:
-    """Whether code may write into a frame's memory without its library knowing."""
+    """Whether code may write to a frame's memory and bypass Copy-on-Write."""
     return bool(_PAST_COPY_ON_WRITE.search(code))
 
 
 class Held:
-    """A frame as it was when it was looked at; `digest` and `trouble` are what the look gave."""
+    """A frame at the time it was hashed, with the resulting `digest`, or the `trouble` that prevented one."""
 
     def __init__(self, frame: Any, digest: bytes | None, trouble: str) -> None:
         self.digest = digest
@@ -56,14 +56,14 @@ class Held:
             arrays = (each for each in self._memory.objects if isinstance(each, np.ndarray))
             if any(map(_has_mutable_cells, arrays)):
                 self._memory = None
-        # Shares all memory; as long as it lives, whoever writes to the frame writes elsewhere.
+        # While this shallow copy is alive, Copy-on-Write moves any modified column to new memory.
         self._copy = None if self._memory is None else _shallow(frame)
 
     def same(self, frame: object, exposed: Collection[Span] = ()) -> bool:
-        """Whether this very frame certainly has the content that it had.
+        """Whether this is the same frame object, and its content is certainly unchanged.
 
         Args:
-            exposed: memory that somebody else could write to.
+            exposed: memory that other variables can write to.
         """
         if self._memory is None or self._frame() is not frame:
             return False
@@ -74,7 +74,7 @@ class Held:
 
 
 def exposed_arrays(variables: dict[str, Any]) -> set[Span]:
-    """The memory of the writable arrays that variables hold, themselves or in a small list or dictionary."""
+    """The memory of the writable arrays that variables hold, directly or in a small list or dictionary."""
     values = list(variables.values())
     for each in values[:]:
         if type(each) in (list, tuple, dict) and len(each) <= _MAX_ELEMENTS:
@@ -86,7 +86,7 @@ def exposed_arrays(variables: dict[str, Any]) -> set[Span]:
 
 
 def _storage(array: Any) -> list[Any]:
-    """An array, and of an extension array of pandas also those that hold its values."""
+    """An array and, for a pandas extension array, the arrays that store its values."""
     pandas = imported("pandas")
     if pandas is None or not issubclass(type(array), pandas.api.extensions.ExtensionArray):
         return [array]
@@ -94,7 +94,7 @@ def _storage(array: Any) -> list[Any]:
 
 
 class _Same:
-    """Equal only to a holder of the very same objects; keeps them alive, so that no id is used twice."""
+    """Compares objects by identity. It keeps them alive, so that their ids are not reused."""
 
     def __init__(self, objects: list[Any], labels: list[Any]) -> None:
         self.objects = objects
@@ -112,13 +112,13 @@ class _Same:
 
 
 def _memory(frame: Any) -> Any:
-    """What stays equal as long as nobody wrote; None where that cannot be known."""
+    """A token that compares equal as long as the frame is not modified; None if there is none."""
     if _is(frame, "datasets"):
-        return True  # nobody can
+        return True  # immutable
     try:
         if _is(frame, "pandas"):
             if int(sys.modules["pandas"].__version__.split(".")[0]) < 3:
-                return None  # writes in place
+                return None  # no Copy-on-Write
             blocks = frame._mgr.blocks
             places = [block.mgr_locs.as_array.tolist() for block in blocks]
             index = frame.index
@@ -127,7 +127,7 @@ def _memory(frame: Any) -> Any:
                 arrays += [*index.codes, *(level._values for level in index.levels)]
             elif not is_of(index, "pandas", "RangeIndex"):
                 arrays.append(index._values)
-            # As text: 1, 1.0 and True are equal, and are different column names.
+            # Compare by repr: 1, 1.0 and True are equal, but are different column names.
             labels = [*map(repr, (*frame.columns, *index.names)), len(index), *places]
             return _Same([index, *(part for each in arrays for part in _storage(each))], labels)
         if _is(frame, "polars"):
@@ -160,7 +160,7 @@ def _has_mutable_cells(array: Any) -> bool:
 
 
 def _spans(frame: Any, memory: Any) -> list[Span]:
-    """The memory that holds the cells of a frame, of which `_memory` gave that."""
+    """The memory ranges of a frame's cells, given its token from `_memory`."""
     if _is(frame, "pandas"):
         return [byte_bounds(each) for each in memory.objects if isinstance(each, np.ndarray)]
     if _is(frame, "polars"):

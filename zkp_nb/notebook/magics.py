@@ -85,14 +85,14 @@ class ZkpMagics(Magics):
         action="append",
         default=[],
         metavar="COLUMN=DIGITS",
-        help="so many digits after the point; floats without a last one are rounded",
+        help="the number of decimal places; floats with more are rounded",
     )
     @argument(
         "--width",
         action="append",
         default=[],
         metavar="COLUMN=WIDTH",
-        help="numbers of so many bits, or strings of at most so many bytes: smaller and faster proofs",
+        help="the bits of a number, or the maximum bytes of a string; gives smaller and faster proofs",
     )
     @argument("-q", "--quiet", action="store_true", help="no progress bar")
     @line_magic
@@ -366,7 +366,7 @@ class ZkpMagics(Magics):
             ) from None
 
     def _evaluate(self, node: ast.expr) -> Any:
-        """An argument of a claim, as the user's own code: variables count."""
+        """Evaluates an argument of a claim in the user's namespace."""
         try:
             return self._shell.ev(ast.unparse(node))
         except Exception as error:  # noqa: BLE001 - any code of the user's, any error
@@ -382,12 +382,12 @@ class ZkpMagics(Magics):
 
 
 def _summary(magic: Callable[..., object]) -> str:
-    """The first line of its docstring, before which IPython has put the usage."""
+    """The first line of a magic's docstring, without the usage text that IPython prepends."""
     return str(magic.parser.description).strip().partition("\n")[0]  # type: ignore[attr-defined]
 
 
 def _shared_out(declared: dict[str, int], frames: Sequence[object]) -> list[dict[str, int]]:
-    """For each frame, the declarations of its columns. One of a column that none has goes to all, and is refused."""
+    """Splits column declarations among frames. One for an unknown column goes to all, so that it is rejected."""
     if not declared or len(frames) == 1:
         return [declared] * len(frames)
     names = [
@@ -398,13 +398,13 @@ def _shared_out(declared: dict[str, int], frames: Sequence[object]) -> list[dict
 
 
 def _read(magic: Callable[[str], object], line: str) -> Any:
-    """Parses a magic's line. IPython's own splitter would take `mean("x", "y")` apart at the blank."""
+    """Parses a magic's line. IPython's own splitter would split `mean("x", "y")` at the space."""
     parser: Any = magic.parser  # type: ignore[attr-defined]
     return parser.parse_intermixed_args(split_words(line))
 
 
 def _value_is_dropped(shell: Any) -> bool:
-    """Whether the running line stands alone and is not the cell's last, so that nobody shows its value."""
+    """Whether the running statement is neither an assignment nor the cell's last, so its value is not shown."""
     frame = sys._getframe(1)
     while frame is not None and frame.f_globals is not shell.user_ns:
         frame = frame.f_back  # type: ignore[assignment]

@@ -1,7 +1,6 @@
-"""This session: its project, its variables, its history.
+"""The state of this session, which magics and accessors share: its project, its variables and its history.
 
-What magics and accessors share. The project is the folder `.zkp` of the working directory, or
-`$ZKP_NB_PROJECT`, opened at the first verb.
+The project is the folder `.zkp` of the working directory, or `$ZKP_NB_PROJECT`. It is opened on first use.
 """
 
 from __future__ import annotations
@@ -60,10 +59,10 @@ if TYPE_CHECKING:
 _projects: dict[Path, Project] = {}
 
 MAX_ELEMENTS: Final = 1_000
-"""Of lists and dictionaries that are searched for a frame."""
+"""The maximum size of a list or dictionary that is searched for a frame."""
 
 _FILES: Final = 4
-"""Committed tables that are tried as the file that code reads without tracking."""
+"""Without tracking: how many recent committed tables are tried as the content of a file that the code reads."""
 
 _SPLITS: Final = ("train", "test", "validation")
 """Keys that libraries give to the parts of a dataset."""
@@ -71,15 +70,15 @@ _SPLITS: Final = ("train", "test", "validation")
 _MAKES_VARIABLES: Final = re.compile(r"\b(globals|locals|vars|exec|setattr)\(")
 
 tracking: Tracking | None = None
-"""The tracker of this session, which sets it; None until tracking is first asked for."""
+"""The tracker of this session, set by `tracking.tracker`; None until tracking is first used."""
 
 _opening = threading.Lock()
 
 _dry: ContextVar[Project | None] = ContextVar("dry run", default=None)
-"""Stands for the project during a dry run, in the thread that makes it."""
+"""Replaces the project during a dry run, in the thread that runs it."""
 
 lock = threading.RLock()
-"""Held by whoever works with the project: cells, and the thread that proves what tracking found."""
+"""Guards the project, which cells and the tracking thread both use."""
 
 
 def project() -> Project:
@@ -88,7 +87,7 @@ def project() -> Project:
     if (dry := _dry.get()) is not None:
         return dry
     folder = project_folder()
-    # The thread of tracking and a page that looks may be the first to ask, both at once.
+    # The tracking thread and a page request may both open the project at the same time.
     with _opening:
         if folder not in _projects:
             _projects[folder] = _read_by_code(Project.open(folder))
@@ -194,7 +193,7 @@ def dry_run(proving: Callable[[], Receipt]) -> Disclosure:
 
 
 def _read_by_code(opened: Project) -> Project:
-    """The project, which knows from here on what the notebook calls its frames and what it made them from."""
+    """Attaches the callbacks that give the project the notebook's variable names and their lineage."""
     opened.variable_of = _variable_now
     opened.written_of = lambda variable: written_for(variable.name, project().parentage.variables())
     opened.parentage.made_from = _made_from
@@ -204,7 +203,7 @@ def _read_by_code(opened: Project) -> Project:
 
 
 def close() -> None:
-    """Closes every project that this session opened; the next verb opens its own again."""
+    """Closes every project that this session opened. The next call that needs one reopens it."""
     with lock:
         forget_layouts()
         while _projects:
@@ -212,7 +211,7 @@ def close() -> None:
 
 
 def log_size() -> int:
-    """Entries in the ledger of this session's project; 0 where nobody has made one."""
+    """The number of entries in the ledger of this session's project; 0 if there is no project."""
     folder = project_folder()
     return project().ledger.size if folder in _projects or is_project(folder) else 0
 
@@ -240,8 +239,9 @@ def prove(
     code: str = "",
     quiet: bool = False,
 ) -> Receipt:
-    """Proves claims, or how the frame came to be; then the code that assigned `variable` is translated. Of the parts of
-    a dataset, a dictionary of frames, it is proven that they are a split.
+    """Proves claims about a frame or, without claims, its derivation from the code that assigned `variable`.
+
+    For a dictionary of frames, it proves that they are a split.
     """
     if isinstance(frame, Mapping) and frame and not wanted:
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
@@ -274,7 +274,7 @@ def prove(
                 variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
             )
         if query is not None and not made_from:
-            # No code tells of it, as in a script, or `zkp.sql(...).zkp.prove()`.
+            # No assignment to analyze, as in a script or in `zkp.sql(...).zkp.prove()`.
             parents = [*query.tables.values()]
             written = written if written and written.known else _written_query(query)
 
@@ -309,14 +309,15 @@ def _committed_variables(frames: Sequence[object]) -> Iterator[tuple[VariableAt,
 
 
 def _proven_by_tracking(frame: object) -> Receipt | None:
-    """How a frame came to be, where that was proven in the background: of a part of a split this says the most."""
+    """The receipt that tracking proved for a frame, if any. For a part of a split it is the strongest one."""
     version = "" if tracking is None or not tracking.on else tracking.version_of(frame)
     return None if isinstance(version, str) or version.state != "proven" else version.receipt
 
 
 def _commit_beginnings(variable: VariableAt, frame: object, progress: Progress | None) -> None:
-    """Commits the frames with which the code of a variable's value began, where nobody did in this session: as when the
-    notebook is opened again the next day. A frame in between is taken where it was committed before.
+    """Commits the source frames of a variable that this session has not committed, as after a kernel restart.
+
+    An intermediate frame counts as a source if it was committed before.
     """
     committed = project().parentage.variables()
     held = {
@@ -336,7 +337,7 @@ def _commit_beginnings(variable: VariableAt, frame: object, progress: Progress |
             if each.name in known or each in seen:
                 continue
             seen.add(each)
-            # What cannot be committed proves nothing, and is no fault of the frame.
+            # A source that cannot be committed is skipped; it must not fail the proof of this frame.
             with suppress(TableError):
                 if sources(each, everything) and project().dataset(held[each]) is None:
                     waiting.append(each)
@@ -358,13 +359,13 @@ def prove_split(
                 else workspace.commit_part(part, called, progress)
                 for called, part in others
             ]
-        # Of more parts than one proof holds, the claim about folds is the same.
+        # `folds` states the same for more parts than one proof holds.
         claim = (claims.split if len(parts) <= MAX_SPLIT else claims.folds)(*committed)
         return prove(first, [claim], parents=parents, name=name or variable, variable=variable, quiet=quiet)
 
 
 def opening(frame: object, *, quiet: bool = False) -> Opening:
-    """What opens a committed frame to whoever is given it; see `Project.opening`."""
+    """The opening of a committed frame's commitment; see `Project.opening`."""
     with lock, progress_bar(quiet) as progress:
         return project().opening(frame, progress)
 
@@ -402,7 +403,7 @@ def _watch(changed: Callable[[], None]) -> Callable[[], None]:
 
 
 def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:
-    """What the user wrote in the code that made a variable from its parents; for None, in the running cell."""
+    """The literals in the code that derived a variable from its parents; for None, those in the running cell."""
     if current_shell() is None:
         return Written()
     earlier = [each for each in parents if each.name != variable or each < at_this_moment(each.name)]
@@ -410,7 +411,7 @@ def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> W
 
 
 def _written_query(query: Queried) -> Written:
-    """What the user wrote of a query whose result no variable holds."""
+    """The literals of a query whose result no variable holds."""
     written = written_for(None, [at_this_moment(each) for each in query.tables])
     return written if written.known else query_literals(query.query, sys._getframe())
 
@@ -427,7 +428,7 @@ def _made_from(
 
 @lru_cache(maxsize=1)
 def _ancestry(code: tuple[str, ...], variables: int) -> Ancestry:
-    """Kept for the questions of one verb; where there are more variables, one may be a function that reads others."""
+    """Cached across the lookups of one call. The number of variables is in the key: a new one may be a function."""
     return Ancestry(code, partial(globals_read, current_shell().user_ns))
 
 
@@ -444,7 +445,7 @@ def _variable_now(frame: object) -> VariableAt | None:
 
 
 def at_this_moment(name: str) -> VariableAt:
-    """A variable as the running line of the notebook finds it; where none runs, as the last cell left it."""
+    """A variable at the line that is running, or at the end of the last cell if none is."""
     frame: FrameType | None = sys._getframe()
     variables = getattr(current_shell(), "user_ns", None)
     while frame is not None and not is_cell(frame, variables):
@@ -453,14 +454,13 @@ def at_this_moment(name: str) -> VariableAt:
 
 
 def variable_of(frame: object) -> str | None:
-    """The variable of the notebook or script that holds this very frame, or its place in a list or dictionary that one
-    holds, `folds[0]`; None where there is none.
+    """The variable that holds this frame object, or its place in a container, such as `folds[0]`; otherwise None.
 
-    Of several one that no loop gave it: `for each in (train, test)` has better names for both.
+    Loop variables come last: in `for part in (train, test)`, both frames have better names.
     """
     if isinstance(frame, (str, PathLike)):  # a file is named after itself
         return None
-    # What cells showed has another number in `Out` each time that the notebook runs.
+    # Skip `Out`, whose keys change from one run of the notebook to the next.
     held = {
         name: value for name, value in list(variables().items()) if name != "Out" and not name.startswith("_")
     }
@@ -481,7 +481,7 @@ def is_written_name(name: str) -> bool:
 
 
 def _places(frame: object, value: object) -> list[object]:
-    """Where a list or dictionary holds a frame. Keys that no code writes are data, and names are public."""
+    """The keys at which a container holds a frame. Names are public, so keys that are not in the code are skipped."""
     if not isinstance(value, (list, tuple, dict)) or len(value) > MAX_ELEMENTS:
         return []
     if isinstance(value, dict):

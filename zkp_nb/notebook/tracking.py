@@ -1,4 +1,4 @@
-"""Follows the frames of a notebook: what each cell made from what.
+"""Tracks the frames of a notebook, and which frames each cell derived them from.
 
 After each cell, every pandas or polars frame and Hugging Face dataset that may have changed (change_detection.py) is
 hashed, since an in-place edit keeps the object's identity. New content is copied. A background thread commits it and
@@ -61,7 +61,7 @@ class TrackingStatus:
 
 @dataclass(frozen=True)
 class _Seen:
-    """The object that a variable held when it was last looked at; weak, so that its memory can go."""
+    """The frame that a variable held at the last scan. The reference is weak, so that the frame can be freed."""
 
     frame: weakref.ref[Any]
 
@@ -70,11 +70,11 @@ _NONE: Final = frozenset[Version]()
 
 
 class _Look:
-    """What the variables stand for before and after one cell.
+    """One scan: the versions that each variable stands for, before and after a cell.
 
     Attributes:
         read_as: a placeholder for each file that the cell read, which is committed only if a frame is made from it.
-        committed: the version that took the place of each.
+        committed: the version that replaced each placeholder.
     """
 
     def __init__(self, before: dict[str, frozenset[Version]], files: Mapping[str, Read]) -> None:
@@ -101,10 +101,10 @@ class Tracker:
         self._values: dict[str, frozenset[Version]] = {}
         self._versions: dict[bytes, Version] = {}
         self._held: dict[int, Held] = {}
-        # What was read since the last look. A job keeps its table, so that the worker finds the columns in the cache.
+        # Tables read in the current scan. A job keeps its table, so that the worker finds the columns in the cache.
         self._tables: dict[bytes, Table] = {}
         self._exposed: set[Span] = set()
-        self._bare = False  # some code writes to memory directly, so that nothing is known without a look
+        self._bare = False  # some code writes to memory directly, so every frame must be hashed again
         self._troubles: dict[str, str] = {}
         self._worker = Worker(self._versions, self._tell)
         self._watcher = reads.Watcher()
@@ -118,7 +118,7 @@ class Tracker:
     # -- switching ----------------------------------------------------------------------------
 
     def start(self, *, displayed: bool = True) -> None:
-        """Commits the frames that are there, and follows them from here on.
+        """Commits the existing frames, and tracks all frames from now on.
 
         Args:
             displayed: results that cells only display are proven too. It applies even if tracking is on already.
@@ -131,13 +131,13 @@ class Tracker:
         self._bare = any(map(writes_past, cells()))
         for event, hook in self._hooks():
             self._shell.events.register(event, hook)
-        # A script has none: it is followed statement by statement, in its functions too.
+        # A script has no transformers: it is tracked statement by statement, also inside functions.
         getattr(self._shell, "ast_transformers", []).append(self._watcher)
         atexit.register(self.stop)
         self._look({}, self._digests())
 
     def stop(self) -> None:
-        """Follows no longer. Stops the proof that is being made, drops those that wait, ends the thread."""
+        """Stops tracking: interrupts the running proof, drops the queued ones, and ends the thread."""
         if not self.on:
             return
         self.on = False
@@ -152,19 +152,19 @@ class Tracker:
         self._held.clear()
 
     def wait(self, progress: Progress | None = None) -> None:
-        """Waits until everything found so far is proven or asserted; what could not be written is tried again.
+        """Waits until everything found so far is proven or asserted, and retries failed writes.
 
-        Ctrl-C ends the waiting alone.
+        Ctrl-C stops the wait, but not the proofs.
         """
         self._worker.wait(progress)
 
     def versions(self) -> list[Version]:
-        """Every content seen, oldest first."""
+        """All versions seen, oldest first."""
         return list(self._versions.values())
 
     def version_of(self, frame: object) -> Version | str:
-        """The content of a variable's frame, or why it is not followed."""
-        # A receipt depends on the answer, so the frame is read whatever `Held` says.
+        """The version that has a frame's content, or the reason why the frame is not tracked."""
+        # A receipt depends on the answer, so the frame is hashed even if `Held` says that it is unchanged.
         digest, trouble = self._digest(frame)
         self._tables.clear()
         look = self._held.get(id(frame))
@@ -177,14 +177,14 @@ class Tracker:
         )
 
     def seen(self, dataset_id: str) -> Tracked:
-        """What is known of a dataset's content."""
+        """The variables that held a dataset, and its parents."""
         for each in self.versions():
             if each.dataset is not None and each.dataset.id == dataset_id:
                 return Tracked(each.variables, [parent.id for parent in committed(each.parents)])
         return Tracked()
 
     def status(self) -> TrackingStatus:
-        """Counts by state, and what went wrong, a line each."""
+        """The number of versions in each state, and one line for each problem."""
         counts = Counter(version.state for version in self.versions())
         failed = [f"{each.name}: {each.trouble}" for each in self.versions() if each.state == "failed"]
         skipped = [f"{name}: {why}" for name, why in self._troubles.items()]
@@ -204,7 +204,7 @@ class Tracker:
             ("post_run_cell", self._after),
         )
 
-    # -- looking ------------------------------------------------------------------------------
+    # -- scanning -----------------------------------------------------------------------------
 
     def _before_any(self) -> None:
         self._worker.isolation.resume()
@@ -213,7 +213,7 @@ class Tracker:
         self._silent = True
 
     def _after_any(self) -> None:
-        # A magic such as %%capture runs a cell inside another one, which then goes on.
+        # A magic such as %%capture runs a nested cell, after which the outer cell continues.
         if not any(is_cell(frame, self._shell.user_ns) for frame, _ in walk_stack(None)):
             self._worker.isolation.pause()
 
@@ -243,7 +243,7 @@ class Tracker:
             )
             made = read(cell)
             if (without_sql := with_tables([*cells()[:-1], cell])[-1]) != cell:
-                # What is kept with a change is the query itself.
+                # The code that is recorded with a change is the original query.
                 made = {
                     name: replace(each, code=made[name].code if name in made else code)
                     for name, each in read(without_sql).items()
@@ -251,18 +251,18 @@ class Tracker:
             if self._displayed and failed_at is None and (last := last_expression(cell)):
                 found = read(last.assigned).get(SHOWN)
                 shown = None if found is None else (last, found)
-        except Exception as error:  # noqa: BLE001 - the user's cell must not suffer
+        except Exception as error:  # noqa: BLE001 - tracking must not break the user's cell
             made = {}
             self._unread = f"The code of a cell could not be read ({type(error).__name__})."
         look = self._look(made, digests, files)
-        with suppress(Exception):  # as above; what is only shown is logged only if all goes well
+        with suppress(Exception):  # as above; displayed results are logged on a best-effort basis
             self._take_others(look, made, digests)
             if shown is not None:
                 self._take_shown(look, getattr(result, "result", None), *shown)
         self._tables.clear()
 
     def _touched(self, digests: Mapping[str, bytes | None]) -> list[str]:
-        """Variables that hold the same object with content that was never seen."""
+        """Variables whose frame was edited in place to content that has no version yet."""
         frames = self._frames()
         return [
             name
@@ -276,17 +276,17 @@ class Tracker:
         digests: Mapping[str, bytes | None],
         files: Mapping[str, Read] | None = None,
     ) -> _Look:
-        """Takes in what the frames hold now."""
+        """Scans the namespace, and records the current version of each frame."""
         look, frames = _Look(dict(self._values), files or {}), self._frames()
         self._troubles = {name: why for name, why in self._troubles.items() if name in frames}
-        # Who held a frame that was edited says better than any other name of it what it was.
+        # Variables that already held their frame come first: after an in-place edit, only they know its old version.
         edited = [name for name in frames if name not in made and self._is_same(name, frames[name])]
         for name in dict.fromkeys([*edited, *made, *frames]):
             try:
                 if name in made:
                     sources = look.sources(made[name])
                 else:
-                    # The same object with other content was edited; any other came from where nobody can see.
+                    # New content in the same object is an in-place edit; a new object has an unknown origin.
                     sources = look.before.get(name, _NONE) if self._is_same(name, frames.get(name)) else _NONE
                 if name in frames:
                     sources = self._take(look, name, frames[name], digests.get(name), sources, made.get(name))
@@ -301,7 +301,7 @@ class Tracker:
         return look
 
     def _take_others(self, look: _Look, made: Mapping[str, Made], digests: Collection[str]) -> None:
-        """Series that are plain columns. What is made of them is proven from the frames behind them."""
+        """Queues the Series that are plain columns. Results derived from them are proven from their source frames."""
         for name, each in made.items():
             value = self._shell.user_ns.get(name)
             if name not in digests and not name.startswith("_") and is_plain_column(value):
@@ -320,7 +320,7 @@ class Tracker:
         made: Made,
         last: LastExpression | None = None,
     ) -> None:
-        """A result that nothing else depends on. It is logged only if it is proven exactly."""
+        """Queues a result that nothing else depends on. It is logged only if it is proven exactly."""
         digest, sources = self._digest(frame)[0], sources - look.placeholders
         if digest is not None and sources and digest not in self._versions:
             version = self._versions[digest] = Version(
@@ -330,7 +330,7 @@ class Tracker:
             self._worker.put(self._job(look, version, name, frame, sources, made, last))
 
     def _is_same(self, name: str, frame: object | None) -> bool:
-        """Whether a variable holds the very frame that it held before."""
+        """Whether a variable holds the same object as at the last scan."""
         return frame is not None and name in self._seen and self._seen[name].frame() is frame
 
     def _take(
@@ -342,7 +342,7 @@ class Tracker:
         sources: frozenset[Version],
         made: Made | None,
     ) -> frozenset[Version]:
-        """What stands for a frame in what is made of it: its version, or what it was made from itself."""
+        """Records a frame, and returns what its children take as parents: its version, or else its own sources."""
         if digest is None:
             self._seen[name] = _Seen(weakref.ref(frame))
             return sources
@@ -367,7 +367,7 @@ class Tracker:
     def _with_files(
         self, look: _Look, name: str, digest: bytes, sources: frozenset[Version]
     ) -> frozenset[Version]:
-        """The sources, with the files among them committed. A frame that is a file as it was read has none."""
+        """The sources, with file placeholders replaced by versions. A frame that equals a file as read has none."""
         files = {
             each: look.read_as[each] for each in sorted(sources & look.placeholders, key=lambda it: it.name)
         }
@@ -398,7 +398,7 @@ class Tracker:
         made: Made | None,
         last: LastExpression | None = None,
     ) -> Job:
-        """The work of finding how some code made a content."""
+        """Creates the job that commits a version and proves how its code derived it."""
         version.parents = tuple(sorted(sources, key=self.versions().index, reverse=True))
         version.code = made.code if made is not None else ""
         version.state = "pending"
@@ -462,7 +462,7 @@ class Tracker:
         self._undrawn = trouble
 
     def _digest(self, frame: object) -> tuple[bytes | None, str]:
-        """The digest of a frame's content, and what stands in the way of one."""
+        """The digest of a frame's content, or None and the reason why it cannot be hashed."""
         try:
             table = from_frame(frame)
             self._tables[table.digest] = table
@@ -474,7 +474,7 @@ class Tracker:
 
 
 def _says_more(made: Made | None, sources: Collection[Version], version: Version) -> bool:
-    """Whether other code made a content that is not proven exactly, from what was not made of it itself."""
+    """Whether to retry a version that is not proven exactly: other code made it, and not from the version itself."""
     if (
         made is None
         or not sources
@@ -487,7 +487,7 @@ def _says_more(made: Made | None, sources: Collection[Version], version: Version
 
 
 def _with_ancestors(versions: Collection[Version]) -> set[Version]:
-    """Some contents, and all that they came from."""
+    """The versions and all their ancestors."""
     found, waiting = set[Version](), [*versions]
     while waiting:
         version = waiting.pop()
@@ -523,5 +523,5 @@ def tracker(shell: Any) -> Tracker:
 
 
 def current() -> Tracker | None:
-    """The tracker of this session, None where tracking was never asked for."""
+    """The tracker of this session; None if tracking was never used."""
     return _tracker

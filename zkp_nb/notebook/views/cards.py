@@ -1,12 +1,12 @@
-"""Receipts, datasets, verdicts and the log as cards: one MIME bundle each.
+"""Renders receipts, datasets, verdicts and the log as cards, one MIME bundle each.
 
-A card has a status, a headline with figures, what this does not say, and, folded, the details. It ships as text
-(the sentence and the status, nothing salted, so that a notebook run again compares equal), as HTML and, for what has a
-receipt, as `application/vnd.zkp.receipt+json`, the receipt itself for whoever can check it.
+A card has a status, a headline with figures, caveats, and collapsed details. The bundle has plain text (the sentence
+and the status, with nothing salted, so that a rerun gives the same output), HTML and, if there is a receipt, the
+receipt itself as `application/vnd.zkp.receipt+json`.
 
-The HTML has no script and no SVG, which untrusted notebooks drop; where they also drop the style sheet a
-plain table stays. Colours come from the notebook's theme, else from the reader's own light or dark
-preference. A status is told by its word and shape as well as by colour.
+The HTML has no script and no SVG, which untrusted notebooks drop; if they also drop the style sheet, a plain table
+remains. Colours come from the notebook's theme, or else from the reader's light or dark preference. A status is shown
+by a word and a shape as well as by colour.
 """
 
 from __future__ import annotations
@@ -100,10 +100,10 @@ def receipt_facts(receipt: Receipt) -> list[tuple[str, str]]:
 
 
 def caveats(entry: AnyEntry, origin: str) -> list[str]:
-    """What nobody should take a receipt for.
+    """The caveats of a receipt: what it does not prove, and the setup that it relies on.
 
     Args:
-        origin: of its setup; "" where it has none.
+        origin: the origin of its setup; "" if it has none.
     """
     words = []
     if isinstance(entry, AssertedEntry):
@@ -143,7 +143,7 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
 
 
 def verdict_bundle(verdict: Verdict) -> Bundle:
-    """What a verifier says, check by check."""
+    """A verdict's card, with each check."""
     sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
     summary = summary_of(verdict.results, sentence)
     checks = [(each.name, "✓ holds" if each.ok else "✗ fails", prose(each.detail)) for each in verdict.checks]

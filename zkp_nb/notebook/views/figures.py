@@ -30,7 +30,7 @@ _BARS: Final = ("rate", "share", "rows")
 """The first of these metrics that a grouped table has is drawn as bars."""
 
 _IMPLIED_BY: Final = {"variance": "std", "population_variance": "population_std", "sum": "std", "mse": "rmse"}
-"""Metrics that are left out where they follow another, which says the same."""
+"""Metrics that are hidden if the related metric precedes them."""
 
 _SKIPPED_ROWS: Final = ("below", "above", "nulls")
 _PROFILE_ORDER: Final = ("count", "nulls", "mean", "std", "min", "p25", "median", "p75", "max")
@@ -132,7 +132,7 @@ def _rows(results: ResultTable) -> Content:
 
 
 def _row_name(index: Sequence[str], key: Sequence[Value]) -> Content:
-    # These keys are names and ranges that we wrote, not values of cells.
+    # These keys are labels that we generate, not cell values, so they are not quoted.
     ours = ("column", "condition", "table", "term", "bin")
     words = (str(each) if name in ours else _key_text(each) for name, each in zip(index, key, strict=True))
     return ", ".join(words)

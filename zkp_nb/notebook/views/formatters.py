@@ -26,13 +26,13 @@ def register_formatters(shell: Any) -> None:
     formatter = shell.display_formatter.mimebundle_formatter
     for shown, bundle in _CARDS:
         formatter.for_type(shown, bundle)
-    # Named, so that nobody pays for what few ask for.
+    # Registered by name, so that these rarely used modules are not imported.
     formatter.for_type_by_name("zkp_nb.verification.provenance.tables", "Trace", _trace_bundle)
     formatter.for_type_by_name("zkp_nb.verification.auditing.findings", "Audit", _audit_bundle)
 
 
 def show_in_marimo() -> None:
-    """Lets marimo show these types as cards: it asks the objects themselves."""
+    """Makes marimo show these types as cards. It calls `_repr_html_` on the objects."""
     from zkp_nb.verification.auditing import Audit
     from zkp_nb.verification.provenance import Trace
 

@@ -1,6 +1,6 @@
-"""The provenance graph: committed contents as nodes, how they came to be as edges, and where each stands.
+"""The provenance graph: table versions as nodes with their status, and derivation steps as edges.
 
-Read from the ledger, which knows what is logged, and from tracking, which knows what is on its way.
+Logged steps come from the ledger, and pending ones from tracking.
 """
 
 from __future__ import annotations
@@ -38,23 +38,23 @@ _BEST_FIRST: Final = ("proven", "weak", "asserted")
 _MAX_NAMED: Final = 12
 
 MAX_ENTRIES: Final = 500
-"""The newest entries of the ledger that the graph of a project shows, beside the lineage of its own tables."""
+"""How many of the ledger's newest entries a project's graph shows, besides the lineage of its own tables."""
 
 
 @dataclass(frozen=True)
 class Node:
-    """A content of a frame, and how it came to be.
+    """A version of a frame, and the step that derived it.
 
     Attributes:
-        id: dataset id, or a name of its own where it is not committed yet.
+        id: the dataset id, or a placeholder if it is not committed yet.
         state: of the step that made it; "weak" where that is proven and not exact, "committed" where nothing is
             said about it.
         kind: the operations of the step, such as "filter, join"; empty where there is no statement.
-        sentence: what is said.
+        sentence: the sentence of the step.
         parents: ids of the nodes that it came from.
         facts: what else is proven about it, each a sentence.
         entry: index of the step's entry in the ledger, None where it is not logged.
-        dev: whether the makers of its set-up could have forged the proof.
+        dev: whether the makers of its trusted setup could have forged the proof.
         absorbed: names of the earlier versions and intermediate tables that are folded into it.
         unlinked: the columns whose chain from the sources is not proven exactly.
     """
@@ -75,17 +75,17 @@ class Node:
 
     @property
     def standing(self) -> str:
-        """The state in words, with its shape, and what a development set-up is worth."""
+        """The state in words, after its shape; see `standing_words`."""
         return f"{SHAPES[self.state]} {self.standing_words}"
 
     @property
     def standing_words(self) -> str:
-        """The state in words, with what a development set-up is worth."""
+        """The state in words, marked "dev" if the proof could be forged."""
         return grade_words(self.state) + (", dev" if self.forgeable else "")
 
     @property
     def forgeable(self) -> bool:
-        """Whether it has a proof, which the makers of the set-up could have forged."""
+        """Whether it has a proof that the makers of the trusted setup could have forged."""
         return self.dev and self.state in ("proven", "weak")
 
 
@@ -264,7 +264,7 @@ def graph_of(project: Project, versions: Sequence[Version] = (), about: str | No
     }
     for each, record in records.items():
         if each not in steps and each not in used and (record.made_for_a_proof or each in unfinished):
-            continue  # a prover's own table, of which no sentence speaks, or one whose proof is being made
+            continue  # a witness table, or a table whose proof is still being made
         index, state, sentence, parents, kind = steps.get(
             each, (None, "committed", "Nothing is said about its origin.", (), "")
         )
@@ -307,7 +307,7 @@ def _entries(project: Project, about: str | None) -> tuple[list[LoggedEntry | Un
 
 
 def columns_of(record: DatasetRecord) -> tuple[tuple[str, str], ...]:
-    """The name and the type of each column, for people."""
+    """The name and the type of each column, for display."""
     return tuple(
         (printable(each.name), printable(type_words(each.type, each.nullable))) for each in record.columns
     )
@@ -321,7 +321,7 @@ def _parents_first(parents: Mapping[str, Sequence[str]]) -> list[str]:
 
 
 def _on_the_way(versions: Sequence[Version], known: Collection[str]) -> list[Node]:
-    """Contents that tracking has seen and that are not logged yet."""
+    """Nodes for the versions that tracking has seen but not logged."""
     names = {id(each): _name(each) for each in versions}
     words: dict[State, str] = {"pending": "Being looked at.", "failed": "No proof was made."}
     return [
@@ -344,7 +344,7 @@ def _name(version: Version) -> str:
 
 
 def _around(nodes: Sequence[Node], about: str) -> list[Node]:
-    """What a dataset came from, itself, and what came from it."""
+    """A dataset with its ancestors and descendants."""
     by_id = {node.id: node for node in nodes}
     children: dict[str, list[str]] = {node.id: [] for node in nodes}
     for node in nodes:

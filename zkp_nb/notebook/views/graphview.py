@@ -1,7 +1,7 @@
-"""The provenance graph as people see it: a live widget, a picture, a table, text; one MIME bundle.
+"""Displays the provenance graph as one MIME bundle: a live widget, a picture, a table and text.
 
-The widget shows the picture and adds what a click tells. The HTML is for viewers that run nothing and drop
-inline SVG, as untrusted notebooks do: the same picture as an image, and everything in it as a table.
+The widget shows the picture, and a node's details on click. The HTML is for viewers that run no scripts and drop inline
+SVG, as untrusted notebooks do: it has the picture as an image, and the same content as a table.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class GraphView:
     Attributes:
         read: gives the graph as it is now.
         receipt: gives the `.zkp` file of an entry of the ledger.
-        watch: calls back at each change until what it returns is called; None where nothing changes.
+        watch: subscribes to changes and returns a function that unsubscribes; None for a static graph.
     """
 
     read: Callable[[], Graph]
@@ -69,7 +69,7 @@ def graph_bundle(view: GraphView) -> Bundle:
 
 
 def graph_text(graph: Graph) -> str:
-    """A line for each node: its shape, its state, what is said."""
+    """One line for each node: its shape, name, state and sentence."""
     if not graph.nodes:
         return graph.note or "Nothing is committed yet."
     lines = [
@@ -84,7 +84,7 @@ def graph_html(graph: Graph, picture: str = "") -> str:
 
 
 def graph_parts(graph: Graph, picture: str = "") -> Content:
-    """The same as parts of a card."""
+    """The content of `graph_html`, for embedding in another card."""
     if not graph.nodes:
         return element("p", graph_text(graph))
     names = {node.id: node.name for node in graph.nodes}
@@ -101,7 +101,7 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
     note = element("p", graph.note) if graph.note else None
     if not picture:
         return listing, note
-    # Inside an image nothing of the picture can act; data: is the one address that untrusted notebooks let pass.
+    # SVG in an image cannot run scripts, and untrusted notebooks allow data: URLs.
     data = base64.b64encode(picture.encode()).decode()
     alt = "Where the frames came from; the table says the same"
     image = element("img", alt=alt, src=f"data:image/svg+xml;base64,{data}")
@@ -114,7 +114,7 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
 
 
 def graph_json(graph: Graph, down: bool = False) -> dict[str, Any]:
-    """What static/graph.js draws: the picture, and what a click on each of its nodes tells.
+    """The input of static/graph.js: the picture, and the details of each node.
 
     `folded` is the same for the folded graph, or None if nothing folds; `opens_folded` says which is shown first.
     """

@@ -1,9 +1,9 @@
-"""Places for the nodes and edges of a graph, from left to right: dagre, run in this process by QuickJS.
+"""Lays out a graph from left to right with dagre, which QuickJS runs in this process.
 
-One layout serves the live widget, the saved picture and viewers without scripts, so it cannot wait for a
-browser. dagre's own file lies beside this one, unchanged but for the address of its source map.
+The live widget, the saved picture and viewers without scripts share one layout, so it cannot be left to a browser.
+dagre is vendored in static/, unchanged except for the URL of its source map.
 
-Source: Gansner et al., A Technique for Drawing Directed Graphs (1993), as dagre does it.
+Source: Gansner et al., A Technique for Drawing Directed Graphs (1993), as dagre implements it.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _OPTIONS: Final = {"rankdir": "LR", "nodesep": 18, "edgesep": 14, "ranksep": 96,
 
 @dataclass(frozen=True)
 class Layout:
-    """Where everything stands; all lengths in pixels, the origin at the upper left.
+    """The positions of nodes and edges, in pixels from the upper left corner.
 
     Attributes:
         corners: upper left corner of each node, in the order they were given.
@@ -38,7 +38,7 @@ class Layout:
 
 @lru_cache(maxsize=16)
 def laid_out(nodes: int, edges: tuple[tuple[int, int], ...], size: Point) -> Layout:
-    """Layers by descent, few crossings, edges around nodes; the same each time.
+    """A deterministic layered layout, with few crossings and with edges routed around nodes.
 
     Args:
         nodes: how many there are.
@@ -61,7 +61,7 @@ def laid_out(nodes: int, edges: tuple[tuple[int, int], ...], size: Point) -> Lay
     routes = [[(round(x), round(y)) for x, y in points[1:-1]] for points in found["edges"]]
     return Layout(
         corners=tuple((round(x) - width // 2, round(y) - height // 2) for x, y in found["nodes"]),
-        # dagre also bends edges between layers, where nothing stands in the way.
+        # dagre also adds bend points between layers, where no node is in the way; drop those.
         routes=tuple(tuple(point for point in route if point[0] in layers) for route in routes),
         width=round(found["width"]),
         height=round(found["height"]),
@@ -69,7 +69,7 @@ def laid_out(nodes: int, edges: tuple[tuple[int, int], ...], size: Point) -> Lay
 
 
 def _engine() -> Any:
-    # A context belongs to the thread that made it, and pictures are drawn by two; ten milliseconds.
+    # A context belongs to the thread that made it, and two threads draw. A new one takes about 10 ms.
     import quickjs
 
     context = quickjs.Context()

@@ -1,7 +1,7 @@
-"""The picture of a graph: SVG that stands alone, with its own colours for light and dark.
+"""Draws a graph as a standalone SVG, with its own light and dark colours.
 
-A state is told by its word, its sign, its outline and its line as well as by colour; a development setup
-by a tag. The live widget takes these elements and makes buttons of the nodes.
+A state is shown by a word, a symbol, an outline and a line style as well as by colour; a development setup by a tag.
+The live widget turns the nodes into buttons.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ HEIGHT: Final = 62
 """Size of a node, in pixels."""
 
 NAME_ROOM: Final = 18.0
-"""Width of a name that fits, in ordinary letters; what is too wide all the same is cut off at the border."""
+"""The width available for a name, in average letters. Anything wider is clipped at the border."""
 
 MAX_NODES: Final = 1000
 MAX_EDGES: Final = 1500
@@ -46,16 +46,16 @@ _LEGEND: Final = {
 }
 
 _PAGE_WIDTH: Final = 1300
-"""Pixels of a picture that is still readable when it is shrunk to the width of a report."""
+"""The greatest width, in pixels, at which a picture stays readable when it is scaled to fit a report."""
 
 _LABEL_LENGTH: Final = 15
-"""Characters of an operation that fit between two layers."""
+"""The number of characters of an edge label that fit between two layers."""
 
 _CORNERS: Final = {"proven": 8, "weak": 8, "asserted": 8, "committed": 0, "pending": 20, "failed": 0}
 
 
 def graph_svg(graph: Graph, down: bool = False) -> str:
-    """The picture as text.
+    """The picture as SVG source.
 
     Args:
         down: from top to bottom, for a narrow place, instead of from left to right.
@@ -144,7 +144,7 @@ def _edge(
     size: Point,
     at: Callable[[float, float], str],
 ) -> str:
-    """From a parent's far side to its child's near side, straight beside the nodes that it passes."""
+    """An edge from a parent to its child, which runs straight past the nodes of the layers between them."""
     sign = 1 if child[0] > parent[0] else -1
     (x, y), (end, height) = _side(parent, sign, size), _side(child, -sign, size)
     path = f"M{at(x, y)}"
@@ -212,7 +212,7 @@ def _node(node: Node, corner: str, chain: Lineage | None) -> str:
 
 
 def _fitting(name: str) -> str:
-    """The name, or as much of its beginning as there is room for; "named v3, step 1" has more than "named, versio…"."""
+    """The name, truncated to fit. ", version 3" is first shortened to " v3", so that more of it remains."""
     cut = _cut(name)
     return cut if cut == name else _cut(name.replace(", version ", " v"))
 

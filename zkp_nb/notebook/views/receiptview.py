@@ -1,7 +1,7 @@
-"""A receipt file as the Jupyter extension shows it: checked first, then told in words.
+"""Verifies a receipt file and describes it for the Jupyter extension.
 
-Whatever is shown comes from here, so that the card in a notebook and the page of a `.zkp` file say the same
-as `zkp verify`. Of a receipt that is refused nothing is told but why.
+All displayed text comes from here, so that a notebook's card and the page of a `.zkp` file agree with `zkp verify`. For
+a refused receipt, only the reason is shown.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ View = dict[str, Any]
 
 
 def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> View:
-    """Checks a receipt and tells what it says.
+    """Verifies a receipt and returns its description.
 
     Args:
-        data: the bytes of a `.zkp` file, from anybody.
-        where: the place of the check, for the words of who checked.
+        data: the bytes of an untrusted `.zkp` file.
+        where: where the check runs, for the `checked_by` line.
         ledger_keys: as for `zkp_nb.verify`.
 
     Returns:
@@ -110,7 +110,7 @@ def _results(results: Results) -> list[list[str]]:
 def _dataset(record: DatasetRecord) -> dict[str, Any]:
     shown = record.columns[:MAX_COLUMNS]
     return {
-        "name": quoted(record.name),  # it stands among words
+        "name": quoted(record.name),  # it appears inside a sentence
         "rows": f"{record.n_rows:,}",
         "id": record.id,
         "columns": _rows((column.name, type_words(column.type, column.nullable)) for column in shown),

@@ -14,7 +14,7 @@ from zkp_nb.verification.results import Results
 from zkp_nb.verification.results.readers import READERS, results_of
 
 _SHORT: Final = 200
-"""Characters of a sentence about bounds or nulls that is easier to read than a table."""
+"""Up to this length, a sentence about bounds or nulls is easier to read than a table."""
 
 _READ_AS_SENTENCES: Final = ("between", "total-between", "not-null", "conforms")
 
@@ -35,7 +35,7 @@ _TITLES: Final = {
     "unique": "uniqueness",
     "not-null": "nulls",
 }
-"""Where the kind of a statement is not its name in a headline."""
+"""Headline titles for the statement kinds whose names do not serve as one."""
 
 
 class Summary(NamedTuple):

@@ -1,4 +1,4 @@
-"""What many receipts say together, in a notebook: the answers, and the provenance graph that `%zkp_graph` draws."""
+"""Displays a trace in a notebook: its conclusions, and the provenance graph that `%zkp_graph` draws."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ SHAPES: Final = {
     "unreadable": "?",
     "unchecked": "?",
 }
-"""The shape that goes with each status, so that it is not told by colour alone. "weak" is proven, but not exact."""
+"""The symbol of each status, so that colour is not the only cue. "weak" is proven, but not exact."""
 
 
 def grade_of(receipt: Receipt) -> str:
@@ -45,7 +45,7 @@ def grade_of_line(line: LogLine) -> str:
 
 
 def grade_words(grade: str) -> str:
-    """What people read beside a shape."""
+    """The label next to a status symbol."""
     return {"weak": "proven, weak", "unchecked": "not checked"}.get(grade, grade)
 
 
@@ -59,7 +59,7 @@ def badge_words(grade: str, origin: str) -> tuple[str, str]:
 
 
 def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[str]:
-    """What a proof leaves open, and what it takes for granted, as sentences."""
+    """The weaknesses and assumptions of a proof, as sentences."""
     lines = [f"Weak: {each}" for each in weaknesses]
     if assumptions:
         more = len(assumptions) - _MAX_ASSUMPTIONS
@@ -70,7 +70,7 @@ def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[s
 
 
 def privacy_notes(disclosed: Disclosure) -> list[str]:
-    """What the owner of a receipt should see without asking: tables of very few rows, and what was withheld."""
+    """Privacy warnings that are always shown: tables of very few rows, and what was withheld."""
     return [
         *(f"Privacy: {each}" for each in disclosed.warnings),
         *(f"Withheld: {each}" for each in disclosed.withheld),
@@ -88,7 +88,7 @@ def origin_words(origin: str) -> str:
 
 
 def seconds(value: float) -> str:
-    """A duration with as many digits as matter."""
+    """Formats a duration in a suitable unit."""
     if value < 0.001:
         return f"{value * 1e6:.0f} µs"
     if value < 1:
@@ -97,7 +97,7 @@ def seconds(value: float) -> str:
 
 
 def type_words(written: dict[str, Any], nullable: bool) -> str:
-    """A column's type, as a record writes it, for people."""
+    """Formats a record's column type for display."""
     words = [str(written.get("kind", "unknown"))]
     if written.get("bits"):
         words.append(f"{written['bits']} bits")

@@ -35,7 +35,7 @@ _ROWS_SCORED: Final = {
     "prediction-errors": ("count",),
     "auc": ("positives", "negatives"),
 }
-"""Results that add up to the rows of a model's score. The others have nulls, and could be the wrong predictions."""
+"""The results that sum to the number of scored rows. Unscored rows have nulls, and could hide wrong predictions."""
 
 _BY_GROUP: Final = ("precision", "recall", "f1", "support", "coefficient", "standard_error", "rate")
 """Metrics that exist only for each class, term or group."""

@@ -55,7 +55,7 @@ class Endorsements:
         self._seen: dict[tuple[str, tuple[str, ...]], tuple[Endorsement, ...]] = {}
 
     def of(self, file: ReceiptFile, index: int) -> tuple[Endorsement, ...]:
-        """Those of one of a receipt's entries."""
+        """The endorsements of the receipt's entry with that index."""
         found = [
             Endorsement("signature", each.key.partition("+")[0], None, each.key in self._signers, each.key)
             for each in file.signatures
@@ -77,7 +77,7 @@ class Endorsements:
             try:
                 read = read_timestamp(response, stamp.head.text().encode(), self._roots)
             except LedgerError:
-                continue  # it shows nothing, and a rule that needs it fails
+                continue  # an invalid timestamp is ignored, so a rule that needs it fails
             yield Endorsement("timestamp", read.authority, read.time, read.trusted)
 
     def earliest(self, endorsements: Collection[Endorsement]) -> datetime | None:

@@ -149,7 +149,7 @@ class Audit:
 
 
 def _shortened(step: str) -> str:
-    """Keeps the end too, which has the filter of a query."""
+    """Shortens a step in the middle, because the end of a query has its filter."""
     omitted, half = len(step) - _LONGEST_STEP, _LONGEST_STEP // 2
     if omitted <= half:
         return step

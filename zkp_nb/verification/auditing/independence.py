@@ -132,7 +132,7 @@ class Independence:
     def _rewritten(
         self, column: Node, role: str, *, must_copy: bool = False, may_round: bool = False
     ) -> _Fault | None:
-        """The first `_changed` of a column, or of what a query of the policy computes it from."""
+        """Applies `_changed` to a column, and to the inputs from which an approved query computes it."""
         steps = self._steps(node for node in self._computed_from([column]) if node.table in self._approved)
         inputs = sorted({it for node, step in steps for it in operands(node, step)})
         faults = (
@@ -184,7 +184,7 @@ class Independence:
         return False
 
     def _origins(self, labels: Sequence[Node], predictions: Sequence[Node]) -> str:
-        """What a passed check leaves to the reader: where the label and the predictions begin."""
+        """The note on a passed check: where the label and the predictions originate, for the reader to judge."""
         graph = self._graph
         names, called = listed(quoted(node.column) for node in predictions), listed(map(self._called, labels))
         words = [f"No step makes {names} or the choice of rows depend on the label {called}."]
@@ -227,7 +227,7 @@ class Independence:
         ]
 
     def _path(self, end: Node, reached: Mapping[Node, Node | None]) -> list[ProvenanceEdge]:
-        """The steps by which a search came to a node, the earliest first."""
+        """The steps on the path by which a search reached a node, the earliest first."""
         edges, node = [], end
         while (later := reached[node]) is not None:
             steps = self._graph.derivations(later.table)

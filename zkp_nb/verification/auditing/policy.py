@@ -403,7 +403,7 @@ def _syntax_hint(error: str, data: bytes) -> str:
 
 
 def _complaint(error: ValidationError) -> str:
-    """The first fault and its place. A misspelt key goes before the key that is then missing."""
+    """The first error and its location. A misspelt key takes precedence over the missing key that it causes."""
     faults = error.errors(include_input=False, include_url=False)
     first = next((each for each in faults if each["type"] == "extra_forbidden"), faults[0])
     path = first["loc"]

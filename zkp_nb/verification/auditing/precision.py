@@ -70,7 +70,7 @@ def check_precision(
 
 
 def columns_named(fact: ProvenanceEdge) -> set[str]:
-    """Every string of a fact, among which are the names of the columns that it is about."""
+    """All strings in a fact's document: a superset of the names of the columns that it is about."""
     return {*strings_in(fact.statement.document())} if fact.statement else set()
 
 

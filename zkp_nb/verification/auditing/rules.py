@@ -30,7 +30,7 @@ from zkp_nb.verification.trust import TRUSTED, trust_in
 from zkp_nb.verification.verdict import AnyReceipt, Verifier
 
 _SHOWN: Final = 4
-"""Names that a finding lists."""
+"""The maximum number of names that a finding lists."""
 
 
 def audit(
@@ -281,7 +281,7 @@ class _Auditor:
     def _sources(self) -> Iterator[Finding]:
         if not (known := self._policy.trust.sources):
             return
-        # Also those behind a trusted table: anyone can make up a parent for one, and prove claims about that.
+        # This includes sources behind a trusted table: anyone can make up a parent for one, and prove claims about it.
         unknown = [each.id for each in self._trace.sources if each.id not in known]
         for each in unknown:
             name = name_of(self._trace.names, each)
@@ -361,7 +361,7 @@ def _other_signers(found: Iterable[Endorsement], signers: Collection[str]) -> st
 
 
 def _key_name(vkey: str) -> str:
-    """With the key id, because two keys can have one name."""
+    """A key's name with its id, because two keys can have the same name."""
     return fenced("+".join(vkey.split("+")[:2]))
 
 

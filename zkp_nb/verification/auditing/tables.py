@@ -30,7 +30,7 @@ def check_unchanged(rule: TableRule, table: str, source: str, graph: FlowGraph) 
         yield Finding("table", ok, f"{detail}." if ok else f"The steps do not show that {detail}.")
     if not columns:
         return
-    # All together, or a join could take them from different rows.
+    # Check the columns together, because a join could take them from different rows.
     ok = graph.carries(table, source, columns, all_rows=False)
     changed = (
         [] if ok else [name for name in columns if not graph.carries(table, source, [name], all_rows=False)]
@@ -55,7 +55,7 @@ def check_query(query: str, table: str, sources: Mapping[str, str], trace: Trace
 
 
 def _confirm(query: str, edge: ProvenanceEdge, sources: Mapping[str, str], trace: Trace) -> str:
-    """What is confirmed, in words; raises `ZkpError` if nothing is."""
+    """Confirms that a step proves the query, and returns a description. Raises `ZkpError` otherwise."""
     # Imported on first use: sqlglot and the classes of plans take time to load.
     from zkp_nb.formats.plan.operators import names_of
     from zkp_nb.frontends.sql import plan_of
@@ -70,7 +70,7 @@ def _confirm(query: str, edge: ProvenanceEdge, sources: Mapping[str, str], trace
         if sources.get(record.name) != record.id:
             raise ZkpError(f"Its step reads {name_of(trace.names, record.id)}, but `from` has no such table.")
     notes = confirm_query(query, file, trace.records, edge.outputs[0])
-    # That compares columns by position, but claims refer to them by name.
+    # `confirm_query` compares columns by position, but claims refer to them by name.
     kinds = {record.name: {it.name: str(it.type["kind"]) for it in record.columns} for record in inputs}
     schemas = {name: [*columns] for name, columns in kinds.items()}
     names = names_of(plan_of(query, schemas, kinds), schemas)

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
 _SHOWN = 8
-"""Names in an error or a repr."""
+"""The maximum number of names in an error or a repr."""
 
 
 class ResultError(ZkpError, LookupError):
