@@ -14,6 +14,7 @@ from typing import Final, NamedTuple, TypeAlias
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Unsupported, conjuncts, walk
+from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.frontends.sql.syntax import calls, has_double, has_inner_order
 
@@ -26,11 +27,7 @@ _NONNEGATIVE: Final[Signs] = frozenset({0, 1})
 _COMPARISONS: Final = {"<": {-1}, "<=": {-1, 0}, "=": {0}, "!=": {-1, 1}, ">=": {0, 1}, ">": {1}}
 """The signs of `a - b` for which each holds."""
 
-_FLOAT_FUNCTIONS: Final = {"/", "pow", "sqrt", "exp", "ln", "log2", "log10", "to_float32", "to_number"}
-_KEEP_NULL: Final = {
-    *_FLOAT_FUNCTIONS, *_COMPARISONS, "+", "-", "*", "%", "neg", "abs", "sign", "round", "round_even", "floor", "ceil",
-    "trunc", "not", "year", "quarter", "month", "day", "date_trunc",
-}  # fmt: skip
+_FLOAT_FUNCTIONS: Final = {name for name, f in FUNCTIONS.items() if f.result == "float64"} - {"epoch"}
 
 
 class _Cause(NamedTuple):
@@ -226,7 +223,7 @@ class _Analysis:
             for taken, condition, value in known.branches(expr):
                 self.require_same(taken, condition)
                 causes.append(self._cause(taken, value))
-        elif expr.function in _KEEP_NULL:
+        elif expr.definition.keeps_null:
             causes += (self._cause(known, each) for each in expr.args)
         else:
             self.require_same(known, *expr.args)

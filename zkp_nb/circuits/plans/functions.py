@@ -1,4 +1,4 @@
-"""Scalar functions. A new one is a function here and a line in the specification."""
+"""The circuits of the scalar functions that `formats.plan.functions` declares."""
 
 from __future__ import annotations
 

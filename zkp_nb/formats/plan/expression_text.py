@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from enum import IntEnum
 from itertools import groupby
 from typing import Final
 
 from zkp_nb.formats.plan.expressions import NULL, Call, Column, Expr, Literal, Opaque
+from zkp_nb.formats.plan.functions import Level
 
 _KEYWORDS: Final = re.compile(
     """
@@ -24,79 +24,6 @@ _KEYWORDS: Final = re.compile(
     """,
     re.VERBOSE | re.IGNORECASE,
 )
-
-
-class Level(IntEnum):
-    """How tightly an expression binds."""
-
-    OR = 0
-    AND = 1
-    NOT = 2
-    COMPARISON = 3
-    SUM = 4
-    PRODUCT = 5
-    SIGN = 6
-    ATOM = 7
-
-
-_BINARY: Final = {
-    **dict.fromkeys(("=", "!=", "<", "<=", ">", ">="), Level.COMPARISON),
-    **dict.fromkeys("+-", Level.SUM),
-    **dict.fromkeys("*/%", Level.PRODUCT),
-}
-
-SQL_FUNCTIONS: Final[Mapping[str, tuple[str, int]]] = {
-    **{
-        name: (name, 1)
-        for name in (
-            "abs", "floor", "ceil", "sign", "trunc", "sqrt", "ln", "log2", "log10", "exp", "length", "lower", "upper",
-            "year", "quarter", "month", "day", "hour", "minute", "second", "epoch",
-        )
-    },
-    **{
-        name: (name, 2)
-        for name in ("pow", "starts_with", "ends_with", "contains", "regexp_matches", "regexp_full_match")
-    },
-    "replace": ("replace", 3),
-    "make_date": ("make_date", 3),
-    "day_of_year": ("dayofyear", 1),
-    "is_finite": ("isfinite", 1),
-    "floor_div": ("fdiv", 2),
-    "floor_mod": ("fmod", 2),
-    "strptime": ("strptime", 2),
-}  # fmt: skip
-"""The functions that DuckDB has too, each with its name there and its number of arguments. Queries may call them."""
-
-_SAME_NAME: Final = (
-    "timezone", "to_seconds",
-    "coalesce", "least", "greatest", "round", "round_even", "date_trunc", "substring", "trim", "ltrim", "rtrim",
-)  # fmt: skip
-
-_TEMPLATES: Final[Mapping[tuple[str, int], tuple[str, Level]]] = {
-    ("not", 1): ("NOT {:ATOM}", Level.NOT),
-    ("neg", 1): ("-{:ATOM}", Level.SIGN),
-    ("is_null", 1): ("{:SUM} IS NULL", Level.COMPARISON),
-    ("not_distinct", 2): ("{:SUM} IS NOT DISTINCT FROM {:SUM}", Level.COMPARISON),
-    ("like", 2): ("{:SUM} LIKE {:SUM}", Level.COMPARISON),
-    ("ilike", 2): ("{:SUM} ILIKE {:SUM}", Level.COMPARISON),
-    ("log1p", 1): ("ln(1 + {:PRODUCT})", Level.ATOM),
-    ("expm1", 1): ("exp({}) - 1", Level.SUM),
-    ("sigmoid", 1): ("1 / (1 + exp(-{:ATOM}))", Level.PRODUCT),
-    ("to_float32", 1): ("CAST({} AS FLOAT)", Level.ATOM),
-    ("to_number", 1): ("TRY_CAST({} AS DOUBLE)", Level.ATOM),
-    ("to_string", 1): ("CAST({} AS VARCHAR)", Level.ATOM),
-    ("strptime", 2): ("try_strptime({}, {})", Level.ATOM),
-    ("weekday", 1): ("isodow({}) - 1", Level.SUM),
-    ("seconds", 1): ("epoch({})", Level.ATOM),
-    ("add_seconds", 2): ("{:SUM} + to_seconds({})", Level.SUM),
-    ("add_days", 2): ("{:SUM} + INTERVAL ({}) DAY", Level.SUM),
-    ("add_months", 2): ("{:SUM} + INTERVAL ({}) MONTH", Level.SUM),
-    ("add_years", 2): ("{:SUM} + INTERVAL ({}) YEAR", Level.SUM),
-    ("split_part", 3): ("string_split({}, {})[{}]", Level.ATOM),
-    ("regexp_extract", 3): ("regexp_extract_all({}, {}, {})[1]", Level.ATOM),
-    ("regexp_replace", 3): ("regexp_replace({}, {}, {}, 'g')", Level.ATOM),
-}
-"""By function and number of arguments. Each argument occurs once, or the text could grow exponentially."""
 
 
 @dataclass(frozen=True)
@@ -187,16 +114,10 @@ def _call(expr: Call, args: Sequence[Sql]) -> Sql:
             sign = "-" if count.text.startswith("-") else "+"
             interval = f"INTERVAL '{count.text.lstrip('-')}' {name[4:-1].upper()}"
             return Sql(f"{start.at(Level.SUM)} {sign} {interval}", Level.SUM)
-        case _, [left, right] if name in _BINARY:
-            level = _BINARY[name]
-            return Sql(f"{left.at(max(level, Level.SUM))} {name} {right.at(level + 1)}", level)
-    if (name, len(args)) in _TEMPLATES:
-        template, level = _TEMPLATES[name, len(args)]
-        return Sql(template.format(*args), level)
-    spelling = (
-        SQL_FUNCTIONS[name][0] if name in SQL_FUNCTIONS else name if name in _SAME_NAME else _quoted(name)
-    )
-    return Sql(f"{spelling}({', '.join(texts)})")
+    function = expr.definition
+    if args and function.template.count("{") == len(args):
+        return Sql(function.template.format(*args), function.level)
+    return Sql(f"{function.sql or _quoted(name)}({', '.join(texts)})")
 
 
 def _branches(texts: Sequence[str]) -> str:

@@ -11,6 +11,7 @@ from typing import Annotated, Final, TypeAlias
 from pydantic import BaseModel, ConfigDict, Field
 
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan.functions import FUNCTIONS, UNKNOWN, Function
 
 
 class Unsupported(StatementError):
@@ -52,11 +53,16 @@ class Literal(Node):
 
 
 class Call(Node):
-    """A scalar function; docs/specification/plans.md lists them."""
+    """A call of one of `FUNCTIONS`. Any name parses, so that a verifier can say which function it lacks."""
 
     op: typing.Literal["call"] = "call"
     function: str
     args: tuple[Expr, ...]
+
+    @property
+    def definition(self) -> Function:
+        """What is known of its function."""
+        return FUNCTIONS.get(self.function, UNKNOWN)
 
 
 class Opaque(Node):

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from zkp_nb.formats.plan.expression_text import Level, Sql, printed
+from zkp_nb.formats.plan.expression_text import Sql, printed
 from zkp_nb.formats.plan.expressions import Expr, Literal
+from zkp_nb.formats.plan.functions import Level
 from zkp_nb.formats.plan.operators import Measure, SortKey
 
 _RANKS = ("row_number", "rank", "dense_rank")

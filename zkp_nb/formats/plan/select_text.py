@@ -7,8 +7,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from zkp_nb.formats.plan.expression_text import Level, Sql, identifier, printed
+from zkp_nb.formats.plan.expression_text import Sql, identifier, printed
 from zkp_nb.formats.plan.expressions import TRUE, Call, Expr, columns_of
+from zkp_nb.formats.plan.functions import Level
 from zkp_nb.formats.plan.measure_text import aggregate_text, direction, window_text
 from zkp_nb.formats.plan.operators import (
     Aggregate,

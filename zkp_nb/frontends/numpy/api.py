@@ -195,9 +195,9 @@ def _unproven(name: str, *operands: Any) -> Any:
 
 
 _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
+    **{name: partial(_unproven, name) for name in _UNPROVEN.split()},
     **{name: partial(elementwise, function) for name, function in (a.UNARY | _BINARY).items()},
     **{name: partial(elementwise, a.UNARY[other]) for name, other in _SYNONYMS.items()},
-    **{name: partial(_unproven, name) for name in _UNPROVEN.split()},
     **{name: partial(_reduction, name) for name in (*_REDUCTIONS, "any", "all")},
     **{f"nan{name}": partial(_reduction, name, skipna=True) for name in _REDUCTIONS},
     **{

@@ -11,6 +11,7 @@ from typing import Any, Final
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import NULL, Literal, Unsupported
+from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import NUMERIC, TEXT, Col, computed, constant, number
 from zkp_nb.frontends.symbolic import CONTEXT
@@ -23,7 +24,7 @@ def _arithmetic(function: str, a: Col, b: Col) -> Col:
     if {a.kind, b.kind} & {"time", "period", "months", "bins"}:
         raise Unsupported("This arithmetic on times is not supported.")
     spans = [each.kind == "seconds" for each in (a, b)]
-    kind = "int" if a.kind == b.kind == "int" and function != "/" else "float"
+    kind: c.Kind = "int" if a.kind == b.kind == "int" and function != "/" else "float"
     if any(spans) and not (all(spans) and function in ("/", "floor_div")):
         kind = "seconds"
     by_zero = function in ("/", "floor_div", "floor_mod") and not isinstance(b.expr, Literal)
@@ -223,7 +224,10 @@ UNARY: Final[dict[str, Callable[[Col], Col]]] = {
     "logical_not": lambda col: c.negated(c.truth(col)),
     "invert": invert,
     **{name: partial(whole, name) for name in ("floor", "ceil", "trunc")},
-    **{name: partial(real, name) for name in ("sqrt", "log1p", "log2", "log10", "exp", "expm1")},
-    "log": partial(real, "ln"),
+    **{
+        f.numpy: partial(real, name)
+        for name, f in FUNCTIONS.items()
+        if f.numpy and (f.arity, f.result) == (1, "float64")
+    },
 }
 """By the names of numpy's functions."""

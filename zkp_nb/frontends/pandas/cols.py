@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import typing
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import date, timedelta
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 
 import numpy as np
 import pandas as pd
@@ -14,6 +15,22 @@ from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal, Opa
 from zkp_nb.frontends.relations.rows import FALSE, as_condition, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
 
+Kind: TypeAlias = typing.Literal[
+    "int", "float", "bool", "string", "time", "duration", "null", "object", "seconds", "months", "period", "bins",
+    "mixed",
+]  # fmt: skip
+"""The type of a column's values; `object` if it is not known.
+
+For the last five, the expression is not what is committed: `seconds` stands for a duration, `months` for an offset,
+`period` for its start, `bins` for their numbers, and `mixed` for numbers among strings, as strings.
+"""
+
+_DTYPE_KINDS: Final[dict[str, Kind]] = {
+    "i": "int", "u": "int", "f": "float", "b": "bool", "M": "time", "m": "duration", "U": "string",
+}  # fmt: skip
+_LITERAL_KINDS: Final[dict[str, Kind]] = {
+    "number": "float", "string": "string", "bool": "bool", "date": "time", "timestamp": "time", "null": "null",
+}  # fmt: skip
 NUMERIC: Final = ("int", "float", "bool")
 TEXT: Final = ("string", "object", "mixed")
 COPY_ON_WRITE: Final = int(pd.__version__.partition(".")[0]) >= 3
@@ -26,9 +43,6 @@ class Col:
     """The values of one column, or one scalar.
 
     Attributes:
-        kind: int, float, bool, string, time, duration, null or object (not known); or one whose expression is not what
-            is committed: seconds (a duration), months (an offset), period (its start), bins (their numbers),
-            mixed (numbers among strings, as strings).
         masked: its comparisons with null are null, as in the nullable dtypes, and not false.
         values: all values that it can have, if they are few; with `exact` each of them occurs.
         first: one of its values, for formats that pandas infers.
@@ -37,7 +51,7 @@ class Col:
     """
 
     expr: Expr
-    kind: str = "float"
+    kind: Kind = "float"
     nullable: bool = True
     masked: bool = False
     categories: tuple[Any, ...] | None = None
@@ -62,7 +76,7 @@ def categories(col: Col) -> tuple[Any, ...]:
     return col.categories or ()
 
 
-def opaque(reason: str, kind: str = "object") -> Col:
+def opaque(reason: str, kind: Kind = "object") -> Col:
     """Values that cannot be proven."""
     return Col(Opaque(reason=reason), kind)
 
@@ -85,13 +99,12 @@ def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
         )
 
 
-def kind_of(dtype: Any) -> str:
+def kind_of(dtype: Any) -> Kind:
     """The kind of the committed values of a dtype."""
     dtype = getattr(getattr(dtype, "categories", None), "dtype", dtype)
     if isinstance(dtype, pd.StringDtype | pd.PeriodDtype | pd.IntervalDtype):
         return "string"
-    kinds = {"i": "int", "u": "int", "f": "float", "b": "bool", "M": "time", "m": "duration", "U": "string"}
-    return kinds.get(dtype.kind, "object")
+    return _DTYPE_KINDS.get(dtype.kind, "object")
 
 
 def dtype_of(col: Col) -> Any:
@@ -139,13 +152,10 @@ def constant(value: Any) -> Col:
     value = plain(value)
     expr = literal(value)
     assert isinstance(expr, Literal)
-    kinds = {
-        "number": "int" if isinstance(value, int | np.integer) else "float",
-        "date": "time",
-        "timestamp": "time",
-    }
+    is_integer = expr.type == "number" and isinstance(value, int | np.integer)
+    kind: Kind = "int" if is_integer else _LITERAL_KINDS[expr.type]
     listed = [] if expr == NULL else [value]
-    return Col(expr, kinds.get(expr.type, expr.type), expr == NULL, values=lambda: listed, exact=True)
+    return Col(expr, kind, expr == NULL, values=lambda: listed, exact=True)
 
 
 def value_of(col: Col) -> Any:
@@ -155,7 +165,7 @@ def value_of(col: Col) -> Any:
     return next(iter(col.values() or [None]))
 
 
-def computed(function: str, kind: str, *args: Any, nullable: bool = False) -> Col:
+def computed(function: str, kind: Kind, *args: Any, nullable: bool = False) -> Col:
     """A function of columns and constants that is null where one of them is."""
     cols = [constant(each) for each in args]
     nullable = nullable or any(each.nullable for each in cols)
@@ -248,7 +258,8 @@ def _each(function: Callable[[Any], Any], values: Sequence[Any] | None) -> list[
 
 def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     """Columns that are to become one, in one type; and that column, without its expression."""
-    kinds = {each.kind for each in cols if not isinstance(each.expr, Opaque)} - {"null"}
+    kinds: set[Kind] = {col.kind for col in cols if not isinstance(col.expr, Opaque) and col.kind != "null"}
+    kind: Kind
     if len(kinds) > 1 and kinds & {*NUMERIC} and kinds & {"string", "mixed"}:
         cols, kind = [guarded(text, each) for each in cols], "mixed"
     elif len(kinds) > 1 and kinds <= {*NUMERIC}:
@@ -256,7 +267,8 @@ def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     elif kinds == {"time", "string"}:
         cols, kind = [as_time(each) for each in cols], "time"
     else:
-        kind = "mixed" if "mixed" in kinds else min(kinds - {"object"}, default="object")
+        known: list[Kind] = sorted(kinds - {"object"})
+        kind = "mixed" if "mixed" in kinds else known[0] if known else "object"
 
     def values() -> list[Any] | None:
         parts = [each.values() for each in cols]

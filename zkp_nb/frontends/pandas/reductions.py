@@ -30,7 +30,7 @@ class Over:
     label: Col
     may_be_empty: bool = True
 
-    def of(self, function: str, col: Col, kind: str | None = None, **options: Any) -> Col:
+    def of(self, function: str, col: Col, kind: c.Kind | None = None, **options: Any) -> Col:
         """A measure that is null without values. Without `kind` it is one of the column's values."""
         expr = self.measure(function, col.expr, **options)
         found = col.moved(expr) if kind is None else Col(expr, kind, col.nullable)
@@ -54,7 +54,7 @@ def _sum(over: Over, col: Col, min_count: int = 0) -> Col:
     return total if min_count else c.filled(total, constant(0))
 
 
-def _real(col: Col) -> str:
+def _real(col: Col) -> c.Kind:
     return "seconds" if number(col).kind == "seconds" else "float"
 
 

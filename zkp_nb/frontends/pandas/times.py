@@ -183,7 +183,7 @@ def _converted(col: Col, tz: Any) -> Col:
     return _localized(local, tz)
 
 
-def _as_kind(kind: str, col: Col) -> Col:
+def _as_kind(kind: c.Kind, col: Col) -> Col:
     return replace(col, kind=kind, dtype=None, unit="")
 
 

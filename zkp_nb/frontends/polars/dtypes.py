@@ -30,14 +30,15 @@ def resolved(dtype: Any) -> Any:
     return pl.Series(dtype=dtype).dtype
 
 
-def kind_of(dtype: Any) -> str:
+def kind_of(dtype: Any) -> c.Kind:
     """The kind of a `Col` of this type."""
     if dtype.is_numeric():
         return "int" if dtype.is_integer() else "float"
     if dtype in (pl.String, pl.Categorical, pl.Enum):
         return "string"
-    kinds = ((pl.Boolean, "bool"), (pl.Date, "time"), (pl.Datetime, "time"), (pl.Duration, "duration"))
-    return next((kind for each, kind in kinds if dtype == each), "object")
+    if dtype in (pl.Date, pl.Datetime):
+        return "time"
+    return "bool" if dtype == pl.Boolean else "duration" if dtype == pl.Duration else "object"
 
 
 def dtype_of(col: Col) -> Any:

@@ -16,21 +16,6 @@ from zkp_nb.frontends.sql.syntax import Syntax, expect, natural, only, unsupport
 
 _DATE: Final = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
 _TIME: Final = r"([ T][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?)?"
-_UNIFYING: Final = (
-    "=",
-    "!=",
-    "<",
-    "<=",
-    ">",
-    ">=",
-    "in",
-    "not_distinct",
-    "case",
-    "coalesce",
-    "least",
-    "greatest",
-)
-"""Functions that give their arguments one type."""
 
 _TARGETS: Final = {
     **{
@@ -115,7 +100,7 @@ def _time_literal(text: str, target: str) -> Literal:
 def check_time_strings(expr: Expr, kind: Callable[[Expr], str]) -> None:
     """Refuses a string with a time of day beside a date: DuckDB drops that time, and a plan does not."""
     for each in walk(expr):
-        if isinstance(each, Call) and each.function in _UNIFYING:
+        if isinstance(each, Call) and each.definition.unifies:
             kinds = [*map(kind, each.args)]
             strings = (it for it, its in zip(each.args, kinds, strict=True) if its == "text")
             if "date" in kinds and not all(map(_is_day, strings)):

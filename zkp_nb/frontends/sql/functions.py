@@ -8,8 +8,8 @@ from functools import partial
 from inspect import signature
 from typing import Final
 
-from zkp_nb.formats.plan.expression_text import SQL_FUNCTIONS
 from zkp_nb.formats.plan.expressions import NULL, Expr, Literal, call
+from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.frontends.building import (
     MONTHS,
     SECONDS,
@@ -157,14 +157,14 @@ def _concat(first: Expr, *others: Expr) -> Expr:
     return _variadic("concat", *map(filled, (first, *others)))
 
 
-def _direct(function: str, count: int, *args: Expr) -> Expr:
-    if len(args) != count:
-        raise unsupported(f"{SQL_FUNCTIONS[function][0].upper()} with {len(args)} arguments")
+def _direct(function: str, *args: Expr) -> Expr:
+    if len(args) != FUNCTIONS[function].arity:
+        raise unsupported(f"{FUNCTIONS[function].sql.upper()} with {len(args)} arguments")
     return call(function, *args)
 
 
 _FUNCTIONS: Final[dict[str, Callable[..., Expr]]] = {
-    **{name: partial(_direct, function, count) for function, (name, count) in SQL_FUNCTIONS.items()},
+    **{f.sql: partial(_direct, name) for name, f in FUNCTIONS.items() if f.sql and f.arity and f.in_queries},
     **{name: partial(_variadic, name) for name in ("coalesce", "least", "greatest")},
     **{name: partial(_rounded, name) for name in ("round", "round_even")},
     "mod": lambda a, b: call("%", a, b),

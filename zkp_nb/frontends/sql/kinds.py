@@ -12,20 +12,6 @@ NUMBERS: Final = ("int", "decimal", "float64")
 """Kinds are named like those of column types. The empty string is an unknown kind."""
 
 _LITERALS: Final = {"string": "text", "null": ""}
-_RESULTS: Final = {
-    function: kind
-    for kind, functions in {
-        "bool": "and or not is_null = != in < <= > >= not_distinct is_finite like ilike starts_with ends_with"
-        " contains regexp_matches regexp_full_match",
-        "int": "year month day hour minute second quarter weekday day_of_year length sign floor_div",
-        "float64": "/ sqrt ln log2 log10 exp pow to_float32 to_number epoch",
-        "text": "substring regexp_extract regexp_replace lower upper trim ltrim rtrim replace split_part concat"
-        " to_string map",
-        "date": "make_date",
-        "timestamp": "strptime date_trunc add_seconds add_months add_years",
-    }.items()
-    for function in functions.split()
-}
 
 
 def kind_of(expr: Expr | Measure, inner: Callable[[Expr], str]) -> str:
@@ -43,7 +29,7 @@ def kind_of(expr: Expr | Measure, inner: Callable[[Expr], str]) -> str:
             kind = inner(arg)
             return "int" if (function, kind) == ("sum", "bool") else kind
         case Call():
-            return _RESULTS.get(expr.function) or _of_call(expr, inner)
+            return expr.definition.result or _of_call(expr, inner)
     return ""
 
 

@@ -16,7 +16,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expression_text import printed
 from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported
 from zkp_nb.frontends.building import ANY_ORDER, copies
-from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.cols import Col, Kind
 from zkp_nb.frontends.polars.api import converted
 from zkp_nb.frontends.polars.table import Table
 from zkp_nb.frontends.relations import deferred
@@ -25,7 +25,13 @@ from zkp_nb.frontends.sql import translated
 from zkp_nb.frontends.sql.syntax import folded, table_names
 from zkp_nb.frontends.symbolic import CONTEXT, literal, refusal
 
-_KINDS: Final = {"int": "int", "float": "float64", "string": "text", "bool": "bool", "time": "timestamp"}
+_KINDS: Final[dict[Kind, str]] = {
+    "int": "int",
+    "float": "float64",
+    "string": "text",
+    "bool": "bool",
+    "time": "timestamp",
+}
 _OF_VALUES: Final = (
     (bool, "bool"),
     (str, "text"),
@@ -33,7 +39,11 @@ _OF_VALUES: Final = (
     (datetime, "timestamp"),
     (date, "date"),
 )
-_COLUMN_KINDS: Final = {"decimal": "float", "date": "time"} | {sql: own for own, sql in _KINDS.items()}
+_COLUMN_KINDS: Final[dict[str, Kind]] = {
+    "decimal": "float",
+    "date": "time",
+    **{sql: own for own, sql in _KINDS.items()},
+}
 
 
 def run(query: Any, tables: Mapping[str, Any], *, polars: bool) -> tuple[Rows, dict[str, Col]]:

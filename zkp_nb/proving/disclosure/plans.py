@@ -19,12 +19,6 @@ if TYPE_CHECKING:
     from zkp_nb.formats.plan.expressions import Expr, Literal
     from zkp_nb.proving.planner.fitting import Planned
 
-_WITH_SETTINGS: Final = """contains ends_with ilike like ltrim regexp_extract regexp_full_match regexp_matches
-    regexp_replace replace round round_even rtrim split_part starts_with strptime substring trim"""
-
-_SETTINGS: Final = dict.fromkeys(_WITH_SETTINGS.split(), slice(1, None)) | {"date_trunc": slice(1)}
-"""The arguments that choose what a function does."""
-
 _PATTERN_SYNTAX: Final = re.compile(r"\\[A-Za-z]|%[A-Za-z]|\(\?[a-z]+[:)]")
 
 
@@ -128,8 +122,8 @@ class PlanConstants:
         from zkp_nb.formats.plan.expressions import Call, Literal
 
         for part in self._planned.expressions:
-            if isinstance(part, Call) and part.function in _SETTINGS:
-                given = (each for each in part.args[_SETTINGS[part.function]] if isinstance(each, Literal))
+            if isinstance(part, Call) and (settings := part.definition.settings):
+                given = (each for each in part.args[settings] if isinstance(each, Literal))
                 yield from (each for each in given if self._is_harmless(part.function, each))
 
     def _beside_ranks(self) -> Iterator[Expr]:

@@ -11,6 +11,7 @@ from zkp_nb.circuits.plans.floats.reals import nearest_floats, origin_of
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.values import Value
+from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.util.arrays import np
 
 
@@ -28,21 +29,21 @@ def _case(*args: Integers) -> Integers:
     return np.select([each == 1 for each in args[:-1:2]], args[1::2], args[-1])
 
 
-# Functions of numpy are given by name, since verifiers run without it.
 ARITHMETIC: Final[dict[str, str | Callable[..., Any]]] = {
-    "+": "add", "-": "subtract", "*": "multiply", "/": "divide", "%": "fmod", "neg": "negative", "abs": "abs",
-    "floor_mod": "mod", "sqrt": "sqrt", "ln": "log", "log1p": "log1p", "log2": "log2", "log10": "log10",
-    "exp": "exp", "expm1": "expm1", "pow": "power", "sigmoid": lambda x: 1 / (1 + np.exp(-x)),
-    "to_float32": lambda x: x.astype(np.float32).astype(x.dtype), "case": _case,
-    "coalesce": lambda *args: np.select([~np.isnan(each) for each in args], args, np.nan),
-}  # fmt: skip
+    **{name: f.numpy for name, f in FUNCTIONS.items() if f.numpy and not f.discrete},
+    "sigmoid": lambda x: 1 / (1 + np.exp(-x)),
+    "to_float32": lambda x: x.astype(np.float32).astype(x.dtype),
+    "case": _case,
+    "coalesce": lambda *args: np.select([~np.isnan(arg) for arg in args], args, np.nan),
+}
+"""Functions of numpy are given by name, since verifiers run without it."""
 
 DECISIONS: Final[dict[str, str | Callable[..., Any]]] = {
-    "=": "equal", "!=": "not_equal", "<": "less", "<=": "less_equal", ">": "greater", ">=": "greater_equal",
-    "sign": "sign", "floor": "floor", "ceil": "ceil", "trunc": "trunc", "floor_div": "floor_divide",
-    "round": _round_away, "round_even": lambda x, digits: np.round(x, _digits(digits)),
+    **{name: f.numpy for name, f in FUNCTIONS.items() if f.numpy and f.discrete},
+    "round": _round_away,
+    "round_even": lambda x, digits: np.round(x, _digits(digits)),
     "trunc_div": lambda a, b: np.rint((a - np.fmod(a, b)) / b),
-}  # fmt: skip
+}
 
 
 def emulated(rows: Rows, value: Value, arithmetic: Arithmetic) -> Integers:
