@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.sentences`."""
+"""Turns a claim into its statement, with fallbacks and error notes for floats and rounded columns."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.columns`."""
+"""States that columns were changed or calculated row by row."""

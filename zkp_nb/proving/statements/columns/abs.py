@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.abs`."""
+"""States absolute values."""
 
 from __future__ import annotations
 

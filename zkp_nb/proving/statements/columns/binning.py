@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.binning`."""
+"""States that a column was cut into bins."""
 
 from __future__ import annotations
 

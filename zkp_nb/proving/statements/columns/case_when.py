@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.case_when`."""
+"""States that a column's values were chosen by a condition."""
 
 from __future__ import annotations
 

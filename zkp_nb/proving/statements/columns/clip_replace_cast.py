@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.clip_replace_cast`."""
+"""States that values were clipped, replaced or cast."""
 
 from __future__ import annotations
 

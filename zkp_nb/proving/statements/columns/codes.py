@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.codes`."""
+"""States that a column holds integer codes for keys."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.derive`."""
+"""States that columns were selected, renamed or calculated by formulas."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.flagged`."""
+"""States that a boolean column is the value of a predicate."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.one_column`."""
+"""The data check shared by statements that calculate one column from another."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.one_hot`."""
+"""States a one-hot encoding."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.parsing`."""
+"""States that strings were parsed as numbers or dates."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.quotients`."""
+"""States the rounded quotient of two columns."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.roots`."""
+"""States rounded square roots."""
 
 from __future__ import annotations
 

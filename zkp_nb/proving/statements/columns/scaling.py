@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.scaling`."""
+"""States that numbers were scaled by constants or rounded."""
 
 from __future__ import annotations
 

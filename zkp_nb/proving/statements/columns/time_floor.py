@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.time_floor`."""
+"""States that times were floored to a unit."""
 
 from __future__ import annotations
 

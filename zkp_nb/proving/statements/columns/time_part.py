@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.columns.time_part`."""
+"""States that a column is a part of a time, such as its hour or year."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.expressions`."""
+"""Parses predicates and formulas, and reads the values that statements disclose."""

@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.facts`."""
+"""States facts about tables: sums, dispersion, bounds, keys and schema."""

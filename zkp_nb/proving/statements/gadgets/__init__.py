@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.gadgets`."""
+"""Witness tables and data checks that many statements share."""

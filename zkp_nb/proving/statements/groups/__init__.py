@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.groups`."""
+"""States aggregates of groups, grouped tables and pivot tables."""

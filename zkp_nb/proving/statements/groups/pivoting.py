@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.pivoting`."""
+"""States that a table is a pivot table of another."""
 
 from __future__ import annotations
 

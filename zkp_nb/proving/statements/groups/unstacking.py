@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.unstacking`."""
+"""States that a table was unstacked from long to wide form."""
 
 from __future__ import annotations
 

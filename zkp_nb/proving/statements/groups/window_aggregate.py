@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.groups.window_aggregate`."""
+"""States that columns hold an aggregate of each row's group."""
 
 from __future__ import annotations
 

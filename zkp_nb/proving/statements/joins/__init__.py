@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.joins`."""
+"""States that tables were joined by a key."""

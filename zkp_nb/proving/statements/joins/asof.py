@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.joins.asof`."""
+"""States as-of joins."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.joins.asof_breakpoints`."""
+"""Computes the breakpoints of an as-of join from the data."""
 
 from __future__ import annotations
 

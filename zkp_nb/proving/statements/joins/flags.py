@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.joins.flags`."""
+"""States that a boolean column marks the rows whose key is in another table."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.joins.many_to_many`."""
+"""States a join in which keys repeat in both tables."""
 
 from __future__ import annotations
 

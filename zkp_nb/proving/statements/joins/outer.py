@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.joins.outer`."""
+"""States right and full outer joins."""
 
 from __future__ import annotations
 

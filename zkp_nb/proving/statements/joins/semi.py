@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.joins.semi`."""
+"""States semi joins, and that tables have no key in common."""
 
 from __future__ import annotations
 

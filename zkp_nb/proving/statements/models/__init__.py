@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.models`."""
+"""States model metrics and statistical tests."""

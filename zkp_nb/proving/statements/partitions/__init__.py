@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.partitions`."""
+"""Computes the checksums and column types for claims about partitioned datasets."""

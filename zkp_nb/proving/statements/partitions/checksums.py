@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.partitions.checksums`."""
+"""Computes the checksum of a relation from its data."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _BLOCK: Final = 2_048
 
 def checksum(rows: int, key: Sequence[Cells], amounts: Sequence[Cells], challenges: Challenges) -> int:
     """The checksum of that many rows, for the prover."""
-    above, below = 0, 1  # One fraction, so that one inversion is enough.
+    above, below = 0, 1  # Accumulate one fraction, so that one inversion is enough.
     for start in range(0, rows, _BLOCK):
         block = slice(start, min(start + _BLOCK, rows))
         numerators = _folded(amounts, challenges.delta, 0, block).tolist()

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.partitions.columns`."""
+"""Chooses the column types for a plan's result on one partition."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.plans`."""
+"""States that a table is the result of a logical plan."""

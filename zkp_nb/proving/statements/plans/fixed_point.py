@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.plans.fixed_point`."""
+"""States facts about float columns, through a rounded sum or a proven decimal copy."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ from zkp_nb.table import Table
 from zkp_nb.table.natural import cast
 
 DIGITS: Final = 12
-"""Digits that the largest number of a column keeps, of which a fact may lose three to cancellation."""
+"""The significant digits that the largest value of a column keeps. A fact may lose three to cancellation."""
 
 _LEAST_DIGITS: Final = 9
 
 DIRECT_ROWS: Final = 2**14
-"""Rows from which on a sum takes no copy. Below, a copy costs little, and other facts share it."""
+"""From this many rows on, a sum is proven without a decimal copy. A smaller copy is cheap, and facts share it."""
 
 
 def with_floats(subject: BoundTable, state: Callable[[BoundTable], Statement]) -> Statement:
@@ -56,7 +56,7 @@ def with_floats(subject: BoundTable, state: Callable[[BoundTable], Statement]) -
             table = Table(table.n_rows, tuple(columns))
             alone = uncommitted(table, subject.name, subject)
             tried = replace(alone, resolve=subject.resolve, commit=_trial(subject), frame=subject.frame)
-        except ParentMissing as error:  # The copy has none: the claim is about a step.
+        except ParentMissing as error:  # The copy has no parent, so the claim is about a step.
             raise (refusal or error) from None
     if refusal is None:
         return statement

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.plans.statement`."""
+"""Evaluates a plan's circuit on the data, and states that a table is its result."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from zkp_nb.table import Table
 def evaluated(
     plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version = LATEST
 ) -> tuple[Circuit, int]:
-    """The circuit with its witness, and by how many keys the output is ordered.
+    """The circuit with its witness, and the number of keys by which the output is ordered.
 
     Raises:
         StatementFalse: the output is not the result of the plan.
@@ -49,7 +49,7 @@ def evaluated(
         except StatementError:
             if not leeway.is_compact:
                 raise
-        # The gadgets for large tables have fewer digits, and take the rows to be in place.
+        # The gadgets for large tables are less precise, and assume that rows keep their positions.
         return lowered(width, arithmetic, allows_compact=False)
 
     def following(arithmetic: Arithmetic | None) -> tuple[Circuit, int]:
@@ -84,12 +84,13 @@ class Evaluation(NamedTuple):
 
 
 _EVALUATED: Final[WeakKeyDictionary[Table, tuple[object, Evaluation]]] = WeakKeyDictionary()
-"""The latest evaluation of each output, and what it was of. A plan is tried before its output is committed, and the
-step to a copy of floats is stated again for every fact."""
+"""The latest evaluation of each output, with its arguments. A plan is tried before its output is committed, and the
+step to a decimal copy is stated again for every fact.
+"""
 
 
 def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable) -> Evaluation:
-    """`evaluated`, unless it is known for these very tables. Raises as that does."""
+    """Like `evaluated`, cached for these table objects."""
     ids = [each.dataset_id for each in (*tables.values(), output)]
     inputs = {name: ref(each.table) for name, each in tables.items()}
     asked = plan, inputs, [*map(ids.index, ids)], settings.hides_magnitudes(), settings.max_proof()

@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.rows`."""
+"""States which rows a table has: filters, splits, samples and concatenations."""

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.anti_join_rows`."""
+"""States that a table is the rows of one table that are not in another."""
 
 from __future__ import annotations
 

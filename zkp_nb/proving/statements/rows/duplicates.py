@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.duplicates`."""
+"""States that duplicate rows were dropped."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.hconcat`."""
+"""States that a table is a horizontal concatenation of others."""
 
 from __future__ import annotations
 

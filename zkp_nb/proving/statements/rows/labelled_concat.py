@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.labelled_concat`."""
+"""States a concatenation with a column that labels the source of each row."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.melting`."""
+"""States that a table was melted from wide to long form."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.nulls`."""
+"""States that nulls were dropped or filled."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.rows.slicing`."""
+"""States that a table is a contiguous slice of another."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The prover's side of `circuits.windows`."""
+"""States window functions: lags, running sums and ranks."""

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.windows.cummax`."""
+"""States a running maximum or minimum."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.windows.partitioned`."""
+"""States window functions within groups."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.windows.partitioned_cummax`."""
+"""States a running maximum or minimum within groups."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.windows.partitioned_lag`."""
+"""States a shift by several rows within groups."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.windows.rank_order`."""
+"""Computes a column of ranks from the data."""
 
 from __future__ import annotations
 

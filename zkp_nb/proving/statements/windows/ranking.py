@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.windows.ranking`."""
+"""States the ranks of a column's values, overall or within groups."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The prover's side of `circuits.windows.shifting`."""
+"""States window functions over a whole table: shifts, fills and running sums."""
 
 from __future__ import annotations
 
