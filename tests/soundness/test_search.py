@@ -30,7 +30,7 @@ from zkp_nb.circuits.kinds import MODULE_OF
 from zkp_nb.circuits.plans import column_types, constraints, lowering
 from zkp_nb.circuits.plans import rows as row_gadgets
 from zkp_nb.circuits.plans.statement import _circuit_of
-from zkp_nb.circuits.programs import builder, ranges
+from zkp_nb.circuits.programs import ranges
 from zkp_nb.srs import MIN_DEPTH
 from zkp_nb.table import Table, from_frame
 
@@ -82,7 +82,7 @@ def test_no_statement_is_forged(
 ) -> None:
     if variant == "plain":  # With the limbs and constraints of large tables.
         monkeypatch.setattr(compilation, "limb_widths", lambda rows: [16])
-        monkeypatch.setattr(builder, "LARGEST", MIN_DEPTH)
+        monkeypatch.setattr("zkp_nb.circuits.programs.constraints.LARGEST", MIN_DEPTH)
     assert_no_forgery(target_of(name, variant), f"{name}/{variant}")
 
 

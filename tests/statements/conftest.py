@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from zkp_nb.circuits import compilation
-from zkp_nb.circuits.programs import builder
+from zkp_nb.circuits.programs import constraints
 from zkp_nb.srs import MIN_DEPTH
 
 
@@ -23,4 +23,4 @@ def wide_limbs(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def on_a_large_grid(monkeypatch: pytest.MonkeyPatch) -> None:
     """Small tables get the constraints that large ones have."""
-    monkeypatch.setattr(builder, "LARGEST", MIN_DEPTH)
+    monkeypatch.setattr(constraints, "LARGEST", MIN_DEPTH)

@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.circuits.programs import positional as inplace
+from zkp_nb.circuits.programs import positional
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
@@ -190,8 +190,8 @@ def test_random_tables_agree_with_polars(
 @pytest.mark.parametrize("bits", [0, 1, 2])
 def test_places_are_told_apart_in_all_blocks(monkeypatch: pytest.MonkeyPatch, bits: int) -> None:
     """With blocks of few places: rows of one that are those of another, in the same place there, are refused."""
-    monkeypatch.setattr(inplace, "_LEAST_BITS", bits)
-    monkeypatch.setattr(inplace, "_MORE_BITS", 10)
+    monkeypatch.setattr(positional, "_LEAST_BITS", bits)
+    monkeypatch.setattr(positional, "_MORE_BITS", 10)
     frame, parent = many(3)
     long = frame.melt("id")
     case = melted(long, parent=parent)

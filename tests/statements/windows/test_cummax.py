@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.circuits.windows import cummax as runningextremes
+from zkp_nb.circuits.windows import cummax
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.table import Column, ColumnType, Table
@@ -83,8 +83,8 @@ def refused(patch: pytest.MonkeyPatch, far: list[int], before: list[int]) -> boo
     """Whether other extremes of 3, 1, 4, 2 are refused, where the prover says what was before each row."""
     case = case_of(pd.DataFrame({"price": [3, 1, 4, 2]}))
     (output,) = (case.subjects[each] for each in case.statement.outputs)
-    patch.setattr(runningextremes, "so_far", lambda column, greatest: np.array(far))
-    patch.setattr(runningextremes, "_before", lambda column, greatest: np.array(before))
+    patch.setattr(cummax, "so_far", lambda column, greatest: np.array(far))
+    patch.setattr(cummax, "_before", lambda column, greatest: np.array(before))
     return bool(forged(case, *((output, "far", "value", row, cell) for row, cell in enumerate(far))))
 
 
@@ -125,8 +125,8 @@ def test_cells_beyond_their_type_have_no_other_extreme(
     case = Case(claim("price", into="far"), committed(Table(3, (price, far)), "out", [parent]))
     assert case.holds()
     output = case.subjects[case.statement.outputs[0]]
-    monkeypatch.setattr(runningextremes, "so_far", lambda column, greatest: np.full(3, end))
-    monkeypatch.setattr(runningextremes, "_before", lambda column, greatest: np.full(3, end))
+    monkeypatch.setattr(cummax, "so_far", lambda column, greatest: np.full(3, end))
+    monkeypatch.setattr(cummax, "_before", lambda column, greatest: np.full(3, end))
     held = [(output, "far", "value", row, end) for row in range(3)]
 
     def said_of(beyond: int) -> list[str]:

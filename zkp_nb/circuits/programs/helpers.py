@@ -15,13 +15,7 @@ from math import comb
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.programs.expr import Expr
-from zkp_nb.circuits.programs.program import (
-    ELEMENTS,
-    MAX_DEGREE,
-    MAX_SUM_DEGREE,
-    opened_columns,
-    proof_bytes,
-)
+from zkp_nb.circuits.programs.program import ELEMENTS, MAX_DEGREE, MAX_SUM_DEGREE, opened_columns, proof_bytes
 from zkp_nb.errors import StatementError
 
 Fraction: TypeAlias = tuple[Expr, Expr]

@@ -55,17 +55,7 @@ from zkp_nb.proving.claims.basic import (
     variance,
     weighted_mean,
 )
-from zkp_nb.proving.claims.columns import (
-    absolute,
-    cast,
-    choose,
-    clip,
-    cut,
-    derive,
-    fill_nulls,
-    flag,
-    replace,
-)
+from zkp_nb.proving.claims.columns import absolute, cast, choose, clip, cut, derive, fill_nulls, flag, replace
 from zkp_nb.proving.claims.conversions import (
     codes,
     parsed,

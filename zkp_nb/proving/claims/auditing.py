@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions.formula import Predicate
+from zkp_nb.circuits.expressions.formula import Predicate, predicate_text
 from zkp_nb.circuits.facts import presence
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, first_that_holds, resolved
-from zkp_nb.proving.statements.expressions import parser as reading
+from zkp_nb.proving.statements.expressions.parser import read_predicate
 from zkp_nb.proving.statements.facts.aggregate_bounds import state_within
 from zkp_nb.proving.statements.facts.dependency import state_dependency
 from zkp_nb.proving.statements.facts.opening import state_opening
@@ -63,8 +62,8 @@ def group_rates(
         for a; 2 of 2 (100 %) for b; lowest and highest rate are 50 percentage points apart, and the lowest is 50 %
         of the highest. [proven]
     """
-    read = reading.read_predicate(outcome) if isinstance(outcome, str) else outcome
-    text = outcome if isinstance(outcome, str) else trees.predicate_text(outcome)
+    read = read_predicate(outcome) if isinstance(outcome, str) else outcome
+    text = outcome if isinstance(outcome, str) else predicate_text(outcome)
     keys, named = column_names(by), known_values(known)
     return Claim(call("group_rates", by, text), lambda subject: state_group_rates(subject, keys, read, named))
 

@@ -5,13 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 
-from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions.formula import Predicate
-from zkp_nb.circuits.facts import (
-    extremes,
-    moments,
-    quantiles,
-)
+from zkp_nb.circuits.expressions.formula import Predicate, predicate_text
+from zkp_nb.circuits.facts import extremes, moments, quantiles
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
@@ -19,8 +14,7 @@ from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.proving.claims.auditing import of_parts
 from zkp_nb.proving.claims.pandera_schemas import PanderaSchema, state_schema
 from zkp_nb.proving.statements.columns.derive import state_derive
-from zkp_nb.proving.statements.expressions import parser as reading
-from zkp_nb.proving.statements.facts import profile as profiles
+from zkp_nb.proving.statements.expressions.parser import read_predicate
 from zkp_nb.proving.statements.facts.association import state_correlations, state_covariances
 from zkp_nb.proving.statements.facts.bounds import state_between
 from zkp_nb.proving.statements.facts.distribution import state_histogram, state_share, state_value_counts
@@ -28,6 +22,7 @@ from zkp_nb.proving.statements.facts.extremes import state_extremes, state_min_m
 from zkp_nb.proving.statements.facts.keys import state_in_key, state_unique
 from zkp_nb.proving.statements.facts.moments import state_shape
 from zkp_nb.proving.statements.facts.order import state_sorted
+from zkp_nb.proving.statements.facts.profile import state_profile
 from zkp_nb.proving.statements.facts.quantiles import state_quantiles
 from zkp_nb.proving.statements.facts.schema import state_conforms, state_not_null
 from zkp_nb.proving.statements.facts.sums import state_means, state_nulls, state_sums, state_variances
@@ -275,8 +270,8 @@ def share(predicate: str | Predicate) -> Claim:
         >>> print(df.zkp.prove(zkp.share("age >= 18")))
         2 of the 3 rows of `df` (about 66.67 %) have age >= 18. [proven]
     """
-    read = reading.read_predicate(predicate) if isinstance(predicate, str) else predicate
-    text = predicate if isinstance(predicate, str) else trees.predicate_text(predicate)
+    read = read_predicate(predicate) if isinstance(predicate, str) else predicate
+    text = predicate if isinstance(predicate, str) else predicate_text(predicate)
     return Claim(call("share", text), lambda subject: state_share(subject, read))
 
 
@@ -403,9 +398,7 @@ def profile(*columns: str) -> Claim:
         in `df` is 20 (sum 120, sum of squares 5,600, 3 values). No value of age occurs twice in `df`, nulls aside.
         [proven]
     """
-    return Claim(
-        call("profile", *columns), lambda subject: profiles.state_profile(subject, columns, float_spreads)
-    )
+    return Claim(call("profile", *columns), lambda subject: state_profile(subject, columns, float_spreads))
 
 
 def same_rows() -> Claim:
@@ -446,8 +439,8 @@ def filter(predicate: str | Predicate) -> Claim:
         >>> out.zkp.prove(zkp.filter("age >= 18"), parents=df).status
         'proven'
     """
-    read = reading.read_predicate(predicate) if isinstance(predicate, str) else predicate
-    text = predicate if isinstance(predicate, str) else trees.predicate_text(predicate)
+    read = read_predicate(predicate) if isinstance(predicate, str) else predicate
+    text = predicate if isinstance(predicate, str) else predicate_text(predicate)
     state = of_a_parent(lambda parent, child: state_filter(parent, child, read))
     return Claim(call("filter", text), state, predicate=read)
 

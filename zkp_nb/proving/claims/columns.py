@@ -5,9 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from zkp_nb.circuits.columns import case_when as choices
-from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions.formula import Col, Formula, Predicate, formula_of, predicate_text
+from zkp_nb.circuits.columns.case_when import value_text
+from zkp_nb.circuits.expressions.formula import (
+    Col,
+    Formula,
+    Predicate,
+    formula_of,
+    formula_text,
+    predicate_text,
+)
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, source_of
@@ -19,8 +25,7 @@ from zkp_nb.proving.statements.columns.case_when import state_choice
 from zkp_nb.proving.statements.columns.clip_replace_cast import state_cast, state_clip, state_replace
 from zkp_nb.proving.statements.columns.derive import calculate, state_derive
 from zkp_nb.proving.statements.columns.flagged import state_flagged
-from zkp_nb.proving.statements.expressions import parser as reading
-from zkp_nb.proving.statements.expressions.parser import read_predicate
+from zkp_nb.proving.statements.expressions.parser import read_formula, read_predicate
 from zkp_nb.proving.statements.rows.nulls import state_fill_nulls
 
 
@@ -87,9 +92,9 @@ def choose(into: str, *cases: tuple[str | Predicate, object], otherwise: object 
         (read_predicate(test) if isinstance(test, str) else test, formula_of(value)) for test, value in cases
     ]
     last = formula_of(otherwise)
-    texts = [f"({predicate_text(test)!r}, {choices.value_text(value)})" for test, value in given]
+    texts = [f"({predicate_text(test)!r}, {value_text(value)})" for test, value in given]
     return Claim(
-        f"choose({', '.join([repr(into), *texts, f'otherwise={choices.value_text(last)}'])})",
+        f"choose({', '.join([repr(into), *texts, f'otherwise={value_text(last)}'])})",
         of_a_parent(lambda parent, child: state_choice(parent, child, into, given, last)),
         changes=(into,),
         makes=lambda table: making.chosen(table, into, given, last),
@@ -231,7 +236,7 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
         )
     given = {} if column is None or formula is None else {column: formula}
     read = {name: _formula(each) for name, each in (given | formulas).items()}
-    texts = {name: trees.formula_text(each) for name, each in read.items()}
+    texts = {name: formula_text(each) for name, each in read.items()}
     text = call("derive", **texts) if all(map(str.isidentifier, texts)) else f"derive(**{texts!r})"
     state = of_a_parent(lambda parent, child: state_derive(parent, child, read))
     makes = None
@@ -249,4 +254,4 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
 
 
 def _formula(given: str | Col) -> Formula:
-    return given.formula if isinstance(given, Col) else reading.read_formula(given)
+    return given.formula if isinstance(given, Col) else read_formula(given)

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from functools import partial
 
 from zkp_nb.circuits.columns import scaling
-from zkp_nb.circuits.columns import time_floor as timefloors
-from zkp_nb.circuits.columns import time_part as timeparts
+from zkp_nb.circuits.columns.time_floor import Month, TimeUnit
+from zkp_nb.circuits.columns.time_part import TimePart
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
@@ -224,9 +224,7 @@ def codes(by: str | Sequence[str], *, into: str) -> Claim:
     return Claim(call("codes", list(keys), into=into), state, changes=(into,), makes=makes)
 
 
-def time_floor(
-    column: str, unit: timefloors.TimeUnit | timefloors.Month, *, into: str | None = None
-) -> Claim:
+def time_floor(column: str, unit: TimeUnit | Month, *, into: str | None = None) -> Claim:
     """Claims that a column is a timestamp truncated to a unit: `dt.floor` or `dt.date`.
 
     Args:
@@ -249,7 +247,7 @@ def time_floor(
     )
 
 
-def time_part(column: str, part: timeparts.TimePart, *, into: str | None = None) -> Claim:
+def time_part(column: str, part: TimePart, *, into: str | None = None) -> Claim:
     """Claims that a column is a component of a timestamp, such as `dt.hour`.
 
     Args:

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from zkp_nb.circuits.expressions import formula as trees
-from zkp_nb.circuits.expressions.formula import Predicate
+from zkp_nb.circuits.expressions.formula import Predicate, predicate_text
 from zkp_nb.circuits.models import contingency
 from zkp_nb.proving.claim import Claim, call, column_names
 from zkp_nb.proving.claims.auditing import known_values
-from zkp_nb.proving.statements.expressions import parser as reading
+from zkp_nb.proving.statements.expressions.parser import read_predicate
 from zkp_nb.proving.statements.models.contingency import state_contingency
 from zkp_nb.proving.statements.models.regression import state_regression
 from zkp_nb.proving.statements.models.residuals import state_errors
@@ -102,8 +101,8 @@ def auc(outcome: str | Predicate, score: str) -> Claim:
         The area under the ROC curve (AUC) of score in `df` is 0.75 for sick == True, which 2 of the 4 rows with a
         score have; equal scores count half. [proven]
     """
-    read = reading.read_predicate(outcome) if isinstance(outcome, str) else outcome
-    text = outcome if isinstance(outcome, str) else trees.predicate_text(outcome)
+    read = read_predicate(outcome) if isinstance(outcome, str) else outcome
+    text = outcome if isinstance(outcome, str) else predicate_text(outcome)
     return Claim(call("auc", text, score), lambda subject: state_auc(subject, read, score))
 
 

@@ -8,8 +8,8 @@ from functools import partial
 from math import isfinite
 from typing import Any, get_args
 
-from zkp_nb.circuits.groups import aggregates as grouptotals
 from zkp_nb.circuits.groups import pivoting
+from zkp_nb.circuits.groups.aggregates import Function
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, of_a_parent
 from zkp_nb.proving.claims.auditing import known_values
@@ -81,7 +81,7 @@ def _aggregate(name: str, given: Total) -> tuple[Taken, str | None]:
         return "size", None
     if not isinstance(given, str) and len(given) == 2 and isinstance(given[1], float) and isfinite(given[1]):
         return Fraction(str(given[1])), given[0]
-    for function in get_args(grouptotals.Function):
+    for function in get_args(Function):
         if (
             not isinstance(given, str)
             and len(given) == 2

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import Literal
 
-from zkp_nb.circuits.joins import left as joins
-from zkp_nb.circuits.joins import outer as outerjoins
+from zkp_nb.circuits.joins.left import InnerJoin, Join, LeftJoin
+from zkp_nb.circuits.joins.outer import OuterJoin, RightJoin
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
@@ -33,7 +33,7 @@ def left_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.left_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("left_join", joins.LeftJoin, right, on, right_on)
+    return _join("left_join", LeftJoin, right, on, right_on)
 
 
 def inner_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -46,7 +46,7 @@ def inner_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.inner_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("inner_join", joins.InnerJoin, right, on, right_on)
+    return _join("inner_join", InnerJoin, right, on, right_on)
 
 
 def right_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -62,7 +62,7 @@ def right_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.right_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("right_join", outerjoins.RightJoin, right, on, right_on)
+    return _join("right_join", RightJoin, right, on, right_on)
 
 
 def outer_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -75,7 +75,7 @@ def outer_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
         >>> out.zkp.prove(zkp.outer_join(shops, "shop"), parents=df).status
         'proven'
     """
-    return _join("outer_join", outerjoins.OuterJoin, right, on, right_on)
+    return _join("outer_join", OuterJoin, right, on, right_on)
 
 
 def asof_join(
@@ -201,7 +201,7 @@ def disjoint_keys(other: object, on: Keys, other_on: Keys | None = None) -> Clai
 
 def _join(
     name: str,
-    cls: type[joins.Join],
+    cls: type[Join],
     right: object,
     on: Keys,
     right_on: Keys | None,

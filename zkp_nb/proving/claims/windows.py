@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.circuits.windows import partitioned as ingroups
+from zkp_nb.circuits.windows.partitioned import Function
 from zkp_nb.circuits.windows.rank_order import Method
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.columns import Column
@@ -194,7 +194,7 @@ def _in_groups(
     within: str | Sequence[str],
     column: str | None,
     into: str | None,
-    function: ingroups.Function,
+    function: Function,
     *periods: int,
 ) -> Claim:
     keys = column_names(within)

@@ -1,8 +1,7 @@
 """A project: one folder with a vault and a ledger, and the frames of this session that it knows.
 
-Everything a user does goes through here, in one order: frame, table, commitment, statement, proof,
-entry, receipt. What must not be lost is written first: the opening before the record that it opens,
-the proof before anybody is told of it.
+Work proceeds from frame to table, commitment, statement, proof, entry and receipt. An opening is stored before its
+record is logged, and a proof is logged before its receipt is returned.
 """
 
 from __future__ import annotations
@@ -10,28 +9,19 @@ from __future__ import annotations
 import copy
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass, replace
+from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict, Unpack, overload
 
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.circuits.exactness import weaknesses
-from zkp_nb.errors import (
-    LedgerError,
-    ReceiptError,
-    SetupError,
-    StatementError,
-    VaultError,
-    reporting_memory,
-)
+from zkp_nb.errors import LedgerError, StatementError, reporting_memory
 from zkp_nb.formats.cells.encoding import float_values
-from zkp_nb.formats.records import DatasetEntry, ProofEntry
-from zkp_nb.ledger import Ledger, LoggedEntry
+from zkp_nb.formats.records import DatasetEntry
+from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.endorser import Endorser
-from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Prover
@@ -42,47 +32,30 @@ from zkp_nb.proving.disclosure.source import RevealedSource
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import CommittedTables, VariableAt
 from zkp_nb.proving.project.dry_run import DryProver, throwaway
+from zkp_nb.proving.project.folders import create_folder, is_project, project_folder
+from zkp_nb.proving.project.history import LogLine, latest_lines, receipts_of
+from zkp_nb.proving.project.openings import adopt_table, open_table
 from zkp_nb.proving.project.parent_resolution import Parentage
 from zkp_nb.proving.project.partitions.routing import Streams
 from zkp_nb.proving.project.recorder import Recorder
 from zkp_nb.proving.project.step import Chosen, Step
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.vault import Vault
-from zkp_nb.proving.vault.vault import FILE_NAME as _VAULT
+from zkp_nb.proving.vault.vault import FILE_NAME
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.srs import srs_id_of
-from zkp_nb.storage.sqlite import make_private_folder
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.known import KnownLogs
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.trust import Origin, origin_of
-from zkp_nb.verification.verdict import (
-    AnyReceipt,
-    Status,
-    read_receipt,
-    sentence_of,
-    status_of,
-    verify,
-)
+from zkp_nb.verification.verdict import AnyReceipt, read_receipt
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.proving.project.derivations import Derivation
 
 _DASK_SCHEMES: Final = ("tcp://", "tls://")
-
-
-@dataclass(frozen=True)
-class LogLine:
-    """One entry of the ledger, for people."""
-
-    index: int
-    when: str
-    status: Status | Literal["unreadable"]
-    sentence: str
-    exact: bool = False
 
 
 class _ProveOptions(TypedDict, total=False):
@@ -96,16 +69,6 @@ class _ProveOptions(TypedDict, total=False):
     written: Written | None
     derivation: Derivation | None
     progress: Progress | None
-
-
-def project_folder(folder: str | Path | None = None) -> Path:
-    """The folder itself, else `$ZKP_NB_PROJECT`, else `.zkp` of the working directory."""
-    return Path(folder or os.environ.get("ZKP_NB_PROJECT") or ".zkp").absolute()
-
-
-def is_project(folder: Path) -> bool:
-    """Whether a project was begun in the folder; nothing is made."""
-    return (folder / _VAULT).exists()
 
 
 class Project:
@@ -141,8 +104,8 @@ class Project:
         policy = Policy.from_environment()
         self.folder = folder = Path(folder)
         if not is_project(folder):
-            _begin(folder)
-        self._vault = Vault.open(folder / _VAULT)
+            create_folder(folder)
+        self._vault = Vault.open(folder / FILE_NAME)
         self._ledger = ledger or Ledger.open(folder / "ledger.sqlite")
         self._logs = KnownLogs.open()
         self._logs.observe(self._ledger)
@@ -284,8 +247,6 @@ class Project:
         for part in (self._streams, self._prover, self._ledger, self._vault, self._logs, self.endorser):
             part.close()
 
-    # -- committing ---------------------------------------------------------------------------
-
     def commit(
         self,
         frame: object,
@@ -364,18 +325,7 @@ class Project:
             >>> zkp.verify(receipt, table=df, opening=project.opening(df)).ok
             True
         """
-        if isinstance(frame, Dataset) and not frame.record.partitions:
-            dataset_id = self.workspace.resolve(frame)
-        elif record := self._tables.find(self._streams.rows(frame), self.variable_of(frame)):
-            dataset_id = record.id
-        else:
-            raise StatementError(
-                "Only a committed frame has an opening.", todo="Commit it first: df.zkp.commit()."
-            )
-        held = self._tables[dataset_id]
-        return Opening(
-            dataset=dataset_id, seed=held.seed.hex(), proof=self._prover.open(held, progress).hex()
-        )
+        return open_table(self.workspace, self._prover, frame, progress)
 
     def adopt(self, frame: object, receipt: AnyReceipt, opening: AnyOpening) -> Dataset:
         """Returns a frame as the dataset that someone else committed, so that proofs here continue from theirs.
@@ -395,19 +345,7 @@ class Project:
             >>> ours.adopt(df, dataset.receipt, theirs.opening(df)).id == dataset.id
             True
         """
-        # Read once: what is taken up is what was checked, even where somebody writes to the files meanwhile.
-        file, held = read_receipt(receipt), Opening.read(opening)
-        verdict = verify(file, table=frame, opening=held)
-        if not verdict:
-            raise ReceiptError("The table cannot be imported.", why=verdict.failure)
-        record = file.records()[held.dataset]
-        if record.srs_id != srs_id_of(self._prover.verification_key()):
-            raise SetupError(
-                f"`{record.name}` was committed under another setup, and a proof cannot combine setups.",
-                todo="Work on the same ledger server (zkp.connect), or commit the frame yourself.",
-            )
-        self._tables.adopt(frame, record, bytes.fromhex(held.seed))
-        return self._recorder.dataset(record)
+        return adopt_table(self.workspace, self._prover, frame, receipt, opening)
 
     def values(self, dataset_id: str, column: str) -> npt.NDArray[np.float64] | list[str | None] | None:
         """Returns a committed column: floats with NaN for null, or strings if it has few distinct ones.
@@ -451,8 +389,6 @@ class Project:
             True
         """
         return self._vault.newest(limit)
-
-    # -- proving ------------------------------------------------------------------------------
 
     @overload
     def prove(
@@ -581,8 +517,6 @@ class Project:
             ledger.extend(records, verifier=dry._recorder.verify)
             yield dry
 
-    # -- looking back -------------------------------------------------------------------------
-
     def history(self, frame: object) -> list[Receipt]:
         """Returns every receipt that names a dataset, or a frame's content under any column types, oldest first.
 
@@ -595,19 +529,7 @@ class Project:
             >>> [each.status for each in project.history(loans)]
             ['committed']
         """
-        with self._streams.reading_once():
-            if isinstance(frame, Dataset):
-                ids = [frame.id]
-            elif self._streams.is_large(frame):
-                ids = [record.id] if (record := self._streams.find(self.workspace, frame)) else []
-            else:
-                ids = self._tables.datasets_of(self._streams.rows(frame))
-        if not ids:
-            raise StatementError(
-                "This frame is not committed, so it has no history.", todo="Commit it first."
-            )
-        found = {logged.index for each in ids for logged in self._ledger.find(each)}
-        return [self._recorder.receipt(index) for index in sorted(found)]
+        return receipts_of(self.workspace, frame)
 
     def log(self, limit: int = 50) -> list[LogLine]:
         """Returns the latest entries of the ledger, newest first.
@@ -621,26 +543,7 @@ class Project:
             >>> [(line.index, line.status) for line in project.log()]
             [(0, 'committed')]
         """
-        lines, end = list[LogLine](), self._ledger.size
-        while (count := min(limit - len(lines), end)) > 0:
-            end -= count
-            lines += [
-                LogLine(line.index, line.logged_at, "unreadable", line.reason)
-                if isinstance(line, Unreadable)
-                else line
-                for line in reversed(listing(self._ledger, end, count, self._log_line))
-                if line is not None
-            ]
-        return lines
-
-    def _log_line(self, logged: LoggedEntry) -> LogLine | None:
-        entry, named = logged.entry, logged.entry.named()
-        if isinstance(entry, DatasetEntry) and entry.record.version == 5:
-            return None  # A witness table. Those of earlier releases keep their lines.
-        ids = () if isinstance(entry, DatasetEntry) else {each for role in named.values() for each in role}
-        records = {each: self._ledger.dataset(each) for each in ids}
-        exact = isinstance(entry, ProofEntry) and not weaknesses([entry], records)
-        return LogLine(logged.index, logged.logged_at, status_of(entry), sentence_of(entry, records), exact)
+        return latest_lines(self._ledger, limit)
 
     def receipt(self, index: int) -> Receipt:
         """Returns the receipt of the ledger entry at an index.
@@ -715,16 +618,3 @@ class Project:
             {}
         """
         return {alias: real for real, alias in self._gate.naming_of(dataset.id).hidden.items()}
-
-
-def _begin(folder: Path) -> None:
-    """Makes the folder of a new project. Where other things lie, git may take the private key along with them."""
-    with suppress(OSError):  # the vault's own error says more
-        others = folder.exists() and any(each.name != ".gitignore" for each in folder.iterdir())
-        if others and not is_project(folder):  # another process may have begun it just now
-            raise VaultError(
-                f"A project cannot be created in {folder}, which holds other files.",
-                why="Its folder holds private keys, and is for it alone.",
-                todo=f"Name a new folder, such as {folder / '.zkp'}.",
-            )
-        make_private_folder(folder)

@@ -27,9 +27,7 @@ from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.verification.entries import assumes_types, entry_version
 from zkp_nb.verification.known import KnownLogs
-from zkp_nb.verification.verdict import (
-    verify_entry,
-)
+from zkp_nb.verification.verdict import verify_entry
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger

@@ -7,9 +7,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.errors import (
-    VaultError,
-)
+from zkp_nb.errors import VaultError
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.progress import Progress

@@ -1,0 +1,34 @@
+"""Finds and creates the folder of a project."""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from pathlib import Path
+
+from zkp_nb.errors import VaultError
+from zkp_nb.proving.vault.vault import FILE_NAME
+from zkp_nb.storage.sqlite import make_private_folder
+
+
+def project_folder(folder: str | Path | None = None) -> Path:
+    """The folder itself, else `$ZKP_NB_PROJECT`, else `.zkp` of the working directory."""
+    return Path(folder or os.environ.get("ZKP_NB_PROJECT") or ".zkp").absolute()
+
+
+def is_project(folder: Path) -> bool:
+    """Whether a project exists in the folder; nothing is created."""
+    return (folder / FILE_NAME).exists()
+
+
+def create_folder(folder: Path) -> None:
+    """Creates the folder of a new project. It must be empty, or git might commit the private key with other files."""
+    with suppress(OSError):  # the vault's own error says more
+        others = folder.exists() and any(path.name != ".gitignore" for path in folder.iterdir())
+        if others and not is_project(folder):  # another process may have created it just now
+            raise VaultError(
+                f"A project cannot be created in {folder}, which holds other files.",
+                why="Its folder holds private keys, and is for it alone.",
+                todo=f"Name a new folder, such as {folder / '.zkp'}.",
+            )
+        make_private_folder(folder)

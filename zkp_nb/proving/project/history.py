@@ -1,0 +1,70 @@
+"""Reads a project's ledger: its latest entries, and the receipts that name a dataset."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING, Literal
+
+from zkp_nb.circuits.exactness import weaknesses
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.records import DatasetEntry, ProofEntry
+from zkp_nb.ledger import Ledger, LoggedEntry
+from zkp_nb.ledger.listing import Unreadable, listing
+from zkp_nb.proving.project.workspace import Workspace
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.verification.verdict import Status, sentence_of, status_of
+
+if TYPE_CHECKING:
+    from zkp_nb.ledger.remote import RemoteLedger
+
+
+@dataclass(frozen=True)
+class LogLine:
+    """One entry of the ledger, for people."""
+
+    index: int
+    when: str
+    status: Status | Literal["unreadable"]
+    sentence: str
+    exact: bool = False
+
+
+def latest_lines(ledger: Ledger | RemoteLedger, limit: int) -> list[LogLine]:
+    """See `Project.log`."""
+    lines, end = list[LogLine](), ledger.size
+    while (count := min(limit - len(lines), end)) > 0:
+        end -= count
+        lines += [
+            LogLine(line.index, line.logged_at, "unreadable", line.reason)
+            if isinstance(line, Unreadable)
+            else line
+            for line in reversed(listing(ledger, end, count, partial(_line, ledger)))
+            if line is not None
+        ]
+    return lines
+
+
+def _line(ledger: Ledger | RemoteLedger, logged: LoggedEntry) -> LogLine | None:
+    entry, named = logged.entry, logged.entry.named()
+    if isinstance(entry, DatasetEntry) and entry.record.version == 5:
+        return None  # A witness table. Those of earlier releases keep their lines.
+    ids = () if isinstance(entry, DatasetEntry) else {dataset for role in named.values() for dataset in role}
+    records = {dataset: ledger.dataset(dataset) for dataset in ids}
+    exact = isinstance(entry, ProofEntry) and not weaknesses([entry], records)
+    return LogLine(logged.index, logged.logged_at, status_of(entry), sentence_of(entry, records), exact)
+
+
+def receipts_of(workspace: Workspace, frame: object) -> list[Receipt]:
+    """See `Project.history`."""
+    with workspace.streams.reading_once():
+        if isinstance(frame, Dataset):
+            ids = [frame.id]
+        elif workspace.streams.is_large(frame):
+            ids = [record.id] if (record := workspace.streams.find(workspace, frame)) else []
+        else:
+            ids = workspace.tables.datasets_of(workspace.streams.rows(frame))
+    if not ids:
+        raise StatementError("This frame is not committed, so it has no history.", todo="Commit it first.")
+    found = {logged.index for dataset in ids for logged in workspace.ledger.find(dataset)}
+    return [workspace.recorder.receipt(index) for index in sorted(found)]
