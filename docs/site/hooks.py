@@ -58,8 +58,8 @@ def _claims() -> str:
         "Claims are written as `zkp.NAME(...)`. The [catalogue](../catalogue.md) lists their proof sizes and limits.",
         "The examples assume `import pandas as pd` and `import zkp_nb as zkp`.",
     ]
-    for name in claims.__all__:
-        parts.append(f"::: {getattr(claims, name).__module__}.{name}")
+    names = (name for name in claims.__all__ if name not in claims.ALIASES)
+    parts += [f"::: {getattr(claims, name).__module__}.{name}" for name in names]
     return "\n\n".join(parts) + "\n"
 
 

@@ -65,12 +65,13 @@ async def test_a_single_node_is_copied_while_it_runs(
     async with client_of(create_app(given, verify=check_proof)) as client:
         await append(client, "before")
         await upload(client, b"a row that nobody else may see")
-        made = asyncio.create_task(asyncio.to_thread(run, ["backup", str(copy)]))
+        made = asyncio.create_task(asyncio.to_thread(run, ["backups", "snapshot", str(copy)]))
         size = 1
         while not made.done():
             size = await append(client, f"during {size}") + 1
         assert await made == 0
         assert run(["backup", str(copy)]) == 1  # is never written over
+        assert run(["backup", str(tmp_path / "tuesday")]) == 0  # the unlisted name
     monkeypatch.delenv("ZKP_LEDGER_SERVER__DATA_FOLDER")
     names = [each.name.partition(".")[::2] for each in sorted(copy.iterdir())]
     assert [(name, end.rpartition(".")[2]) for name, end in names] == [

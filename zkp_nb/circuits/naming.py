@@ -6,8 +6,6 @@ import re
 import unicodedata
 from typing import Final
 
-from zkp_nb.util.text import printable as printable
-
 _WORDS: Final = """
 an the this that these those such same other others another each every either neither all any some both no
 none not never nor and or but yet so if unless else then than as like everything everyone everybody anything

@@ -18,10 +18,6 @@ from pydantic import BeforeValidator, Field, PlainSerializer, ValidationError, m
 from pydantic_core import to_json
 
 from zkp_nb.circuits.compilation import Compiled, LayoutCacheKey, Source, compiled, fastest
-from zkp_nb.circuits.decimals import RESULT_LIMIT as RESULT_LIMIT
-from zkp_nb.circuits.decimals import Digits as Digits
-from zkp_nb.circuits.decimals import decimal_number as decimal_number
-from zkp_nb.circuits.decimals import decimal_text as decimal_text
 from zkp_nb.circuits.freedom import Bound, Freedom
 from zkp_nb.circuits.kinds import MODULE_OF
 from zkp_nb.circuits.programs.builder import Builder
@@ -29,13 +25,6 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import MAX_PROOF, Program, elements_of
 from zkp_nb.circuits.programs.usage import TypeUsage
 from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
-from zkp_nb.circuits.wording import count_of as count_of
-from zkp_nb.circuits.wording import listed as listed
-from zkp_nb.circuits.wording import name_of as name_of
-from zkp_nb.circuits.wording import names_of as names_of
-from zkp_nb.circuits.wording import quoted as quoted
-from zkp_nb.circuits.wording import taken_text as taken_text
-from zkp_nb.circuits.wording import value_text as value_text
 from zkp_nb.errors import LedgerError, StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.records import (

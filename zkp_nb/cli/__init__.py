@@ -13,10 +13,12 @@ from collections.abc import Sequence
 import click
 
 from zkp_nb.cli.commands import commands
-from zkp_nb.cli.help import SectionedGroup
+from zkp_nb.cli.help import SectionedGroup, hidden_alias
 from zkp_nb.cli.output import allow_any_encoding, say
+from zkp_nb.cli.setup import prepare
 from zkp_nb.errors import ProvingInterrupted, ZkpError, reporting_memory
 from zkp_nb.server.command import commands as server_commands
+from zkp_nb.server.command import snapshot
 from zkp_nb.server.deploy.local.command import cluster
 from zkp_nb.server.tokens import token
 from zkp_nb.util.version import install_advice, package_version
@@ -33,6 +35,10 @@ STOPPED = 130
 @click.version_option(package_version(), message="zkp %(version)s")
 def cli() -> None:
     """Commit tables, prove statements about them in zero knowledge, and verify receipts offline."""
+
+
+cli.add_command(hidden_alias(prepare, "srs"))
+cli.add_command(hidden_alias(snapshot, "backup"))
 
 
 def main(arguments: Sequence[str] | None = None) -> None:

@@ -15,14 +15,14 @@ from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.endorse import key, sign, stamp
 from zkp_nb.cli.export import export
-from zkp_nb.cli.output import data_file, project_option, quiet_option, say
+from zkp_nb.cli.output import data_file, project_option, say
 from zkp_nb.cli.prove import prove
 from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
 from zkp_nb.cli.setup import setup
 from zkp_nb.cli.verify import page, trace, verify
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.views.words import SHAPES, grade_of_line, origin_words
+from zkp_nb.notebook.views.words import SHAPES, grade_of_line
 from zkp_nb.util.lazy_imports import defer_data_libraries
 
 
@@ -56,42 +56,6 @@ def log(limit: int, as_json: bool, folder: Path) -> None:
     for line in lines:
         grade = grade_of_line(line)
         say(f"{line.index:>6,}  {line.when:<20}  {SHAPES[grade]} {grade:<9}  {line.sentence}")
-
-
-@click.command()
-@click.option(
-    "--rows",
-    type=click.IntRange(min=1),
-    help="Prepare the setup for tables of this many rows.",
-)
-@quiet_option
-def srs(rows: int | None, quiet: bool) -> None:
-    """Show or prepare the trusted setup (SRS).
-
-    A development setup is generated on first use. Its owner can forge proofs, so use `zkp setup public` or
-    `zkp ceremony` for a setup that convinces others.
-    """
-    from zkp_nb.circuits.programs.program import Extent
-    from zkp_nb.progress import progress_bar, stage
-    from zkp_nb.srs import cache_folder, chosen, current_srs, table_depth
-    from zkp_nb.verification.trust import origin_of
-
-    say(f"folder  {cache_folder()}")
-    if rows or chosen():
-        depth = table_depth(rows or 1)
-        lanes = Extent(depth, (rows or 1) + 1).lanes
-        with progress_bar(quiet) as progress:
-            made = current_srs(depth, lanes, stage(progress, "set-up"))
-        say(f"srs_id  {made.srs_id.hex()}")
-        if rows:
-            say(f"grid    {depth:,} x {lanes:,} for {rows:,} rows")
-        say(f"origin  {origin_words(origin_of(made.verification_key))}")
-    files = sorted(each for each in cache_folder().rglob("*") if each.is_file())
-    for file in files:
-        size = file.stat().st_size / 2**20
-        say(f"file    {file.relative_to(cache_folder())}  {size:,.1f} MiB")
-    if not files:
-        say("There is no setup yet; it is made when first needed, or now with --rows.")
 
 
 @click.command()
@@ -174,7 +138,6 @@ commands: Final[list[click.Command]] = [
     open_,
     log,
     setup,
-    srs,
     ceremony,
     key,
     sign,

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 @click.group()
 def key() -> None:
-    """Create or show your signing key."""
+    """Create or show your signing key (not an API key of a ledger node)."""
 
 
 @key.command()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import sys
 from typing import Final
 
@@ -11,7 +12,7 @@ SECTIONS: Final = {
     "Prove": ("demo", "run", "commit", "prove", "report", "export", "log"),
     "Check what you were given": ("audit", "verify", "trace", "page"),
     "Share more than a receipt": ("open", "reveal"),
-    "Trusted setup and signatures": ("setup", "srs", "ceremony", "key", "sign", "stamp"),
+    "Trusted setup and signatures": ("setup", "ceremony", "key", "sign", "stamp"),
 }
 """Commands that are not named here come last."""
 
@@ -30,3 +31,10 @@ class SectionedGroup(click.Group):
             ]
             with formatter.section(title):
                 formatter.write_dl(rows)
+
+
+def hidden_alias(command: click.Command, name: str) -> click.Command:
+    """The command under a name of an earlier release, which `--help` does not list."""
+    alias = copy.copy(command)
+    alias.name, alias.hidden = name, True
+    return alias

@@ -1,4 +1,4 @@
-"""`zkp setup`: switching to the public trusted setup, and what to do about earlier receipts."""
+"""`zkp setup`: shows, prepares and switches the trusted setup, and proves earlier statements again."""
 
 from __future__ import annotations
 
@@ -14,13 +14,14 @@ from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, quiet_option, say, tell
 from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import ZkpError
+from zkp_nb.notebook.views.words import origin_words
 
 _SHOWN: Final = 8
 
 
 @click.group()
 def setup() -> None:
-    """Switch to the public trusted setup, which convinces everybody."""
+    """Show or prepare the trusted setup (SRS), or switch to the public one."""
 
 
 @setup.command()
@@ -68,6 +69,42 @@ def show(folder: Path) -> None:
     say(f"rows   up to {most_rows(*current.grids):,}")
     say(f"trust  {trust_in(current.verification_key)}")
     _offer_redo(current.srs_id.hex(), folder)
+
+
+@setup.command()
+@click.option(
+    "--rows",
+    type=click.IntRange(min=1),
+    help="Prepare the setup for tables of this many rows.",
+)
+@quiet_option
+def prepare(rows: int | None, quiet: bool) -> None:
+    """Prepare the setup in advance, and list its files.
+
+    A development setup is generated on first use. Its owner can forge proofs, so use `zkp setup public` or
+    `zkp ceremony` for a setup that convinces others.
+    """
+    from zkp_nb.circuits.programs.program import Extent
+    from zkp_nb.progress import progress_bar, stage
+    from zkp_nb.srs import cache_folder, chosen, current_srs, table_depth
+    from zkp_nb.verification.trust import origin_of
+
+    say(f"folder  {cache_folder()}")
+    if rows or chosen():
+        depth = table_depth(rows or 1)
+        lanes = Extent(depth, (rows or 1) + 1).lanes
+        with progress_bar(quiet) as progress:
+            made = current_srs(depth, lanes, stage(progress, "set-up"))
+        say(f"srs_id  {made.srs_id.hex()}")
+        if rows:
+            say(f"grid    {depth:,} x {lanes:,} for {rows:,} rows")
+        say(f"origin  {origin_words(origin_of(made.verification_key))}")
+    files = sorted(each for each in cache_folder().rglob("*") if each.is_file())
+    for file in files:
+        size = file.stat().st_size / 2**20
+        say(f"file    {file.relative_to(cache_folder())}  {size:,.1f} MiB")
+    if not files:
+        say("There is no setup yet; it is made when first needed, or now with --rows.")
 
 
 @setup.command()

@@ -21,7 +21,6 @@ from functools import partial
 from traceback import walk_stack
 from typing import Any, Final
 
-from zkp_nb.circuits.naming import printable
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import reads, session
 from zkp_nb.notebook.background import Job, Worker, committed
@@ -37,6 +36,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
+from zkp_nb.util.text import printable
 
 
 @dataclass(frozen=True, repr=False)

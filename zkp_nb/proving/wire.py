@@ -16,8 +16,9 @@ import numpy as np
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
-from zkp_nb.formats.cells.columns import Label, Part
+from zkp_nb.formats.cells.columns import Part
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.cells.types import Label
 from zkp_nb.table import Column, ColumnType, Table
 
 BATCH_ROWS: Final = 65_536

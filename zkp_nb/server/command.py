@@ -1,4 +1,4 @@
-"""`zkp serve`, `zkp backup`, `zkp keys` and `zkp namespaces`."""
+"""`zkp serve`, `zkp backups snapshot`, `zkp keys` and `zkp namespaces`."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ def serve(config: Path | None) -> None:
     server.serve(server.Settings.load(config))
 
 
-@click.command()
+@backups.command()
 @click.argument("folder", type=click.Path(path_type=Path))
 @_config
-def backup(folder: Path, config: Path | None) -> None:
+def snapshot(folder: Path, config: Path | None) -> None:
     """Back up a single node to a new FOLDER.
 
     This copies the log, the signing key, the API keys and the audit log. The node may keep running.
@@ -42,7 +42,7 @@ def backup(folder: Path, config: Path | None) -> None:
     from zkp_nb import server
 
     settings = server.Settings.load(config)
-    from zkp_nb.server.backup import backup as copy
+    from zkp_nb.server.backup import backup
     from zkp_nb.server.storage import data_folder
 
     if settings.cluster.node_role == "member":
@@ -50,13 +50,13 @@ def backup(folder: Path, config: Path | None) -> None:
             "The log of a cluster is in PostgreSQL, which has its own backups.",
             todo="See `zkp backups take --help`.",
         )
-    size = copy(data_folder(settings), folder.absolute())
+    size = backup(data_folder(settings), folder.absolute())
     click.echo(f"{size:,} entries and their signing key are in {folder}")
 
 
 @click.group()
 def keys() -> None:
-    """Manage the API keys of a ledger node."""
+    """Manage the API keys that give access to a ledger node (not your signing key)."""
 
 
 @keys.command()
@@ -145,7 +145,7 @@ def list_namespaces(config: Path | None) -> None:
         click.echo("\n".join(dict.fromkeys([settings.server.namespace, *storage.directory.names()])))
 
 
-commands: tuple[click.Command, ...] = (serve, backup, backups, keys, namespaces)
+commands: tuple[click.Command, ...] = (serve, backups, keys, namespaces)
 """What the command line adds to `zkp`."""
 
 

@@ -13,9 +13,9 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Final, Literal
 
-from zkp_nb.circuits.naming import printable
 from zkp_nb.errors import SetupError, ZkpError
 from zkp_nb.util.files import data_folder
+from zkp_nb.util.text import printable
 from zkp_nb.verification.public_ceremonies import start_of_key
 from zkp_nb.verification.verifiers import Verifier, ceremony_members
 

@@ -8,8 +8,7 @@ from typing import Any, cast
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.encoding import Cells, hash_scalar
-from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.formats.cells.types import Label as Label
+from zkp_nb.formats.cells.types import ColumnType, Label
 from zkp_nb.util.arrays import np, npt
 
 

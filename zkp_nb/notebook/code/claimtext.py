@@ -55,7 +55,7 @@ def read_claim(text: str, evaluate: Evaluate = constant) -> Claim:
         raise StatementError(f"{text.strip()} is not a claim.", todo=_example())
     name = node.func.attr if isinstance(node.func, ast.Attribute) else getattr(node.func, "id", "")
     known = claim_names()
-    if name not in known:
+    if name not in known and name not in claims.ALIASES:
         near = get_close_matches(name, known, n=1)
         raise StatementError(
             f"There is no claim called {name or text}.",
@@ -82,8 +82,8 @@ def read_claim(text: str, evaluate: Evaluate = constant) -> Claim:
 
 
 def claim_names() -> list[str]:
-    """Names of the claims that a person can write."""
-    return sorted(claims.__all__)
+    """The names of the claims, without their aliases."""
+    return sorted({*claims.__all__} - {*claims.ALIASES})
 
 
 def split_words(line: str) -> list[str]:

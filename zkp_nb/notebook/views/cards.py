@@ -18,7 +18,6 @@ from functools import cache
 from importlib.resources import files
 from typing import TYPE_CHECKING, Any, Final
 
-from zkp_nb.circuits.naming import printable
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.notebook.views.markup import Content, Element, element, folded, minified, prose, table, to_html
@@ -37,6 +36,7 @@ from zkp_nb.notebook.views.words import (
     type_words,
 )
 from zkp_nb.receipt import Dataset, Receipt, Timings
+from zkp_nb.util.text import printable
 from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.verdict import Verdict, shape_of
 

@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.circuits.exactness import Chain, opens_rows, picks_rows, weakness_of
 from zkp_nb.circuits.lineage import Step, broken
-from zkp_nb.circuits.naming import printable
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.wording import listed, names_of, quoted
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.notebook.views.words import SHAPES, grade_words, type_words
+from zkp_nb.util.text import printable
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.verification.verdict import made_by, sentence_of
 

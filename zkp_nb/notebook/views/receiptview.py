@@ -11,7 +11,6 @@ from collections.abc import Collection, Iterable
 from itertools import islice
 from typing import Any, Final
 
-from zkp_nb.circuits.naming import printable
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
@@ -27,6 +26,7 @@ from zkp_nb.notebook.views.words import (
     type_words,
 )
 from zkp_nb.receipt import Receipt
+from zkp_nb.util.text import printable
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.results.result import json_value

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from zkp_nb.circuits.naming import printable
 from zkp_nb.notebook.views.cards import Bundle, card, head, warnings
 from zkp_nb.notebook.views.folding import opening_graph
 from zkp_nb.notebook.views.graph import Graph, Node, columns_of, operations_of
@@ -10,6 +9,7 @@ from zkp_nb.notebook.views.graphview import graph_parts
 from zkp_nb.notebook.views.markup import element, prose
 from zkp_nb.notebook.views.picture import graph_svg
 from zkp_nb.notebook.views.words import limits
+from zkp_nb.util.text import printable
 from zkp_nb.verification.provenance import Answer, Table, Trace
 from zkp_nb.verification.provenance.words import answers, remarks, told
 from zkp_nb.verification.trust import FORGEABLE

@@ -229,5 +229,8 @@ __all__ = [
 ]
 """What the package offers as `zkp_nb.<name>`: every claim."""
 
-# Here and nowhere else claims get their names, so that none is left unchecked.
+ALIASES = {"min": "minimum", "max": "maximum"}
+"""Other names of claims. They work, but the reference and error messages do not list them."""
+
+# Wrapped in one place, so that every claim checks its arguments.
 globals().update({_name: checked(globals()[_name]) for _name in __all__})

@@ -17,8 +17,9 @@ import numpy as np
 
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.errors import TableError
-from zkp_nb.formats.cells.columns import Label, Part
+from zkp_nb.formats.cells.columns import Part
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.cells.types import Label
 from zkp_nb.proving.distributed.cluster import Cluster, Future
 from zkp_nb.proving.distributed.placement import Lanes
 from zkp_nb.proving.distributed.worker import rows_of_table

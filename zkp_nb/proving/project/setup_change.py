@@ -14,13 +14,14 @@ from typing import TYPE_CHECKING, Final
 
 from pydantic_core import from_json
 
-from zkp_nb.circuits.naming import fenced, printable
+from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import ProofRejected, StatementError, TableError
 from zkp_nb.formats.records import DatasetRecord, ProofEntry, canonical_json
 from zkp_nb.ledger.log import UnknownDataset
 from zkp_nb.proving.claim import Claim
 from zkp_nb.table import ColumnType, from_frame
+from zkp_nb.util.text import printable
 from zkp_nb.verification.openings import typed
 
 if TYPE_CHECKING:

@@ -43,7 +43,7 @@ def _server(command: Callable[..., None]) -> Callable[..., None]:
 
 @click.group()
 def backups() -> None:
-    """Schedule, list, verify and restore backups."""
+    """Take, schedule, list, verify and restore backups."""
     optional_part("backups.config", "backups", "server")
 
 

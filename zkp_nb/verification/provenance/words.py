@@ -9,8 +9,8 @@ from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
-from zkp_nb.circuits.naming import printable
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
+from zkp_nb.util.text import printable
 from zkp_nb.verification.edges import ProvenanceEdge
 
 if TYPE_CHECKING:

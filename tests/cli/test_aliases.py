@@ -1,0 +1,34 @@
+"""Help lists one name for each command or claim, and the other name keeps working."""
+
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from zkp_nb.cli import run
+from zkp_nb.notebook.code.claimtext import claim_names, read_claim
+from zkp_nb.proving.claims import ALIASES
+
+
+def test_help_lists_one_name(capsys):
+    assert run(["--help"]) == 0
+    listed = {line.split()[0] for line in capsys.readouterr().out.splitlines() if line.startswith("  ")}
+    assert {"setup", "backups", "key", "keys"} <= listed
+    assert not {"srs", "backup"} & listed
+
+
+def test_srs_is_setup_prepare(capsys):
+    assert run(["setup", "prepare", "--rows", "10", "-q"]) == 0
+    output = capsys.readouterr().out
+    assert "for 10 rows" in output
+    assert run(["srs", "--rows", "10", "-q"]) == 0
+    assert capsys.readouterr().out == output
+
+
+@pytest.mark.parametrize(("alias", "name"), ALIASES.items())
+def test_a_claim_works_under_its_unlisted_name(alias, name, tmp_path):
+    assert name in claim_names()
+    assert alias not in claim_names()
+    project, frame = zkp.Project(tmp_path / "project"), pd.DataFrame({"age": [18, 40]})
+    for claim in (getattr(zkp, alias)("age"), read_claim(f"{alias}('age')")):
+        assert project.prove(frame, [claim], dry_run=True).steps == (name,)
+    project.close()
