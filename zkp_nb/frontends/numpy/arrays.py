@@ -63,11 +63,6 @@ class Matrix(_Positional, DataFrame):
     dimensions: ClassVar[float] = 1.9
 
 
-def array_of(rows: Rows, col: Col) -> Array:
-    """A column as an array."""
-    return Array(rows, None, None, col)
-
-
 def matrix(rows: Rows, cols: Iterable[Col]) -> Matrix:
     """Columns as an array."""
     listed = list(cols)

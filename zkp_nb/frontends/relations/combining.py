@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Opaque, Unsupported, all_of, call, walk
+from zkp_nb.formats.plan.expressions import Column, Expr, Opaque, Unsupported, walk
 from zkp_nb.formats.plan.operators import Named, Plan, SortKey
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.deferred import Base, RowSet, stem_of
@@ -104,18 +104,3 @@ def of_scalars(names: Sequence[str], records: Sequence[Sequence[Expr]]) -> tuple
     """A table whose cells are scalars and constants."""
     cells = [cell for record in records for cell in record]
     return union(names, [(one_row([*record, *cells]), record) for record in records])
-
-
-def unpivot(
-    rows: Rows, names: Sequence[str], records: Sequence[Sequence[Expr]], *, by_row: bool = False
-) -> tuple[Rows, list[Expr]]:
-    """One row for each record and each old row, ordered by the record, or with `by_row` by the old row."""
-    found, columns = union(names, [(rows, record) for record in records])
-    return Rows(found.members, found.order[::-1]) if by_row else found, columns
-
-
-def pivoted(value: Expr, keys: Sequence[Expr], labels: Sequence[object]) -> Expr:
-    """The value in the rows whose keys equal the labels, and null in the others. Its measure is a pivot column."""
-    pairs = zip(keys, map(literal, labels), strict=True)
-    tests = (call("is_null", key) if label == NULL else call("=", key, label) for key, label in pairs)
-    return call("case", all_of(tests), value, NULL)

@@ -20,14 +20,6 @@ from zkp_nb.table import Table
 FINER: Final = (12, 6)
 """Digits that means and quotients in between are rounded to, where those of the result do not suffice."""
 
-_KEPT: Final = {
-    "inner": (False, False),
-    "left": (True, False),
-    "right": (False, True),
-    "outer": (True, True),
-    "full": (True, True),
-}
-"""Of which tables a join keeps rows without a match."""
 
 State = Callable[[BoundTable, BoundTable], Statement | None]
 

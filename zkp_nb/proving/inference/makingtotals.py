@@ -5,7 +5,7 @@ Few of them have a last digit, so that they are rounded. To how many digits, wha
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from fractions import Fraction
 from math import isqrt
 from typing import TypeAlias
@@ -24,7 +24,6 @@ from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.statements.groups.aggregates import Taken
 from zkp_nb.proving.statements.groups.variances import sums_of
-from zkp_nb.table import Table
 
 _TIMES = ("timestamp", "date", "duration")
 
@@ -48,29 +47,6 @@ def total_beside(
     cells = np.zeros(table.table.n_rows, np.int64)
     cells[grouped] = np.array(totals, np.int64)[partition.of]
     return Column.of(into, type_, (cells,), None if grouped.all() else ~grouped)
-
-
-def group_table(
-    table: BoundTable,
-    by: Sequence[str],
-    totals: Sequence[tuple[str, Taken, str | None]],
-    digits: Mapping[str, int],
-) -> Table:
-    """One row for each key, with totals.
-
-    Args:
-        totals: the name of each, its function, and the column that it is of.
-        digits: of means, by their names.
-
-    Raises as `total_beside`.
-    """
-    grouped, partition = _groups(table, by)
-    keys = table.table.select(by).take(grouped).take(partition.first)
-    columns = [each.never_null() if each.null is not None else each for each in keys.columns]
-    for into, function, name in totals:
-        cells, type_ = _totals(table, grouped, partition, function, name, digits.get(into, 0))
-        columns.append(Column.of(into, type_, (np.array(cells, np.int64),), None))
-    return Table(keys.n_rows, tuple(columns))
 
 
 def _groups(table: BoundTable, by: Sequence[str]) -> tuple[Mask, Partition]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any, TypeVar
 
@@ -19,16 +19,11 @@ from zkp_nb.circuits.columns.clip_replace_cast import (
 from zkp_nb.circuits.expressions.values import (
     document_of,
 )
-from zkp_nb.circuits.gadgets.equations import Equations
-from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
 from zkp_nb.proving.statements.gadgets.equations import check_follows
-
-Rule = Callable[[Builder, Equations, int], None]
-
 
 # -- from the data ----------------------------------------------------------------------------------
 
