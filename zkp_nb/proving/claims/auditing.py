@@ -216,9 +216,7 @@ def of_parts(
     state: Callable[[BoundTable, Sequence[BoundTable]], Statement],
     besides: Sequence[object] = (),
 ) -> Callable[[BoundTable], Statement]:
-    """States something about a whole and its parts: the subject is the whole where the others are all of it, else the
-    first part of a parent.
-    """
+    """States a claim about a split. The subject is the whole if the others add up to it, or else the first part."""
 
     def stated(subject: BoundTable) -> Statement:
         parts = [resolved(subject, other) for other in others]

@@ -49,7 +49,7 @@ def parsed(
         'proven'
     """
     given = {"formats": formats, "low": low, "high": high, "missing": missing, "into": into}
-    # Bounds may be anything, also what compares itself cell by cell.
+    # Avoids `==`, since a bound may be an array that compares elementwise.
     given = {
         name: value
         for name, value in given.items()

@@ -1,7 +1,6 @@
-"""What fitted estimators of scikit-learn hold: the leaves of trees, the weights of linear models, and what scalers,
-imputers and encoders before them make of columns.
+"""Reads fitted scikit-learn estimators: tree leaves, linear weights, and preprocessing steps.
 
-Their attributes are looked at, and no method of theirs is called.
+Only their attributes are read; none of their methods is called.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ class ModelUnclear(StatementError):
 
 @dataclass(frozen=True)
 class Feature:
-    """A number that a model gets: `factor * x + shift`.
+    """An input of a model: `factor * x + shift`.
 
     Attributes:
         column: whose value is x.
@@ -63,9 +62,7 @@ class Feature:
         return reduce(and_, tests)
 
     def _threshold(self, of_tree: float) -> tuple[float, bool]:
-        """Of x, with the fewest digits that part the same numbers, and whether it is above the threshold itself: a tree
-        takes all numbers in single precision.
-        """
+        """The shortest threshold on x that splits float32 values alike, and whether it exceeds the tree's own."""
         if not isfinite(of_tree):
             return of_tree, False
         below = np.float32(of_tree)
@@ -86,7 +83,7 @@ class Weights(NamedTuple):
 
 
 def parts_of(model: object) -> tuple[object, list[Feature]]:
-    """A model, and what it gets; of a pipeline its last step, of a search for parameters the best model.
+    """The final estimator and its features: a pipeline's last step, or a parameter search's best model.
 
     Raises:
         ModelUnclear: it is none, was not fitted to named columns, or something before it is not known here.
@@ -195,7 +192,7 @@ class Leaf(NamedTuple):
 
 
 def leaves(tree: Any, features: Sequence[Feature], says: Callable[[Any], Any]) -> Iterator[Leaf]:
-    """The leaves of a tree; several that say the same are one where no other is below their test.
+    """The leaves of a tree. A subtree whose leaves all predict the same counts as one leaf.
 
     Args:
         says: what the numbers of a leaf mean.

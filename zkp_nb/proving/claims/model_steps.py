@@ -55,7 +55,7 @@ _COMPARED: Final = 9
 
 
 def steps_of(column: str, model: object, method: Method = "predict") -> list[Claim]:
-    """The changes of a column after which it holds what the model predicts.
+    """The steps that compute a model's predictions in a column.
 
     Raises:
         ModelUnclear: nothing can be proven of such a model.
@@ -97,7 +97,7 @@ def _of_tree(
     if method != "predict":
         raise _unproven(method)
     found = [*leaves(tree, features, lambda numbers: classes[numbers.argmax()])]
-    # What most leaves say is what is left; of two classes the second one is asked for.
+    # The default is the most common prediction, or the first of two classes.
     said = Counter(each.value for each in found)
     others = classes[0] if len(classes) == 2 else max(said, key=said.__getitem__)
     asked = sorted(
@@ -114,10 +114,10 @@ def _number(numbers: Any, classes: Any) -> float:
 
 
 def _chosen(column: str, found: Sequence[Leaf], *, added: bool = False) -> list[Claim]:
-    """What the leaves say, a few of them in each step.
+    """The steps that assign the leaves' predictions, a few leaves in each.
 
     Args:
-        added: it is added to the number that stands in the column.
+        added: whether they are added to the column's current values.
     """
     *others, last = found
     steps = list[Claim]()
@@ -157,7 +157,7 @@ def _decided(column: str, cases: Sequence[tuple[Predicate, object]], otherwise: 
 def _of_trees(
     column: str, held: dict[str, Any], features: Sequence[Feature], classes: Any, method: Method
 ) -> list[Claim]:
-    """What the trees of a forest or of boosting say is added up, tree by tree."""
+    """Adds up the predictions of a forest or a boosted ensemble, tree by tree."""
     boosted = "learning_rate" in held
     trees = [held_by(each)["tree_"] for each in np.ravel(np.array(held["estimators_"], object))]
     if classes is not None and len(classes) != 2:
@@ -220,7 +220,7 @@ def _of_line(
     cases = []
     for at, (row, value) in enumerate(zip(rows[:-1], classes, strict=False)):
         tests = []
-        for other in rows[at + 1 :]:  # those before are not the greatest
+        for other in rows[at + 1 :]:  # earlier classes are already ruled out
             less = [ours - theirs for ours, theirs in zip(row.of, other.of, strict=True)]
             total, constant = _formula(names, Weights(less, row.constant - other.constant), _COMPARED)
             tests.append(total >= -constant)
@@ -298,7 +298,7 @@ def _by_nulls(
         except StatementError:
             if digits <= _COMPARED // 2:
                 raise
-            digits -= 1  # large numbers have no room for so many
+            digits -= 1  # large values overflow at this precision
         else:
             return claim
 

@@ -83,10 +83,10 @@ def predictions(claims: Sequence[Claim], subject: BoundTable) -> list[Claim]:
 
 
 def _without_column(subject: BoundTable, column: str) -> tuple[*tuple[Statement, ...], BoundTable]:
-    """The table without its predictions, and before it how that came from the parents where none of them is it.
+    """The table without its predictions, preceded by the statements that derive it if it is not a parent.
 
     Raises:
-        StatementError: nothing of the catalogue says how.
+        StatementError: no statement of the catalogue derives it.
     """
     parents = tuple(each for each in subject.parents if each.dataset_id != subject.dataset_id)
     for each in parents:
@@ -105,7 +105,7 @@ def _without_column(subject: BoundTable, column: str) -> tuple[*tuple[Statement,
 
 
 def _rest(subject: BoundTable, column: str) -> dict[str, bytes]:
-    """What stands for the values of all other columns."""
+    """The digests of all other columns."""
     return {name: digest for name, digest in digests(subject.table).items() if name != column}
 
 
@@ -113,7 +113,7 @@ def _stated(parent: BoundTable, child: BoundTable, column: str, steps: Sequence[
     """All steps in one statement, with the tables in between committed; a number may need no rounding at last."""
     *before, last = steps
     if last.rounds and source_of(child).column(column).type.kind == "float64":
-        stated_of(last, child, child)  # is refused, before all the others are tried
+        stated_of(last, child, child)  # raises early, before the other steps are tried
     statements = list[Statement]()
     for number, step in enumerate(before, 1):
         if last.rounds and step is before[-1]:

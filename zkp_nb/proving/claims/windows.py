@@ -201,7 +201,7 @@ def _in_groups(
     target = into or column or ""
 
     def state(parent: BoundTable, child: BoundTable) -> Statement:
-        # Not before: code that does so is told why nothing is proven of it.
+        # Checked here and not when the claim is made, so that tracking can report the reason.
         if not {1, -1}.issuperset(periods):
             raise StatementError(
                 f"Within groups, only a shift by one row can be proven, and {target!r} is shifted by "

@@ -178,7 +178,7 @@ class CommittedTables:
             return self._read_in_place(natural, scales, widths, sources, variable)
         frame = at_hand(frame)
         table = from_frame(frame, scales=scales, widths=widths)
-        # What is declared may round: a frame is known by what it holds.
+        # Declared scales may round, so a frame is identified by its unrounded content.
         is_rounded = any(column.type.rounded for column in table.columns)
         digest = from_frame(frame).digest if is_rounded else table.digest
         known = self._meant(digest, variable)
@@ -292,7 +292,7 @@ class CommittedTables:
                 self._unlogged[found.id] = found
             else:
                 self._append(DatasetEntry(record=found))
-            # Not before: outside of a step a loaded table counts as logged, and the log may be out of reach.
+            # Only after appending, which may fail: outside a step, a loaded table counts as logged.
             self._hold(content, made)
             seconds = time.perf_counter() - started
             note_recommit(self._ledger, found, self._vault.datasets_of(content.digest))
@@ -457,7 +457,7 @@ def _renamed(table: Table, known: Collection[str], sources: Sequence[Table]) -> 
         for column in table.columns
         if column.type.kind == "float64" and column.name not in known
         for theirs in rounded
-        # One value rules most columns out, and is found faster than all are.
+        # Checking one value first rules out most columns cheaply.
         if column.data[0][0] in as_floats(theirs) and _may_come_from(column, theirs)
     }
 

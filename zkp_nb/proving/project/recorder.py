@@ -87,7 +87,7 @@ class Recorder:
         proofs = self._prover.prove(task, progress)
         proven = time.perf_counter()
         entry = self._entry(task, proofs, type_proofs)
-        # Tables made for this proof are logged with it: one that fails leaves no records of what nobody asked for.
+        # Witness tables are logged with their proof, so that a failed proof leaves no records.
         records = [record for record in task.records.values() if record.made_for_a_proof]
         index = self.append(*(DatasetEntry(record=record) for record in records), entry)
         return self.receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
