@@ -11,6 +11,7 @@ import base64
 import csv
 import hashlib
 import io
+import runpy
 import sys
 import tomllib
 from email.parser import BytesParser
@@ -19,12 +20,21 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 ROOT = Path(__file__).parents[1]
 
-LEFT_OUT = (
-    "benchmark/", "frontends/numpy/", "frontends/pandas/", "frontends/polars/",
-    "frontends/python/", "frontends/sklearn/", "notebook/scripts/", "page/runtime.zip", "planner/", "server/api/",
-    "server/jobs/",
+INCLUDED = (
+    *runpy.run_path(str(ROOT / "zkp_nb" / "notebook" / "page" / "runtime.py"))["INCLUDED"],
+    "_core.", "py.typed", "__main__.py", "integrations/",
+    "table/",  # for `--table`, where the data libraries are installed
+    "frontends/__init__.py", "frontends/building.py", "frontends/sql/",  # for `--query`
+    "notebook/accessors.py",  # imported if pandas or polars is
+    # The command line, which lists all commands but imports their code only to run them.
+    *(f"cli/{path.name}" for path in (ROOT / "zkp_nb" / "cli").glob("*.py")),
+    "server/__init__.py", "server/command.py", "server/tokens.py", "server/deploy/__init__.py",
+    *(
+        f"server/{package}/{module}.py"
+        for package in ("backups", "deploy/drill", "deploy/local") for module in ("__init__", "command")
+    ),
 )  # fmt: skip
-"""Large parts of the package that verifying never uses."""
+"""The packages and modules of `zkp_nb` in the wheel: those of the browser page, and these."""
 
 DESCRIPTION = """`zkp audit`, `zkp verify` and `zkp trace` from zkp-nb, without the data libraries.
 Both distributions provide the package `zkp_nb`, so install only one of them in an environment.
@@ -66,7 +76,7 @@ def repack(wheel: Path) -> Path:
             # The data folder holds the JupyterLab extension.
             if entry.is_dir() or folder.endswith(".data") or (is_info and inner == "RECORD"):
                 continue
-            if inner.startswith(LEFT_OUT):
+            if not is_info and not inner.startswith(INCLUDED):
                 continue
             content = metadata(source.read(entry)) if is_info and inner == "METADATA" else source.read(entry)
             copy = ZipInfo(f"{folder}/{inner}", entry.date_time)

@@ -13,18 +13,18 @@ Names are imported lazily, so a program that only verifies loads nothing else.
 from __future__ import annotations
 
 from importlib import import_module
-from types import ModuleType
+from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb._moved import MOVED, SPLIT, keep_old_paths
-from zkp_nb.notebook.accessors import of, register_accessors
-from zkp_nb.util.lazy_imports import defer_missing_libraries
+from zkp_nb._registration import register_accessors
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.arguments import col
     from zkp_nb.circuits.rows.sampling import sample_rows
     from zkp_nb.errors import ZkpError
     from zkp_nb.notebook import load_ipython_extension
+    from zkp_nb.notebook.accessors import of
     from zkp_nb.notebook.reporting import report
     from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
@@ -39,6 +39,8 @@ if TYPE_CHECKING:
     from zkp_nb.verification.results import Results
     from zkp_nb.verification.verdict import Verdict, verify
 
+_CLAIMS = "zkp_nb.proving.claims"
+
 _HOMES = {
     "Audit": "zkp_nb.verification.auditing",
     "Dataset": "zkp_nb.receipt",
@@ -49,12 +51,13 @@ _HOMES = {
     "Results": "zkp_nb.verification.results",
     "RevealedSource": "zkp_nb.proving.disclosure.source",
     "Trace": "zkp_nb.verification.provenance",
-    "Verdict": "zkp_nb.verification.verdict",
+    "Verdict": "zkp_nb.verification.outcome",
     "ZkpError": "zkp_nb.errors",
     "audit": "zkp_nb.verification.auditing",
     "col": "zkp_nb.circuits.arguments",
     "connect": "zkp_nb.notebook.session",
     "load_ipython_extension": "zkp_nb.notebook",
+    "of": "zkp_nb.notebook.accessors",
     "report": "zkp_nb.notebook.reporting",
     "reveal": "zkp_nb.notebook.session",
     "sample_rows": "zkp_nb.circuits.rows.sampling",
@@ -96,9 +99,9 @@ __all__ = [
 def __getattr__(name: str) -> Any:
     if name in _HOMES:
         value = getattr(import_module(_HOMES[name]), name)
-    elif not name.startswith("_") and name in _claims().__all__:
-        value = getattr(_claims(), name)
-    elif name in MOVED or name in SPLIT:
+    elif not name.startswith("_") and name in _claim_names():
+        value = getattr(import_module(_CLAIMS), name)
+    elif name in MOVED or name in SPLIT or name == "notebook":
         value = import_module(f"{__name__}.{name}")
     else:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
@@ -107,15 +110,15 @@ def __getattr__(name: str) -> Any:
 
 
 def __dir__() -> list[str]:
-    return sorted({*globals(), *_HOMES, *_claims().__all__})
+    return sorted({*globals(), *_HOMES, *_claim_names()})
 
 
-def _claims() -> ModuleType:
-    return import_module("zkp_nb.proving.claims")
+def _claim_names() -> list[str]:
+    """Empty in `zkp-nb-verifier`, which has no `proving`."""
+    return import_module(_CLAIMS).__all__ if find_spec("zkp_nb.proving") else []
 
 
 keep_old_paths()
-defer_missing_libraries()
 
 # `df.zkp` is there as soon as the package is, for whichever of pandas and polars is loaded.
 register_accessors()

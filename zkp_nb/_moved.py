@@ -13,7 +13,9 @@ from types import CodeType, ModuleType
 from typing import Any, Final
 
 MOVED: Final = {
-    "_deferred": "util.lazy_imports",
+    "_deferred": "_moved",
+    "util.lazy_imports": "_moved",
+    "notebook.registration": "_registration",
     "_files": "util.files",
     "_sql": "storage.sql",
     "_sqlite": "storage.sqlite",
@@ -31,6 +33,10 @@ MOVED: Final = {
     "notebook.held": "notebook.change_detection",
     "notebook.scripts.writing_out": "notebook.scripts.cell_synthesis",
     "notebook.scripts.following": "notebook.scripts.tracer",
+    "statements.terms.figures": "statements.expressions.number_format",
+    "statements.terms.named": "statements.expressions.columns",
+    "statements.terms.reach": "statements.expressions.range_analysis",
+    "statements.terms.reading": "statements.expressions.parser",
     "statements.terms": "statements.expressions",
     "statements.columns.magnitudes": "statements.columns.abs",
     "statements.columns.choices": "statements.columns.case_when",
@@ -163,6 +169,13 @@ class _Aliases(MetaPathFinder, Loader):
         real: Any = find_spec(current_names(name)[0])
         code: CodeType = real.loader.get_code(real.name)
         return code
+
+
+def defer_data_libraries() -> None:
+    """Does nothing: verifying imports no data library. It is all that remains of `util.lazy_imports`."""
+
+
+defer_missing_libraries = defer_data_libraries
 
 
 def keep_old_paths() -> None:

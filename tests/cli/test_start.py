@@ -15,8 +15,7 @@ READ = """
 import atexit, sys
 
 def loaded():
-    # A library that is still to be read is known by its name, and has nothing inside.
-    print(*(name for name, module in sys.modules.items() if "__file__" in vars(module)), file=sys.stderr)
+    print(*sys.modules, file=sys.stderr)
 
 from zkp_nb.cli import main
 atexit.register(loaded)
@@ -45,7 +44,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
         ("--help", {"pydantic", "cryptography", "zkp_nb.ledger", *DATA, *PROVING}),
         ("verify adults.zkp", DATA | PROVING),
         ("trace adults.zkp", DATA | PROVING),
-        ("log", DATA),
+        ("log", {"pandas", "polars"}),
     ],
 )
 def test_a_command_reads_no_more_than_it_needs(folder: Path, command: str, without: set[str]) -> None:
@@ -60,24 +59,6 @@ def test_a_command_reads_no_more_than_it_needs(folder: Path, command: str, witho
     read = set(done.stderr.split())
     assert "zkp_nb.cli.commands" in read
     assert read & without == set()
-
-
-KINDS = """
-import sys
-from zkp_nb.util.lazy_imports import defer_data_libraries
-
-sys.modules |= {"numpy._core": None, "pyarrow.lib": None}  # as where they are not installed
-defer_data_libraries()
-from zkp_nb.circuits.statement import kinds
-
-kinds()
-"""
-
-
-def test_no_statement_uses_a_data_library_while_it_is_read() -> None:
-    """An alias of a type stands in quotes, for instance, so that a verifier does without them."""
-    done = subprocess.run([sys.executable, "-c", KINDS], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
 
 
 def test_python_m_lists_the_main_commands_first_and_uncut() -> None:

@@ -99,12 +99,12 @@ def test_the_accessor_is_there_whichever_is_imported_first(library: str) -> None
 WHILE_IMPORTING = """
 import sys, zkp_nb
 from concurrent.futures import ThreadPoolExecutor
-from zkp_nb.notebook import change_detection, registration
+from zkp_nb.notebook import change_detection, register_accessors
 from zkp_nb.table.exports import is_of
 import numpy
 
 def use():
-    registration.refresh()
+    register_accessors()
     change_detection.exposed_arrays({"cells": numpy.zeros(1)})
     return is_of(None, library, "DataFrame")
 

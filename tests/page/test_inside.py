@@ -20,14 +20,15 @@ from zkp_nb.srs import cache_folder
 CHECK = """
 import sys
 from pathlib import Path
+
+sys.modules |= dict.fromkeys(["numpy", "pyarrow", "psutil"])  # as where they are not installed
 from zkp_nb.notebook.page import inside
 from zkp_nb.notebook.page.runtime import own_files
 
-inside.without_data_libraries()
+inside.preload()
 from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.verification.verdict import verify
 
-sys.modules |= {"numpy._core": None, "pyarrow.lib": None, "psutil": None}  # as where they are not installed
 for file in sorted(Path(sys.argv[1]).iterdir()):
     verdict = verify(file.read_bytes(), verifier="reference")
     print(file.stem, verdict.status if verdict.ok else verdict.failure)

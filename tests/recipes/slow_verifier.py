@@ -38,6 +38,9 @@ def test_the_verifier_is_small_and_verifies(
     print(f"The verifier takes {size / 1e6:.1f} MB.")
     assert size < 65e6  # it leaves room for new releases of the dependencies, but not for a data library
 
+    (package,) = Path("light/lib").glob("*/site-packages/zkp_nb")
+    assert not (package / "proving").exists()
+
     loans = pd.DataFrame({"age": [17, 40, 65], "state": ["CA", "NY", "CA"]})
     query = "SELECT state, SUM(age) AS age FROM loans GROUP BY state"
     totals = loans.groupby("state", as_index=False).sum()
@@ -65,3 +68,10 @@ def test_the_verifier_is_small_and_verifies(
     assert "zkp-nb-verifier[" in run(program, *both, code=1)
     run(*install, f"{wheel}[query,reference]")
     run(program, *both)
+
+    run(*install, "pandas")
+    beside = (
+        "import pandas, zkp_nb; pandas.DataFrame().zkp; dir(zkp_nb); "
+        "print(len(zkp_nb.verify('receipts/profile.zkp').results.to_pandas()))"
+    )
+    assert int(run(python, "-c", beside)) > 0

@@ -11,7 +11,6 @@ import click
 
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.cli.verify import verifier_option
-from zkp_nb.util.lazy_imports import defer_data_libraries
 
 if TYPE_CHECKING:
     from zkp_nb.verification.verdict import Verifier
@@ -38,7 +37,6 @@ def audit(
     PATH is a receipt, a folder or a report. The exit code is 0 only if every receipt verifies under a setup that
     you trust, no column type is assumed, every step is proven exactly, and the policy is met.
     """
-    defer_data_libraries()
     from zkp_nb.verification import auditing
 
     try:

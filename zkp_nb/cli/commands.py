@@ -23,7 +23,6 @@ from zkp_nb.cli.setup import setup
 from zkp_nb.cli.verify import page, trace, verify
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.views.words import SHAPES, grade_of_line
-from zkp_nb.util.lazy_imports import defer_data_libraries
 
 
 @click.command()
@@ -39,7 +38,6 @@ from zkp_nb.util.lazy_imports import defer_data_libraries
 @project_option
 def log(limit: int, as_json: bool, folder: Path) -> None:
     """Show the ledger's public key and latest entries."""
-    defer_data_libraries()
     from zkp_nb.proving.project import is_project
 
     if not is_project(folder):

@@ -11,7 +11,6 @@ import click
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, say
 from zkp_nb.errors import LedgerError, ReceiptError, ZkpError
-from zkp_nb.util.lazy_imports import defer_data_libraries
 
 if TYPE_CHECKING:
     from zkp_nb.formats.receipt import ReceiptFile
@@ -51,7 +50,6 @@ def sign(paths: Sequence[Path], tables: bool) -> None:
 
     Use it for receipts from before you had a key, or to vouch for somebody else's. PATH is a receipt or a folder.
     """
-    defer_data_libraries()
     from zkp_nb.formats.endorsements import Signature
     from zkp_nb.ledger.keys import required_signer
 
@@ -91,7 +89,6 @@ def stamp(paths: Sequence[Path], authorities: Sequence[str], witnesses: Sequence
     Receipts made from now on carry the stamps, and the saved receipts in PATH are updated. Only the ledger's name,
     size and root hash are sent.
     """
-    defer_data_libraries()
     from zkp_nb.proving.project import is_project
 
     if not (paths or authorities or witnesses):

@@ -16,7 +16,6 @@ from zkp_nb.cli.output import data_file, say, tell
 from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.errors import ReceiptError
 from zkp_nb.notebook.views.words import SHAPES, grade_of_verdict, grade_words, limits
-from zkp_nb.util.lazy_imports import defer_data_libraries
 
 if TYPE_CHECKING:
     from zkp_nb.verification.edges import ProvenanceEdge
@@ -136,7 +135,6 @@ def verify(
     PATH is a receipt, a folder of receipts or an HTML report. The exit code is 0 only if all of them verify. An
     asserted receipt has no proof, and fails unless you pass --allow-asserted.
     """
-    defer_data_libraries()
     from zkp_nb.circuits.naming import fenced
     from zkp_nb.formats.embedded import is_html
     from zkp_nb.verification.openings import SUFFIX
@@ -235,7 +233,6 @@ def trace(
     """
     if sources and table is None:
         raise click.UsageError("--from asks where a table came from; name that one with --to.")
-    defer_data_libraries()
     from zkp_nb.verification.provenance import trace
     from zkp_nb.verification.provenance.words import complaint, lines
 

@@ -8,11 +8,11 @@ from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import Any, Final
 
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.integrations.cards import section
 from zkp_nb.integrations.evidence import Evidence
 from zkp_nb.integrations.extras import IntegrationError, needs
 from zkp_nb.integrations.summary import metrics_of, type_of
-from zkp_nb.table import ColumnType
 
 _DIGEST: Final = 32
 """Digits of a dataset id in MLflow's digest, which has at most 36 characters. The tags have the whole id."""

@@ -8,9 +8,9 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Any, Final
 
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import ColumnRecord
 from zkp_nb.integrations.evidence import Evidence
-from zkp_nb.table import ColumnType
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance.tables import Table
 from zkp_nb.verification.results.readers import results_of

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from zkp_nb.notebook.accessors import register_accessors
+from zkp_nb._registration import register_accessors
 
 __all__ = ["load_ipython_extension", "register_accessors"]
 

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Literal, overload
 
-from zkp_nb.notebook import registration
+from zkp_nb._registration import register_accessors as register_accessors
 
 if TYPE_CHECKING:
     from os import PathLike
@@ -288,8 +288,3 @@ def of(table: object, *, memory: int | str | None = None, partition_rows: int | 
     from zkp_nb.table.streams import Stream
 
     return ZkpAccessor(Stream(table, memory, partition_rows))
-
-
-def register_accessors() -> None:
-    """Adds `df.zkp` to pandas and polars, now or when they are imported. Safe to call again."""
-    registration.register(ZkpAccessor)

@@ -19,9 +19,9 @@ from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING, Final, Literal
 
+from zkp_nb._registration import register_accessors
 from zkp_nb.circuits.rows.subsets import MAX_SPLIT
 from zkp_nb.errors import ParentMissing, StatementError, TableError, interrupted
-from zkp_nb.notebook import registration
 from zkp_nb.notebook.code.ancestry import Ancestry
 from zkp_nb.notebook.code.lineage import (
     globals_read,
@@ -83,7 +83,7 @@ lock = threading.RLock()
 
 def project() -> Project:
     """The project of the working directory, opened once for each folder."""
-    registration.refresh()
+    register_accessors()
     if (dry := _dry.get()) is not None:
         return dry
     folder = project_folder()
@@ -134,7 +134,7 @@ def set_prover(prover: Prover) -> Project:
 
 
 def _switched_to(opened: Project) -> Project:
-    registration.refresh()
+    register_accessors()
     _read_by_code(opened)
     with lock:
         before = _projects.pop(opened.folder, None)

@@ -1,4 +1,4 @@
-"""Checking a receipt, and the verdict on it.
+"""Verifies a receipt. Start reading at `verify`, which lists its checks.
 
 Everything needed is in the receipt, except how far the setup is trusted (`zkp_nb.verification.trust`) and which log
 keys the reader knows. The proofs are checked by `zkp_nb.verification.entries`, as they are before an entry is logged.
@@ -12,13 +12,11 @@ from dataclasses import dataclass, field, replace
 from os import PathLike
 from os.path import isdir
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Literal, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Literal, Protocol, TypeAlias
 
 from zkp_nb.circuits.exactness import unproven_columns, weaknesses
-from zkp_nb.circuits.naming import fenced
-from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import UnknownStatement, parse
-from zkp_nb.circuits.wording import count_of, listed, name_of, names_of, quoted
+from zkp_nb.circuits.wording import name_of, names_of
 from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, ZkpError
 from zkp_nb.formats.embedded import embedded_receipts, is_html
 from zkp_nb.formats.note import Checkpoint
@@ -26,19 +24,33 @@ from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile,
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.files import beginning
 from zkp_nb.verification.edges import asserted_sentence
-from zkp_nb.verification.entries import check_ranges, verify_steps
-from zkp_nb.verification.entries import verify_entry as verify_entry
+from zkp_nb.verification.entries import check_ranges, verify_entry, verify_steps
 from zkp_nb.verification.known import Head, KnownLogs, forked
+from zkp_nb.verification.outcome import VERSION_CHECK, Check, Status, Verdict
 from zkp_nb.verification.pins import pin_checks
 from zkp_nb.verification.results import Results
-from zkp_nb.verification.trust import FORGEABLE, TRUSTED, Origin, origin_of, trust_in
+from zkp_nb.verification.trust import Origin, origin_of, trust_in
+from zkp_nb.verification.wording import (
+    AnyEntry,
+    committed_sentence,
+    endorsement_detail,
+    log_detail,
+    proof_detail,
+    rounding_note,
+    sentence_of,
+    shape_of,
+)
 
 if TYPE_CHECKING:
     from zkp_nb.verification.openings import AnyOpening
 
+__all__ = [
+    "AnyEntry", "AnyReceipt", "Check", "HoldsReceipt", "Status", "Verdict", "Verifier", "called_alike",
+    "committed_sentence", "made_by", "read_receipt", "sentence_of", "shape_of", "status_of", "verify", "verify_entry",
+    "verify_together", "with_pins",
+]  # fmt: skip
+
 Verifier = Literal["auto", "native", "reference", "both"]
-Status = Literal["proven", "asserted", "committed"]
-AnyEntry = DatasetEntry | ProofEntry | AssertedEntry
 
 
 class HoldsReceipt(Protocol):
@@ -49,12 +61,9 @@ class HoldsReceipt(Protocol):
 
 
 AnyReceipt: TypeAlias = str | PathLike[str] | bytes | ReceiptFile | HoldsReceipt
-"""A receipt, or where its file is, or what is in it."""
+"""A receipt, the path of its file, or its bytes."""
 
-
-_VERSION: Final = "version"
-
-# A receipt is written by a stranger: what no check foresaw is a refusal too.
+# A receipt is untrusted input, so an error that no check anticipated also rejects it.
 _UNFORESEEN = (
     ArithmeticError,
     AssertionError,
@@ -64,102 +73,6 @@ _UNFORESEEN = (
     TypeError,
     ValueError,
 )
-
-
-@dataclass(frozen=True)
-class Check:
-    """One thing that was looked at: its name, whether it holds, and a sentence about it."""
-
-    name: str
-    ok: bool
-    detail: str
-
-
-@dataclass(frozen=True)
-class Verdict:
-    """The result of verifying a receipt. It is truthy if `ok` is.
-
-    Attributes:
-        ok: all checks passed. For an "asserted" or "committed" receipt this means only that the entry is in the log.
-        status: "proven", "asserted" or "committed"; "" if the receipt cannot be read.
-        sentence: the claim in plain English, one line per step; "" if it cannot be determined.
-        checks: in the order they ran. If one failed, it is the last.
-        origin: who made the trusted setup (`zkp_nb.verification.trust.Origin`); "" if nothing relies on it.
-        log_known: whether the caller knows the key that signed the checkpoint.
-        head: the log's key and signed checkpoint; None if the entry is not in the log.
-        tables: dataset ids by the names in the sentence, including intermediate tables. Anyone can reuse a name: two
-            receipts are about the same table only if the ids are equal.
-        assumptions: column types that the proofs rely on without proving them, one sentence each. Only receipts of
-            format version 1 can have any; whoever committed the table could have made such a receipt's claim false.
-        weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.circuits.exactness`.
-        unproven: the columns that a proven step only asserts.
-
-    Examples:
-        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
-        >>> verdict = zkp.verify(loans.zkp.prove(zkp.sum("age")))
-        >>> verdict.ok, verdict.status, list(verdict.tables)
-        (True, 'proven', ['loans'])
-        >>> verdict.trusted, verdict.origin
-        (False, 'dev')
-    """
-
-    ok: bool
-    status: Status | Literal[""]
-    sentence: str
-    checks: tuple[Check, ...] = field(repr=False)
-    origin: Origin | Literal[""] = ""
-    log_known: bool = False
-    head: Head | None = field(default=None, repr=False)
-    tables: Mapping[str, str] = field(default_factory=dict, repr=False)
-    assumptions: tuple[str, ...] = ()
-    weaknesses: tuple[str, ...] = ()
-    unproven: tuple[str, ...] = ()
-    _results: Results = field(default_factory=Results, repr=False, compare=False)
-    _query_tables: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
-
-    def __bool__(self) -> bool:
-        return self.ok
-
-    @property
-    def exact(self) -> bool:
-        """Whether it is proven, and no step leaves the prover a choice of rows or values."""
-        return self.ok and self.status == "proven" and not self.weaknesses
-
-    @property
-    def trusted(self) -> bool:
-        """Whether it is `ok` under a setup that this reader trusts, so that its maker could not have forged it.
-
-        False under a development setup, under a ceremony of strangers, and for an asserted receipt.
-        """
-        return self.ok and self.origin in TRUSTED
-
-    @property
-    def results(self) -> Results:
-        """The proven values, typed; empty unless `ok`."""
-        return self._results if self.ok else Results()
-
-    @property
-    def unsupported(self) -> bool:
-        """Whether the receipt was not checked because it is of a newer format; `ok` is false then."""
-        return any(check.name == _VERSION for check in self.checks)
-
-    @property
-    def failure(self) -> str:
-        """Why the receipt was rejected, in one sentence; "" if it was accepted."""
-        return next((check.detail for check in self.checks if not check.ok), "")
-
-    def __str__(self) -> str:
-        if not self.ok:
-            return f"{'NOT CHECKED' if self.unsupported else 'REFUSED'}: {self.failure}"
-        notes = ["weak"] if self.weaknesses else []
-        if self.assumptions:
-            notes.append("assumes column types")
-        relies = self.status == "proven" or any(check.name == "table" for check in self.checks)
-        if relies and self.origin in FORGEABLE:
-            notes.append(FORGEABLE[self.origin])
-        if not self.log_known:
-            notes.append("log key not known to you")
-        return f"{self.sentence} [{self.status}{'; ' if notes else ''}{'; '.join(notes)}]"
 
 
 def verify(
@@ -195,94 +108,131 @@ def verify(
         >>> zkp.verify("missing.zkp").ok
         False
     """
-    checks: list[Check] = []
-    status: Status | Literal[""] = ""
-    sentence = ""
-    origin: Origin | Literal[""] = ""
-    known = False
+    # A receipt is accepted only if all of these checks pass, in this order:
+    #
+    # 1. file: it is a well-formed receipt of a format version that this release reads.
+    # 2. log: its entries and records are in the log's signed checkpoint, and its endorsements are valid. If the
+    #    caller names log keys, one of them signed the checkpoint.
+    # 3. set-up: its verification key is a valid one. How far the reader trusts it is reported, not required.
+    # 4. proof: each step's proofs verify for the circuits compiled here from its statement, as do the type proofs.
+    # 5. ranges: range analysis shows that no step can have overflowed the field.
+    # 6. table: the caller's table, if any, opens a commitment that the receipt is about.
+    # 7. query: the proven plan is that of the caller's query, if any.
+    # 8. pin: the tables have the ids that the caller expects, if any.
+    #
+    # 3 to 5 apply to proven entries. An asserted or committed entry has no proof, and the status says so.
+    found = _Findings()
     assumptions: tuple[str, ...] = ()
-    head: Head | None = None
-    bound: Mapping[str, str] = {}
-    step = "file"
+    query_tables: Mapping[str, str] = {}
     try:
+        # 1. file
         document, written = _load(receipt)
-        checks.append(Check("file", True, "The receipt is well formed."))
+        found.passed("file", "The receipt is well formed.")
 
-        step = "log"
+        # 2. log
+        found.step = "log"
         checkpoint, records = document.verify_inclusion(written)
-        head = document.ledger_key, checkpoint
-        known = document.ledger_key in ledger_keys or _is_known(document, checkpoint)
-        if ledger_keys and not known:
+        found.head = document.ledger_key, checkpoint
+        found.log_known = document.ledger_key in ledger_keys or _is_known(document, checkpoint)
+        if ledger_keys and not found.log_known:
             raise LedgerError(
                 f"The receipt is of the log {document.ledger_id}, whose key is none of those that you know.",
                 todo="Ask the log's owner for its key, not whoever gave you the receipt.",
             )
-        checks.append(Check("log", True, _log_words(document, known)))
+        found.passed("log", log_detail(document, found.log_known))
         if document.signatures or document.stamps:
-            checks.append(Check("endorsements", True, _endorsement_words(document)))
+            found.passed("endorsements", endorsement_detail(document))
 
         entry = document.entry
         if isinstance(entry, ProofEntry):
-            step = "set-up"
+            # 3. set-up
+            found.step = "set-up"
             key = _verification_key(document)
             trust = trust_in(key, verifier)
-            origin = trust.origin
-            checks.append(Check("set-up", True, str(trust)))
-            step = "proof"
-            said, assumptions = verify_steps(document, written, records, key, verifier)
-            step = "ranges"
+            found.origin = trust.origin
+            found.passed("set-up", str(trust))
+
+            # 4. proof
+            found.step = "proof"
+            sentence, assumptions = verify_steps(document, written, records, key, verifier)
+
+            # 5. ranges
+            found.step = "ranges"
             check_ranges(document, records)
-            status, sentence = "proven", said
-            checks.append(Check("proof", True, _proof_words(document)))
+            found.status, found.sentence = "proven", sentence
+            found.passed("proof", proof_detail(document))
         elif isinstance(entry, AssertedEntry):
-            status, sentence = "asserted", asserted_sentence(entry, names_of(records))
+            found.status, found.sentence = "asserted", asserted_sentence(entry, names_of(records))
         elif isinstance(entry, DatasetEntry):
-            status, sentence = "committed", committed_sentence(entry.record)
-            origin = "" if document.verification_key is None else origin_of(_verification_key(document))
+            found.status, found.sentence = "committed", committed_sentence(entry.record)
+            if document.verification_key is not None:
+                found.origin = origin_of(_verification_key(document))
 
+        # 6. table
         if table is not None or opening is not None:
-            step = "table"
-            checks.append(Check("table", True, _check_held(table, opening, document, records, verifier)))
-            origin = trust_in(_verification_key(document), verifier).origin
+            found.step = "table"
+            found.passed("table", _check_table(table, opening, document, records, verifier))
+            found.origin = trust_in(_verification_key(document), verifier).origin
 
+        # 7. query
         if query is not None:
-            step = "query"
-            confirmation, bound = _check_query(query, opening, document, records)
-            checks.append(Check("query", True, confirmation))
-    except (NewerReceipt, UnknownStatement) as error:
-        checks.append(Check(_VERSION, False, str(error)))
-        return Verdict(False, "", "", tuple(checks), origin, known, head)
-    except ZkpError as error:
-        detail = str(error)
-        if isinstance(error, ProofRejected) and step == "proof":
-            detail = f"The proof does not prove this statement about these tables: {detail}"
-        checks.append(Check(step, False, detail))
-        return Verdict(False, status, sentence, tuple(checks), origin, known, head)
-    except MemoryError:
-        checks.append(Check(step, False, "There is not enough memory to check it."))
-        return Verdict(False, "", "", tuple(checks), origin, known)
-    except _UNFORESEEN:
-        checks.append(Check(step, False, "It is malformed in a way that no check has words for."))
-        return Verdict(False, "", "", tuple(checks), origin, known)
-    tables = {name: each for each, name in names_of(records).items() if each in document.spoken_of}
-    weak = weaknesses(document.entries, records)
-    verdict = Verdict(True, status, sentence, tuple(checks), origin, known, head, tables, assumptions, weak)
+            found.step = "query"
+            confirmation, query_tables = _check_query(query, opening, document, records)
+            found.passed("query", confirmation)
+    except (ZkpError, MemoryError, *_UNFORESEEN) as error:
+        return found.refusal(error)
+
     verdict = replace(
-        verdict, unproven=unproven_columns(document.entries), _results=Results.of(document.entries, records)
+        found.verdict(ok=True),
+        tables={
+            name: dataset for dataset, name in names_of(records).items() if dataset in document.spoken_of
+        },
+        assumptions=assumptions,
+        weaknesses=weaknesses(document.entries, records),
+        unproven=unproven_columns(document.entries),
+        _results=Results.of(document.entries, records),
+        _query_tables=query_tables,
     )
-    return with_pins([replace(verdict, _query_tables=bound)], pinned or {})[0]
+    # 8. pin
+    return with_pins([verdict], pinned or {})[0]
 
 
-def _proof_words(document: ReceiptFile) -> str:
-    count = count_of(len(document.proofs), "proof")
-    if document.steps:
-        count += f" of {len(document.entries)} steps"
-    types = (
-        f", and {count_of(len(carried), 'proof')} of column types"
-        if (carried := document.type_proofs)
-        else ""
-    )
-    return f"{count} verified, {sum(map(len, document.proofs)):,} bytes{types}."
+@dataclass
+class _Findings:
+    """What `verify` has established so far, and the check that is running."""
+
+    step: str = "file"
+    checks: list[Check] = field(default_factory=list)
+    status: Status | Literal[""] = ""
+    sentence: str = ""
+    origin: Origin | Literal[""] = ""
+    log_known: bool = False
+    head: Head | None = None
+
+    def passed(self, name: str, detail: str) -> None:
+        self.checks.append(Check(name, True, detail))
+
+    def verdict(self, *, ok: bool) -> Verdict:
+        return Verdict(
+            ok, self.status, self.sentence, tuple(self.checks), self.origin, self.log_known, self.head
+        )
+
+    def refusal(self, error: Exception) -> Verdict:
+        """The verdict after the running check raised an error."""
+        detail = str(error) if isinstance(error, ZkpError) else ""
+        if isinstance(error, NewerReceipt | UnknownStatement):
+            self.step, self.status, self.sentence = VERSION_CHECK, "", ""
+        elif isinstance(error, ProofRejected) and self.step == "proof":
+            detail = f"The proof does not prove this statement about these tables: {detail}"
+        elif not isinstance(error, ZkpError):
+            self.status, self.sentence, self.head = "", "", None
+            detail = (
+                "There is not enough memory to check it."
+                if isinstance(error, MemoryError)
+                else "It is malformed in a way that no check has words for."
+            )
+        self.checks.append(Check(self.step, False, detail))
+        return self.verdict(ok=False)
 
 
 def with_pins(verdicts: Sequence[Verdict], pinned: Mapping[str, str]) -> list[Verdict]:
@@ -307,7 +257,7 @@ def verify_together(
     opening: AnyOpening | None = None,
     query: str | None = None,
 ) -> list[Verdict]:
-    """As `verify`, for each; those of a log that signed two histories for them are all refused."""
+    """Verifies each receipt. If their checkpoints show that a log forked, all receipts of that log are rejected."""
     verdicts = [
         verify(each, verifier=verifier, ledger_keys=ledger_keys, table=table, opening=opening, query=query)
         for each in receipts
@@ -322,7 +272,7 @@ def verify_together(
 
 
 def called_alike(verdicts: Iterable[Verdict]) -> Mapping[str, Sequence[Verdict]]:
-    """The verdicts that speak of different tables by one name, by that name."""
+    """The verdicts that use one name for different tables, by that name."""
     speaking: dict[str, list[Verdict]] = {}
     for verdict in verdicts:
         for name in verdict.tables:
@@ -334,17 +284,8 @@ def called_alike(verdicts: Iterable[Verdict]) -> Mapping[str, Sequence[Verdict]]
     }
 
 
-def sentence_of(entry: AnyEntry, records: Mapping[str, DatasetRecord]) -> str:
-    """What an entry says about the datasets with these records, by id; nothing is checked."""
-    if isinstance(entry, DatasetEntry):
-        return committed_sentence(entry.record)
-    if isinstance(entry, AssertedEntry):
-        return asserted_sentence(entry, names_of(records))
-    return sentence_with_notes(parse(entry.statement), records)
-
-
 def made_by(entry: AnyEntry) -> tuple[str, ...]:
-    """Ids of the tables of which an entry says how they came to be; nothing is checked."""
+    """Ids of the tables that an entry derives; nothing is checked."""
     if isinstance(entry, DatasetEntry):
         return ()
     if isinstance(entry, ProofEntry):
@@ -354,26 +295,14 @@ def made_by(entry: AnyEntry) -> tuple[str, ...]:
 
 
 def status_of(entry: AnyEntry) -> Status:
-    """How far what an entry says is proven."""
+    """Whether an entry is proven, asserted or a commitment."""
     if isinstance(entry, ProofEntry):
         return "proven"
     return "asserted" if isinstance(entry, AssertedEntry) else "committed"
 
 
-def shape_of(record: DatasetRecord) -> str:
-    """How large a table is: `300 rows, 1 column`."""
-    partitions = f" in {count_of(len(record.partitions), 'partition')}" if record.partitions else ""
-    return f"{count_of(record.n_rows, 'row')}{partitions}, {count_of(len(record.columns), 'column')}"
-
-
-def committed_sentence(record: DatasetRecord) -> str:
-    """What a commitment says."""
-    name = name_of({record.id: record.name}, record.id)
-    return f"{name} is committed: {shape_of(record)}."
-
-
 def read_receipt(receipt: AnyReceipt) -> ReceiptFile:
-    """The document of a receipt, of which nothing is checked but its form.
+    """Parses a receipt without verifying it.
 
     Raises:
         ReceiptError: it is missing or damaged.
@@ -402,17 +331,17 @@ def _load(receipt: AnyReceipt) -> tuple[ReceiptFile, Written]:
     return file, file.written()
 
 
-def _check_held(
+def _check_table(
     table: object,
     opening: AnyOpening | None,
     document: ReceiptFile,
     records: Mapping[str, DatasetRecord],
     verifier: Verifier,
 ) -> str:
-    """What is known of a table that the reader has.
+    """Checks the reader's table against its commitment, and returns the confirmation.
 
     Raises:
-        ReceiptError, ProofRejected: it is none that the receipt speaks of, or nothing tells.
+        ReceiptError, ProofRejected: the receipt is not about this table, or the opening is missing.
     """
     from zkp_nb.verification.openings import Opening
 
@@ -427,7 +356,7 @@ def _check_held(
         raise ReceiptError("The receipt does not mention the table that the opening belongs to.")
     note = held.check(table, record, _verification_key(document), verifier)
     name = name_of(names_of(records), record.id)
-    return f"Your table is {name}: {shape_of(record)}.{_rounding_words(record)} {note}".rstrip()
+    return f"Your table is {name}: {shape_of(record)}.{rounding_note(record)} {note}".rstrip()
 
 
 def _check_query(
@@ -445,24 +374,12 @@ def _check_query(
     return confirm_query(query, document, records, held), bound_tables(query, document)
 
 
-def _rounding_words(record: DatasetRecord) -> str:
-    """In how many digits numbers agree that are committed rounded: a table with others behind them is accepted, too."""
-    from zkp_nb.formats.cells.types import ColumnType
-
-    rounded = [
-        f"{quoted(column.name)} to {count_of(ColumnType.from_json(column.type).scale or 0, 'digit')}"
-        for column in record.columns
-        if column.type.get("rounded")
-    ]
-    return f" Numbers were compared rounded: {listed(rounded)}." if rounded else ""
-
-
 def _is_known(document: ReceiptFile, checkpoint: Checkpoint) -> bool:
     """Whether the log is on the user's list; then its checkpoint must not contradict what was seen of it before."""
     try:
         logs = KnownLogs.kept()
     except LedgerError:
-        return False  # A reader without a home folder knows no logs; that is a fact about them, not about the receipt.
+        return False  # A reader without a home folder knows no logs, which is no fault of the receipt.
     return logs.compare(document.checkpoint.encode(), vkey=document.ledger_key, opened=checkpoint)
 
 
@@ -473,17 +390,3 @@ def _verification_key(document: ReceiptFile) -> bytes:
             todo="Ask its maker for one that does.",
         )
     return base64.b64decode(document.verification_key)
-
-
-def _endorsement_words(document: ReceiptFile) -> str:
-    own = (each for each in document.signatures if each.index == document.inclusion.index)
-    signers = listed([fenced(each.key.partition("+")[0]) for each in own] or ["nobody"])
-    return (
-        f"Signed by {signers}, with {count_of(len(document.stamps), 'stamp')}. "
-        "Anyone can use any name: zkp audit checks the keys against a policy."
-    )
-
-
-def _log_words(document: ReceiptFile, known: bool) -> str:
-    who = "a log you know" if known else "a log whose key is not known to you"
-    return f"Entry {document.inclusion.index:,} of {document.ledger_id}, {who}."

@@ -16,7 +16,7 @@ from typing import Any, Final
 
 from zkp_nb.circuits.decimals import decimal_number, decimal_text
 from zkp_nb.errors import StatementError, TableError
-from zkp_nb.formats.cells.scalars import plain
+from zkp_nb.formats.cells.scalars import is_numpy, plain
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import SAFE_INTEGER
 from zkp_nb.util.arrays import np
@@ -176,7 +176,7 @@ def _number(value: object) -> Literal:
 
 def _iso(type_: ColumnType, cell: int) -> str:
     value = type_.decode(cell)
-    if isinstance(value, np.datetime64):
+    if is_numpy(value) and isinstance(value, np.datetime64):
         raise StatementError("The constant is finer than a microsecond, or out of the calendar.")
     if isinstance(value, datetime) and value.tzinfo is not None:
         return value.astimezone(UTC).isoformat()

@@ -237,9 +237,9 @@ def _timestamp_ns(value: object, zone: str | None) -> tuple[int | None, bool]:
         if value.tzinfo is None and zone is not None:
             value = _localise(value, zone)
     asm8 = getattr(value, "asm8", None)
-    if isinstance(asm8, np.datetime64):
+    if is_numpy(asm8) and isinstance(asm8, np.datetime64):
         return _numpy_ns(asm8), getattr(value, "tzinfo", None) is not None
-    if isinstance(value, np.datetime64):
+    if is_numpy(value) and isinstance(value, np.datetime64):
         return _numpy_ns(value), False
     if isinstance(value, datetime):
         zoned = value.tzinfo is not None
@@ -279,9 +279,9 @@ def _duration_ns(value: object) -> int | None:
     if isinstance(value, time) and value.tzinfo is None:  # times of day are committed as durations
         value = datetime.combine(_EPOCH, value) - _EPOCH
     asm8 = getattr(value, "asm8", None)
-    if isinstance(asm8, np.timedelta64):
+    if is_numpy(asm8) and isinstance(asm8, np.timedelta64):
         return _numpy_ns(asm8)
-    if isinstance(value, np.timedelta64):
+    if is_numpy(value) and isinstance(value, np.timedelta64):
         return _numpy_ns(value)
     return value // timedelta(microseconds=1) * 1000 if isinstance(value, timedelta) else None
 

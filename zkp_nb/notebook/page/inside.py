@@ -14,12 +14,9 @@ from tempfile import mkdtemp
 from types import ModuleType
 from typing import Any
 
-from zkp_nb.util.lazy_imports import defer_data_libraries
 
-
-def without_data_libraries() -> None:
-    """Reads what every check needs, without the libraries for data."""
-    defer_data_libraries()
+def preload() -> None:
+    """Imports what every check needs, while the page starts."""
     import zkp_nb.notebook.views.receiptview
     import zkp_nb.notebook.views.traceview
     import zkp_nb.verification.verifiers.reference  # noqa: F401

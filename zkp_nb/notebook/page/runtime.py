@@ -14,7 +14,7 @@ import re
 import subprocess
 import tarfile
 import tempfile
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
@@ -26,21 +26,15 @@ Files = dict[str, bytes]
 
 _PYODIDE: Final = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "pyodide-lock.json")
 
-_NOT_INSIDE: Final = frozenset(
-    {
-        "cli",
-        "server",
-        "deploy",
-        "benchmark",
-        "integrations",
-        "planner",
-        "sql",
-        "scripts",
-        "inference",
-        "claims",
-    }
-)
-"""Folders of this package that a verifier has no use for."""
+INCLUDED: Final = (
+    # What a verdict rests on; see SECURITY.md.
+    "formats/", "circuits/", "verification/", "storage/", "util/", "errors.py", "srs.py",
+    "__init__.py", "_moved.py", "_registration.py",
+    # What shows it. The views also draw a project's ledger.
+    "receipt.py", "progress.py", "ledger/", "notebook/__init__.py", "notebook/views/",
+    "notebook/page/__init__.py", "notebook/page/inside.py",
+)  # fmt: skip
+"""The packages and modules of `zkp_nb` in the page. The verifier's wheel has them too."""
 
 _UNUSED: Final = re.compile(
     r"stdlib/(_pyrepl/|multiprocessing/|pydoc|unittest/|wsgiref/|xml|doctest|pdb|_pydecimal|_pyio|http/|mailbox|imaplib"
@@ -91,18 +85,13 @@ def parts() -> list[Part]:
 
 def own_files() -> Files:
     """Returns this package's files that a page needs, by their path in it."""
+    package = HERE.parents[1]
+    paths = {path.relative_to(package).as_posix(): path for path in package.rglob("*")}
     return {
-        f"page/{path.relative_to(HERE.parents[2]).as_posix()}": path.read_bytes()
-        for path in _walk(HERE.parents[1])
+        f"page/zkp_nb/{name}": path.read_bytes()
+        for name, path in paths.items()
+        if name.startswith(INCLUDED) and path.suffix in (".py", ".css", ".js")
     }
-
-
-def _walk(folder: Path) -> Iterator[Path]:
-    for each in folder.iterdir():
-        if each.is_dir() and each.name not in _NOT_INSIDE:
-            yield from _walk(each)
-        elif each.suffix in (".py", ".css", ".js"):
-            yield each
 
 
 def source_key(name: str, source: bytes) -> str:

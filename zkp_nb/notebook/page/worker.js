@@ -27,7 +27,7 @@ const tasks = {
     inside.signatures_by(python.pyimport("ecdsa"));
     const scripts = ["dagre.min.js", "layout.js"].map((name) => text(`page/zkp_nb/notebook/views/static/${name}`));
     inside.graphs_by((await module(`${scripts.join(";")}; export { layout };`)).layout);
-    inside.without_data_libraries();
+    inside.preload();
   },
   know: (contribution) => inside.know(contribution),
   check: (receipt, key) => JSON.parse(inside.check(receipt, key)),

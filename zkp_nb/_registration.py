@@ -1,4 +1,7 @@
-"""Registers `df.zkp` with pandas and polars, and cards with marimo, without importing any of them."""
+"""Registers `df.zkp` with pandas and polars, and cards with marimo, without importing any of them.
+
+The `notebook` package is imported only once one of them is, so a program that only verifies never loads it.
+"""
 
 from __future__ import annotations
 
@@ -13,9 +16,6 @@ if TYPE_CHECKING:
     from types import ModuleType
 
 NAMESPACE: Final = "zkp"
-
-_accessor: type
-"""Set by `register`, which `import zkp_nb` calls."""
 
 
 class _Watch:
@@ -33,7 +33,7 @@ class _Watch:
             return spec
 
         def exec_module(module: ModuleType) -> None:
-            # The loader is itself again before it runs: it may load the library's other modules, too.
+            # Restored first, because the same loader may load the library's other modules.
             vars(loader).pop("exec_module", None)
             loader.exec_module(module)
             _register_with(module)
@@ -45,15 +45,8 @@ class _Watch:
 _WATCH: Final = _Watch()
 
 
-def register(accessor: type) -> None:
-    """Makes a class the `zkp` namespace of pandas and polars, now or when they are imported."""
-    global _accessor
-    _accessor = accessor
-    refresh()
-
-
-def refresh() -> None:
-    """Registers with the libraries that were loaded since the last call; otherwise does nothing."""
+def register_accessors() -> None:
+    """Adds `df.zkp` to pandas and polars, now or when they are imported. Safe to call again."""
     if _WATCH not in sys.meta_path:
         sys.meta_path.insert(0, _WATCH)
     for library in _ADD_ACCESSOR:
@@ -68,19 +61,21 @@ def refresh() -> None:
 def _register_with(library: ModuleType) -> None:
     # A user's own file may have the library's name.
     if hasattr(library, "api") and not hasattr(library.DataFrame, NAMESPACE):
-        _ADD_ACCESSOR[library.__name__](library)
+        from zkp_nb.notebook.accessors import ZkpAccessor
+
+        _ADD_ACCESSOR[library.__name__](library, ZkpAccessor)
 
 
-def _add_to_pandas(pandas: ModuleType) -> None:
-    pandas.api.extensions.register_dataframe_accessor(NAMESPACE)(_accessor)
-    pandas.api.extensions.register_series_accessor(NAMESPACE)(_accessor)
+def _add_to_pandas(pandas: ModuleType, accessor: type) -> None:
+    pandas.api.extensions.register_dataframe_accessor(NAMESPACE)(accessor)
+    pandas.api.extensions.register_series_accessor(NAMESPACE)(accessor)
 
 
-def _add_to_polars(polars: ModuleType) -> None:
-    polars.api.register_dataframe_namespace(NAMESPACE)(_accessor)
-    polars.api.register_series_namespace(NAMESPACE)(_accessor)
-    # It cannot be committed, and says why and what to do.
-    polars.api.register_lazyframe_namespace(NAMESPACE)(_accessor)
+def _add_to_polars(polars: ModuleType, accessor: type) -> None:
+    polars.api.register_dataframe_namespace(NAMESPACE)(accessor)
+    polars.api.register_series_namespace(NAMESPACE)(accessor)
+    # So that committing a LazyFrame gives advice, not an AttributeError.
+    polars.api.register_lazyframe_namespace(NAMESPACE)(accessor)
 
 
 _ADD_ACCESSOR: Final = {"pandas": _add_to_pandas, "polars": _add_to_polars}

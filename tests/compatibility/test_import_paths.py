@@ -1,0 +1,46 @@
+"""Every module path of a release still imports. `modules.txt` lists those of e31a740 and 68f67a4."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from importlib import import_module
+from importlib.util import find_spec
+from pathlib import Path
+
+RELEASED = Path(__file__).with_name("modules.txt").read_text("utf-8").split()
+
+# Internals of the first front end, which were deleted before 68f67a4.
+DELETED = {
+    f"zkp_nb.{package}.{name}"
+    for package, names in {
+        "notebook.code": """
+            aggregates changehints choicehints constants expressions fitted flaghints framewide grouphints hint hints
+            huggingface inlining joinhints keyhints looping orderhints parsehints partitions replacing respelling
+            rowhints sidebyside spelling suggested texttests timehints totalhints valuehints
+        """,
+        "notebook.sql": "queries ranges relations selecting values",
+        "statements.inference": "nearest remaking",
+    }.items()
+    for name in names.split()
+}
+
+
+def test_every_released_module_imports():
+    missing = {name for name in RELEASED if find_spec(name) is None}
+    assert missing == DELETED
+    for name in RELEASED:
+        if name not in DELETED and not name.endswith("__main__"):
+            import_module(name)
+
+
+def test_a_moved_package_runs_under_its_old_name():
+    command = [sys.executable, "-m", "zkp_nb.deploy.containers", "--help"]
+    assert "dask-worker" in subprocess.run(command, capture_output=True, text=True, check=True).stdout
+
+
+def test_deferring_libraries_installs_no_import_hook():
+    before = [*sys.meta_path]
+    import_module("zkp_nb._deferred").defer_data_libraries()
+    import_module("zkp_nb.util.lazy_imports").defer_missing_libraries()
+    assert sys.meta_path == before

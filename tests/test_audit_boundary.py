@@ -1,0 +1,86 @@
+"""Verifying imports little code, none of it the prover's, and works without the data libraries."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from zkp_nb.notebook.page.runtime import own_files
+
+STORED = Path(__file__).parent / "compatibility"
+FOLDERS = [STORED / name for name in ("v1/receipts", "v2", "plans", "strings", "partitions", "endorsed")]
+
+BEFORE = """
+import json, sys
+sys.modules |= dict.fromkeys(["numpy", "pyarrow", "pandas", "polars"])  # importing one now fails
+"""
+
+AFTER = """
+print(json.dumps([module.__file__ for name, module in sys.modules.items() if name.startswith("zkp_nb")]))
+"""
+
+
+def files_imported_by(code, *arguments):
+    """Runs code without the data libraries, and returns the source files of zkp_nb that it imported."""
+    command = [sys.executable, "-c", BEFORE + code + AFTER, *map(str, arguments)]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout[-2000:] + done.stderr
+    return {Path(file) for file in json.loads(done.stdout.splitlines()[-1]) if file.endswith(".py")}
+
+
+def inside_package(file):
+    return file.as_posix().rpartition("/zkp_nb/")[2]
+
+
+def test_plan_receipts_import_at_most_28000_lines():
+    code = "import zkp_nb\nassert all(map(zkp_nb.verify, sys.argv[1:]))"
+    files = files_imported_by(code, *(STORED / "plans").glob("*.zkp"))
+    names = {inside_package(file) for file in files}
+    assert "circuits/plans/lowering.py" in names
+    outside = ("proving/", "ledger/", "table/", "frontends/", "notebook/")
+    assert [name for name in names if name.startswith(outside)] == []
+    assert sum(file.read_bytes().count(b"\n") for file in files) <= 28_000
+
+
+def test_every_kind_of_statement_imports():
+    files = files_imported_by("from zkp_nb.circuits.statement import kinds\nassert len(kinds()) > 80")
+    assert not any(inside_package(file).startswith("proving/") for file in files)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "code"),
+    [
+        (("verify", "--allow-asserted", "--json", *FOLDERS), 0),
+        (("trace", STORED / "plans"), 0),
+        # The audit fails, because the stored receipts use a development setup. It still writes its report.
+        (("audit", STORED / "plans", STORED / "v2", STORED / "partitions", "--report", "report.html"), 1),
+    ],
+    ids=["verify", "trace", "audit"],
+)
+def test_commands_need_no_data_library(arguments, code, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    files = files_imported_by(f"from zkp_nb.cli import run\nassert run(sys.argv[1:]) == {code}", *arguments)
+    assert not any(inside_package(file).startswith(("proving/", "table/")) for file in files)
+    assert Path("report.html").exists() == ("--report" in arguments)
+
+
+PAGE = """
+from pathlib import Path
+from types import SimpleNamespace
+from zkp_nb.notebook.page import inside
+
+inside.preload()
+receipts = [(name, SimpleNamespace(to_bytes=Path(name).read_bytes)) for name in sys.argv[1:]]
+for name, receipt in receipts:
+    assert json.loads(inside.check(receipt, ""))["ok"], name
+assert json.loads(inside.together(receipts[-5:], ""))["graph"]
+"""
+
+
+def test_the_page_holds_every_module_that_it_imports():
+    files = files_imported_by(PAGE, *(file for folder in FOLDERS for file in sorted(folder.glob("*.zkp"))))
+    assert {f"page/zkp_nb/{inside_package(file)}" for file in files} <= own_files().keys()

@@ -1,0 +1,112 @@
+"""The verdict on a receipt, and the checks that led to it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Final, Literal
+
+from zkp_nb.verification.known import Head
+from zkp_nb.verification.results import Results
+from zkp_nb.verification.trust import FORGEABLE, TRUSTED, Origin
+
+Status = Literal["proven", "asserted", "committed"]
+
+
+VERSION_CHECK: Final = "version"
+
+
+@dataclass(frozen=True)
+class Check:
+    """One check of a receipt: its name, whether it passed, and a sentence about it."""
+
+    name: str
+    ok: bool
+    detail: str
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """The result of verifying a receipt. It is truthy if `ok` is.
+
+    Attributes:
+        ok: all checks passed. For an "asserted" or "committed" receipt this means only that the entry is in the log.
+        status: "proven", "asserted" or "committed"; "" if the receipt cannot be read.
+        sentence: the claim in plain English, one line per step; "" if it cannot be determined.
+        checks: in the order they ran. If one failed, it is the last.
+        origin: who made the trusted setup (`zkp_nb.verification.trust.Origin`); "" if nothing relies on it.
+        log_known: whether the caller knows the key that signed the checkpoint.
+        head: the log's key and signed checkpoint; None if the entry is not in the log.
+        tables: dataset ids by the names in the sentence, including intermediate tables. Anyone can reuse a name: two
+            receipts are about the same table only if the ids are equal.
+        assumptions: column types that the proofs rely on without proving them, one sentence each. Only receipts of
+            format version 1 can have any; whoever committed the table could have made such a receipt's claim false.
+        weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.circuits.exactness`.
+        unproven: the columns that a proven step only asserts.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> verdict = zkp.verify(loans.zkp.prove(zkp.sum("age")))
+        >>> verdict.ok, verdict.status, list(verdict.tables)
+        (True, 'proven', ['loans'])
+        >>> verdict.trusted, verdict.origin
+        (False, 'dev')
+    """
+
+    ok: bool
+    status: Status | Literal[""]
+    sentence: str
+    checks: tuple[Check, ...] = field(repr=False)
+    origin: Origin | Literal[""] = ""
+    log_known: bool = False
+    head: Head | None = field(default=None, repr=False)
+    tables: Mapping[str, str] = field(default_factory=dict, repr=False)
+    assumptions: tuple[str, ...] = ()
+    weaknesses: tuple[str, ...] = ()
+    unproven: tuple[str, ...] = ()
+    _results: Results = field(default_factory=Results, repr=False, compare=False)
+    _query_tables: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+
+    def __bool__(self) -> bool:
+        return self.ok
+
+    @property
+    def exact(self) -> bool:
+        """Whether it is proven, and no step leaves the prover a choice of rows or values."""
+        return self.ok and self.status == "proven" and not self.weaknesses
+
+    @property
+    def trusted(self) -> bool:
+        """Whether it is `ok` under a setup that this reader trusts, so that its maker could not have forged it.
+
+        False under a development setup, under a ceremony of strangers, and for an asserted receipt.
+        """
+        return self.ok and self.origin in TRUSTED
+
+    @property
+    def results(self) -> Results:
+        """The proven values, typed; empty unless `ok`."""
+        return self._results if self.ok else Results()
+
+    @property
+    def unsupported(self) -> bool:
+        """Whether the receipt was not checked because it is of a newer format; `ok` is false then."""
+        return any(check.name == VERSION_CHECK for check in self.checks)
+
+    @property
+    def failure(self) -> str:
+        """Why the receipt was rejected, in one sentence; "" if it was accepted."""
+        return next((check.detail for check in self.checks if not check.ok), "")
+
+    def __str__(self) -> str:
+        if not self.ok:
+            return f"{'NOT CHECKED' if self.unsupported else 'REFUSED'}: {self.failure}"
+        notes = ["weak"] if self.weaknesses else []
+        if self.assumptions:
+            notes.append("assumes column types")
+        relies = self.status == "proven" or any(check.name == "table" for check in self.checks)
+        if relies and self.origin in FORGEABLE:
+            notes.append(FORGEABLE[self.origin])
+        if not self.log_known:
+            notes.append("log key not known to you")
+        return f"{self.sentence} [{self.status}{'; ' if notes else ''}{'; '.join(notes)}]"
