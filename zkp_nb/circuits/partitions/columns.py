@@ -115,7 +115,7 @@ def as_cells(column: Computed, type_: ColumnType, factor: int, like: Source, row
     """The column as cells of the type, times the factor.
 
     Args:
-        like: any table.
+        like: any table; only used as a template.
     """
     ratio = Fraction(1)
     if column.value.kind != "null":

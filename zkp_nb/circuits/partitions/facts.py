@@ -30,7 +30,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Expr, call
 
 TABLE: Final = "table"
-"""What the aggregate of a fact calls its table."""
+"""The table name in the aggregate of a fact."""
 
 CLAIMS: Final = (
     "sum", "mean", "variance", "std", "count", "nulls", "not_null", "min", "minimum", "max", "maximum", "min_max",
@@ -52,7 +52,7 @@ _FIELDS: Final[Mapping[str, Mapping[str, str]]] = {
     "maximum": {"value": "max"},
     "min-max": {"minimum": "min", "maximum": "max"},
 }
-"""For facts with one result per column: the total that each field of a result is."""
+"""For facts with one result per column: the aggregate that each field of a result holds."""
 
 
 class Total(NamedTuple):

@@ -48,7 +48,7 @@ from zkp_nb.formats.records import Layout
 from zkp_nb.util.arrays import np
 
 MAX_TERMS: Final = 2**53
-"""No sum over all partitions has more terms."""
+"""Upper bound on the number of terms in a sum over all partitions."""
 
 Natural = Annotated[int, Field(ge=0)]
 

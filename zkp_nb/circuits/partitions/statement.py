@@ -50,7 +50,7 @@ class Proof(DocumentModel):
 
 
 def partitions_of(record: DatasetRecord) -> tuple[DatasetRecord, ...]:
-    """The partitions of a dataset; an ordinary one is its own, unless it is empty."""
+    """The partitions of a dataset. An unpartitioned dataset is its own only partition, or has none if empty."""
     return record.partitions or ((record,) if record.n_rows else ())
 
 
@@ -96,7 +96,7 @@ class Outline:
 
     @property
     def partitions(self) -> tuple[DatasetRecord, ...]:
-        """Those of the large table."""
+        """The partitions of the large table."""
         return partitions_of(self.tables[self.large])
 
     def seed(self, totals: str | None, factors: Sequence[int]) -> str:
@@ -267,7 +267,7 @@ class Partitioned(Statement):
         """Refuses statements other than those that prove the claims, each once and in order.
 
         Raises:
-            StatementError: they are others.
+            StatementError: the statements differ from those.
         """
         left = iter(parts)
         for proof, claim in zip(self.claims, self.parts, strict=True):

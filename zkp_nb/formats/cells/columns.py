@@ -41,9 +41,9 @@ class Column:
 
     Attributes:
         parts: those of its type; then `null` if and only if `nullable`.
-        texts: some of those that were seen, all where they are few, as hashes do not tell them. As `Texts` they lead
-            to all others. They stay in this process.
-        floats: of a rounded column the codes of what was rounded, 0 where null. They stay in this process, too.
+        texts: a sample of its strings (all, if there are few), since hashes cannot be inverted. A `Texts` can look
+            up the others. They never leave this process.
+        floats: for a rounded column, the float codes before rounding, 0 where null. Also local to this process.
     """
 
     name: str
@@ -73,7 +73,7 @@ class Column:
         return Column(self.name, self.type, self.nullable, tuple(parts), self.texts)
 
     def never_null(self) -> Column:
-        """The same values in a column that can have no null; this one has none."""
+        """The same values in a non-nullable column. This column must have no nulls."""
         return Column.of(self.name, self.type, self.data, None, self.texts)
 
     def as_nullable(self) -> Column:
@@ -84,11 +84,11 @@ class Column:
         return replace(self, nullable=True, parts=(*self.parts, null))
 
     def fitting_texts(self) -> list[str]:
-        """Those of `texts` that its type can hold. A category that no row has may be longer."""
+        """The `texts` that fit its type. An unused category may be too long."""
         return [text for text in self.texts if not self.type.length or len(text.encode()) <= self.type.length]
 
     def known_texts(self) -> list[str | None] | None:
-        """The text in each row, None where null; None where a row has one that is not kept."""
+        """The string in each row, None where null; or None if the string of some row is unknown."""
         heads, null = self.data[0], self.null
         found = np.full(len(heads), None, np.object_)
         left = np.ones(len(heads), np.bool_) if null is None else ~null

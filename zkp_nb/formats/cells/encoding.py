@@ -62,7 +62,7 @@ def float_codes(values: npt.NDArray[np.float64]) -> npt.NDArray[np.uint64]:
 
 
 def blocks(rows: int) -> Iterator[slice]:
-    """All rows, some at a time: what is computed in between then stays in the processor's cache."""
+    """Slices that cover all rows, small enough for intermediate results to stay in the CPU cache."""
     return (slice(at, min(at + _BLOCK, rows)) for at in range(0, rows, _BLOCK))
 
 
@@ -72,7 +72,7 @@ def float_values(codes: npt.NDArray[np.uint64]) -> npt.NDArray[np.float64]:
 
 
 FLOAT_MAX_SCALE: Final = 15
-"""Digits after the point up to which floats are taken for the decimals that they print as."""
+"""The most decimal places at which floats are treated as the decimals that they print as."""
 
 
 def float_limit(scale: int) -> int:
@@ -97,7 +97,7 @@ def have_scale(values: npt.NDArray[np.float64], scale: int) -> bool:
 
 
 def scaled_floats(values: npt.NDArray[np.float64], scale: int) -> npt.NDArray[np.int64]:
-    """`values * 10**scale`, written over the values, which `have_scale`."""
+    """`values * 10**scale`, computed in place. The values must satisfy `have_scale`."""
     factor, cells = 10.0**scale, values.view(np.int64)
     for block in blocks(len(values)):
         cells[block] = np.rint(values[block] * factor)

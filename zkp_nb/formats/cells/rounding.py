@@ -15,12 +15,12 @@ from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.util.arrays import np, npt
 
 DIGITS: Final = 7
-"""That the largest number of a column keeps. Errors of floating point are so much smaller that they hardly ever decide
-how a number is rounded, and quotients of so few digits take half the time."""
+"""Significant digits kept of a column's largest number. Floating-point errors are so much smaller that they rarely
+affect the rounding, and quotients with so few digits take half the time."""
 
 
 def decimal_places(values: npt.NDArray[np.float64], of_all: int = DIGITS, most: int = FLOAT_MAX_SCALE) -> int:
-    """Digits after the point, of so many that the largest number keeps."""
+    """The decimal places at which the largest number keeps `of_all` significant digits, at most `most`."""
     largest = largest_magnitude(values)
     before = int(np.floor(np.log10(largest))) + 1 if largest else 0
     return min(max(of_all - before, 0), most)
@@ -31,11 +31,11 @@ def largest_magnitude(values: npt.NDArray[np.float64]) -> float:
 
 
 def how_exact(name: str, codes: Cells | None, digits: int | None = None) -> str:
-    """What makes numbers with a last digit of a column of floats.
+    """Advice for error messages on how to turn a column of floats into exact decimals.
 
     Args:
-        codes: its cells; None where they are not at hand.
-        digits: after the point; by default as many as fit.
+        codes: its cells; None if they are not available.
+        digits: decimal places; by default as many as fit.
     """
     values = float_values(np.zeros(0, np.uint64) if codes is None else codes)
     values = values[~np.isnan(values)]

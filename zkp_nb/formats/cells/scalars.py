@@ -26,13 +26,13 @@ _DAY_NS = 86_400 * 10**9
 
 
 def is_numpy(value: object) -> bool:
-    """Whether a value is one of numpy, which is not read to tell: verifiers do without it."""
+    """Whether a value is a numpy scalar. Does not import numpy, since verifiers run without it."""
     return type(value).__module__ == "numpy"
 
 
 def plain(value: object) -> object:
-    """A number, text or truth value of numpy as one of Python; a float of fewer than 64 bits as the number that it
-    prints as, which is its cell, too; a UUID as its string. Anything else as it is.
+    """Converts a numpy number, string or bool to Python's, and a UUID to its string; anything else is unchanged.
+    A float of fewer than 64 bits becomes the number that it prints as, as in its cell.
     """
     if isinstance(value, UUID):
         return str(value)
@@ -161,7 +161,7 @@ def _mismatch(type_: ColumnType, value: object) -> TableError:
 
 
 def is_null(value: object) -> bool:
-    """Whether a value of a frame stands for none: None, NaN, NaT, NA."""
+    """Whether a value of a frame is missing: None, NaN, NaT, NA."""
     if value is None or type(value).__name__ in ("NAType", "NaTType"):
         return True
     if is_numpy(value) and isinstance(value, (np.datetime64, np.timedelta64)):
@@ -189,7 +189,7 @@ def _exact(value: object, *, shortest: bool) -> Fraction | None:
                 "Infinity has no cell in a column of exact numbers.", todo="Use a finite constant."
             )
         return Fraction(value)
-    if is_numpy(value) and isinstance(value, np.timedelta64):  # to numpy an integer
+    if is_numpy(value) and isinstance(value, np.timedelta64):  # numpy treats it as an integer
         return None
     if isinstance(value, Integral):
         return Fraction(int(value))

@@ -109,7 +109,7 @@ class ColumnType:
 
     @classmethod
     def rounded_to(cls, scale: int, bits: int = 64) -> ColumnType:
-        """Decimals nearest to floats, which have more digits."""
+        """The type of floats that are rounded to decimals of this scale."""
         return cls("decimal", bits=bits, signed=True, scale=scale, rounded=True)
 
     @classmethod
@@ -266,7 +266,7 @@ class ColumnType:
         if self.is_hashed:
             return scalars.encode_hashed(self, value)
         if type(value) is int and self.kind == "int":
-            cell, exact = value, True  # as what follows finds, too; lists have many of them
+            cell, exact = value, True  # fast path with the same result, for long lists of constants
         else:
             cell, exact = self.floor_scalar(value)
         if not exact:

@@ -21,7 +21,7 @@ Words: TypeAlias = "npt.NDArray[np.uint64]"
 Limb: TypeAlias = "npt.NDArray[np.uint16] | Words"
 """Limbs of at most 16 bits, or of more."""
 Places: TypeAlias = "npt.NDArray[np.int64]"
-"""Numbers of rows."""
+"""Row indices."""
 Mask: TypeAlias = "npt.NDArray[np.bool_]"
 Bytes: TypeAlias = "npt.NDArray[np.uint8]"
 Element = TypeVar("Element", bound="np.generic")
@@ -42,12 +42,12 @@ class Groups(NamedTuple):
 
 
 def taken(vector: npt.NDArray[Element], rows: Mask) -> npt.NDArray[Element]:
-    """The elements of those rows; no copy where these are all."""
+    """The elements that the mask selects; no copy if it selects all."""
     return vector if rows.all() else vector[rows]
 
 
 def argsort(keys: Words) -> Places:
-    """The rows in ascending order of their keys, equal ones in their own order."""
+    """The row indices in ascending order of their keys. The sort is stable."""
     found: Places = _core().argsort(_plain(keys))
     return found
 
@@ -63,17 +63,17 @@ def distances(keys: Words, low: int, end: int) -> Words:
 
 
 def limbs(numbers: Words, width: int, bits: int, room: int) -> list[Limb]:
-    """Limbs of so many bits of each number, lowest first; as many as `width` takes.
+    """Splits each number of `width` bits into limbs of `bits` bits, least significant first.
 
     Args:
-        room: how many zeros each vector ends with.
+        room: the number of zeros appended to each vector.
     """
     found: list[Limb] = _core().limbs(_plain(numbers), width, bits, room)
     return found
 
 
 def groups(keys: Words) -> Groups:
-    """The rows by their keys."""
+    """Groups the rows by key."""
     return Groups(*_core().groups(_plain(keys)))
 
 
@@ -84,7 +84,7 @@ def neighbours(keys: Words) -> tuple[Places, Places]:
 
 
 def repeated(keys: Words) -> int:
-    """How many rows have the key of one before them."""
+    """The number of rows whose key occurs in an earlier row."""
     found: int = _core().repeated(_plain(keys))
     return found
 
@@ -101,7 +101,7 @@ def distinct(keys: Words) -> Words:
 
 
 def once_each(keys: Words, among: Words) -> bool:
-    """Whether the keys are those among the others, each once."""
+    """Whether `keys` holds exactly the distinct values of `among`, each once."""
     return surplus(distinct(among), keys) == (0, 0)
 
 
@@ -112,14 +112,14 @@ def known(keys: Words, looked_up: Words) -> Mask:
 
 
 def places(keys: Words, looked_up: Words) -> Places:
-    """Where each looked-up key is among the keys, of equal ones the first; any place for one that is not there."""
+    """The first index in `keys` of each looked-up key; arbitrary for a key that is missing."""
     order = argsort(keys)
     found: Places = order[np.searchsorted(keys[order], looked_up) % len(order)]
     return found
 
 
 def occurrences(keys: Words, looked_up: Words) -> Places:
-    """How often each key is looked up; of equal keys the first. What is not there is not counted."""
+    """How often each key is looked up, counted at its first occurrence. Missing keys are ignored."""
     found: Places = _core().occurrences(_plain(keys), _plain(looked_up))
     return found
 
@@ -131,7 +131,7 @@ def surplus(left: Words, right: Words) -> tuple[int, int]:
 
 
 def chosen(parent: Words, child: Words) -> Mask | None:
-    """Which rows of the parent make up the child, of equal ones the first; None where the child has others."""
+    """A mask of the parent rows that form the child, preferring earlier duplicates; None if it has other rows."""
     keep: Mask | None = _core().chosen(_plain(parent), _plain(child))
     return keep
 
@@ -183,7 +183,7 @@ def hash_values(
         tag: hashed before each value.
         data: the values one after another.
         offsets: n+1 of int32 or int64; value i is `data[offsets[i]:offsets[i+1]]`.
-        null: values that there are none of.
+        null: the mask of missing values.
     """
     found: tuple[Words, Bytes] = _core().hash_values(tag, data, offsets, null)
     return found

@@ -71,7 +71,7 @@ class Forms:
         return {each.name: self._expr(each.expr, columns) for each in named}
 
     def _order(self, keys: Iterable[SortKey], columns: _Columns) -> tuple[int, ...]:
-        """Constants do not order."""
+        """The numbers of the sort keys, without constants, which do not affect the order."""
         return tuple(
             self._number("key", self._expr(key.expr, columns), key.descending, key.nulls_first)
             for key in keys

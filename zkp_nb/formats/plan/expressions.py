@@ -61,7 +61,7 @@ class Call(Node):
 
     @property
     def definition(self) -> Function:
-        """What is known of its function."""
+        """The definition of its function."""
         return FUNCTIONS.get(self.function, UNKNOWN)
 
 

@@ -1,4 +1,4 @@
-"""What a plan's result has to do with the order of rows. The answers err on the safe side."""
+"""How a plan's result depends on row order. The answers are conservative."""
 
 from __future__ import annotations
 
@@ -190,7 +190,7 @@ def _read(columns: dict[str, frozenset[str]], *exprs: Expr) -> frozenset[str]:
 
 
 def _traced(plan: Plan, schemas: Schemas) -> tuple[frozenset[str], dict[str, frozenset[str]]]:
-    """The tables on whose row numbers it depends which rows there are, and the same for each column."""
+    """The tables whose row numbers decide which rows exist, and those that decide each column's values."""
     if isinstance(plan, op.Scan):
         names = names_of(plan, schemas)
         return frozenset(), {name: frozenset([plan.table] if name == plan.position else []) for name in names}

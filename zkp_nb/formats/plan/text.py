@@ -146,7 +146,7 @@ class _Printer:
 
 
 def _with_named_scans(plan: Plan, read: set[str] | None) -> Plan:
-    """The plan with a projection on each joined scan that numbers its rows, where its columns can be told.
+    """The plan with a projection on each joined scan that numbers its rows, if its columns can be inferred.
 
     Args:
         read: the columns that are read of the plan; None if all are.

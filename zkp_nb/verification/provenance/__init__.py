@@ -1,4 +1,4 @@
-"""Where tables came from, by many receipts together."""
+"""The provenance of tables, established by linking several receipts."""
 
 from __future__ import annotations
 

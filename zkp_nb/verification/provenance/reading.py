@@ -1,4 +1,4 @@
-"""Receipts read, verified together and linked."""
+"""Reads receipts, verifies them together and links them."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def trace(
 
 
 def _named(receipts: Iterable[AnyReceipt]) -> Iterator[tuple[str, AnyReceipt]]:
-    """Each receipt with its name. Files are read once, so that what is verified is what is told."""
+    """Each receipt with its name. Files are read once, so the report describes the bytes that were verified."""
     for number, each in enumerate(receipts, 1):
         if not isinstance(each, (str, PathLike)):
             yield f"receipt {number}", each

@@ -1,6 +1,6 @@
-"""Where tables came from, by all the receipts that somebody holds.
+"""The provenance of tables, according to a set of receipts.
 
-A receipt speaks for itself: one table came from another. Here receipts are linked, by the ids of the tables that they
+One receipt states that one table came from another. Here receipts are linked by the ids of the tables that they
 name, and answer what an auditor asks: did this table really come from that data?
 """
 
@@ -26,7 +26,7 @@ from zkp_nb.verification.provenance.accumulation import Accumulation
 from zkp_nb.verification.verdict import Verdict
 
 Origin = Callable[[str], ProvenanceEdge | None]
-"""How a table came to be, None of one with which everything begins."""
+"""Returns the step that produced a table, or None for a source."""
 
 
 @dataclass(frozen=True)
@@ -251,7 +251,7 @@ class Trace:
         sentence += words.further(self, grown) + words.but(doubts)
         exact = ok and not asserted and all(each.proven and not each.open_rows for each in steps)
         if bounds:
-            # The sentence already tells of the columns that are open for another reason.
+            # The sentence already names the columns that are undetermined for another reason.
             free = Accumulation(steps, order.facts, self.records, tolerances=False).of(wanted)
             sentence += words.accumulated({name: bound for name, bound in bounds.items() if name not in free})
         intact = self._intact(wanted, steps)
@@ -311,7 +311,7 @@ class Trace:
         return tuple(each.name for each in self.records[table].columns if (table, each.name) in lost)
 
     def _assumed(self, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:
-        """What the receipts of some steps assume; of several receipts of one step, that which assumes least."""
+        """The assumptions of these steps. If a step has several receipts, the one with the fewest counts."""
         least = (min((self._assumptions[name] for name in each.receipts), key=len) for each in steps)
         return tuple(dict.fromkeys(each for assumptions in least for each in assumptions))
 
@@ -353,11 +353,11 @@ class Trace:
         )
 
     def _tables(self, order: Order, last: Iterable[str]) -> tuple[Table, ...]:
-        """Some tables, and all that they came from."""
+        """The given tables and all their ancestors."""
         facts: dict[str, list[ProvenanceEdge]] = {}
         for change in order.changes:
             for each in change.outputs:
-                if order.origins.get(each) is not change:  # it came to be in another way, too
+                if order.origins.get(each) is not change:  # it also has another derivation
                     facts.setdefault(each, []).append(change)
         for fact in order.facts:
             facts.setdefault(fact.inputs[0], []).append(fact)
@@ -379,7 +379,7 @@ class Trace:
 
 
 def _way(table: str, origin: Origin) -> tuple[tuple[ProvenanceEdge, ...], tuple[str, ...]]:
-    """The changes that lead to a table, the first one first, and the tables with which they begin."""
+    """The steps that lead to a table, in order, and the tables that they start from."""
     changes: dict[int, ProvenanceEdge] = {}
     began = []
     for each in _upward([table], origin):
@@ -392,7 +392,7 @@ def _way(table: str, origin: Origin) -> tuple[tuple[ProvenanceEdge, ...], tuple[
 
 
 def _upward(tables: Iterable[str], origin: Origin) -> list[str]:
-    """These tables and all that they came from, each after its own parents."""
+    """These tables and all their ancestors, parents first."""
     found: dict[str, None] = {}
     seen = set()
     waiting = [(each, False) for each in tables][::-1]

@@ -1,4 +1,4 @@
-"""What a trace says in words: table by table, then what came from what, then what a reader should know."""
+"""The text report of a trace: each table, then the derivations, then remarks."""
 
 from __future__ import annotations
 
@@ -17,25 +17,25 @@ if TYPE_CHECKING:
     from zkp_nb.verification.provenance.tables import Answer, Table, Trace
 
 SHORT: Final = 16
-"""Digits of an id that people compare. To make a table with the same ones takes 2^64 trials."""
+"""Digits of an id that are shown for comparison. Forging a table with the same prefix takes 2^64 trials."""
 
 SHAPES: Final = {"committed": "●", "asserted": "~", "weak": "◐", "proven": "✓"}
 
 _INDENT: Final = 4
 
 _SHOWN: Final = 8
-"""Names, or sentences, that another sentence lists."""
+"""The maximum number of names or sentences that one sentence lists."""
 
 
 class Line(NamedTuple):
-    """A line of text, which may be broken where there is less room."""
+    """A line of text, which may be wrapped to fit the output."""
 
     indent: int
     text: str
 
 
 def lines(trace: Trace, about: Answer | None = None) -> Iterator[Line]:
-    """All that there is to say; or an answer, with the tables on the way."""
+    """The full report, or one answer with the tables along its derivation."""
     shown = trace.tables if about is None else about.tables
     for each in shown:
         yield from table_lines(trace, each, begins=about is not None and each.id in about.begins)
@@ -50,7 +50,7 @@ def lines(trace: Trace, about: Answer | None = None) -> Iterator[Line]:
 
 
 def answers(trace: Trace) -> list[Answer]:
-    """Of each table from which nothing came, where it came from."""
+    """The provenance of each final result of the trace."""
     return [trace.came_from(each.id) for each in trace.results]
 
 
@@ -58,7 +58,7 @@ def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator
     """A table, where it came from, and the facts about it.
 
     Args:
-        begins: nobody asks where it came from.
+        begins: treat the table as a source, and omit its origin.
     """
     shape = SHAPES["committed" if begins else table.grade]
     yield Line(
@@ -75,13 +75,13 @@ def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator
         for number, step in enumerate(table.steps, 1):
             yield Line(_INDENT, f"{number}. {told(step)}")
     for fact in table.facts:
-        # That nothing is proven of where a source came from was said.
+        # The report has already stated that a source's origin is unproven.
         if fact.outputs or fact.status == "proven":
             yield Line(_INDENT, f"Also {told(fact)}")
 
 
 def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[ProvenanceEdge]) -> str:
-    """Where a table came from, and how far that is shown."""
+    """A sentence on where a table came from, and how much of that is proven."""
     if not steps:
         return f"Nothing is said of where {_called(trace, [table])} came from."
     unproven = [each for each in steps if not each.proven]
@@ -101,7 +101,7 @@ def answer(trace: Trace, table: str, sources: Sequence[str], steps: Sequence[Pro
 
 
 def weak(steps: Sequence[ProvenanceEdge]) -> str:
-    """What is to be added where proven steps are weak; `further` speaks of those that add rows."""
+    """The caveat for weak proven steps; `further` covers those that add rows."""
     found = [each.weakness for each in steps if each.proven and each.open_rows and not each.grows]
     if not found:
         return ""
@@ -109,14 +109,14 @@ def weak(steps: Sequence[ProvenanceEdge]) -> str:
 
 
 def asserted_columns(trace: Trace, table: str, columns: Sequence[str]) -> str:
-    """What is to be added where columns of the table depend on values that a step only asserts."""
+    """The caveat for columns that depend on values that a step only asserts."""
     if not columns:
         return ""
     return f" But {listed(map(quoted, columns))} of {_called(trace, [table])} {_is(columns)} only asserted."
 
 
 def accumulated(bounds: Mapping[str, Bound]) -> str:
-    """What is to be added where the tolerances of the steps reach columns of the table."""
+    """The caveat for columns that the tolerances of the steps affect."""
     groups: dict[str, list[str]] = {}
     for name, bound in bounds.items():
         groups.setdefault(str(bound), []).append(quoted(name))
@@ -140,7 +140,7 @@ def bounds_document(bounds: Mapping[str, Bound]) -> dict[str, dict[str, float | 
 
 
 def further(trace: Trace, grown: Sequence[str]) -> str:
-    """What is to be added where tables on the way have rows that did not come from those before."""
+    """The caveat for tables in the derivation that have rows which did not come from their parents."""
     if not grown:
         return ""
     have = "has" if len(grown) == 1 else "have"
@@ -148,7 +148,7 @@ def further(trace: Trace, grown: Sequence[str]) -> str:
 
 
 def but(doubts: Sequence[ProvenanceEdge]) -> str:
-    """What is to be added where facts about the tables on the way are in doubt."""
+    """The caveat for doubtful facts about tables in the derivation."""
     if not doubts:
         return ""
     sentences = _some([f"{each.sentence} {each.doubt}" for each in doubts])
@@ -156,7 +156,7 @@ def but(doubts: Sequence[ProvenanceEdge]) -> str:
 
 
 def no_answer(trace: Trace, table: str, sources: Sequence[str]) -> str:
-    """Why nothing says that a table came from others alone."""
+    """Explains why the receipts do not show that a table came from these sources alone."""
     who, whence = _called(trace, [table]), _called(trace, sources)
     if all(table in trace.above(each) for each in sources):
         return f"It is the other way round: {whence} {_is(sources)} said to have come from {who}."
@@ -171,7 +171,7 @@ def no_answer(trace: Trace, table: str, sources: Sequence[str]) -> str:
 
 
 def remarks(trace: Trace) -> Iterator[str]:
-    """What is not seen by looking at one table: equal names, receipts apart from the others, whom one has to trust."""
+    """Remarks on the whole trace: duplicate names, unconnected receipts, and who must be trusted."""
     named = Counter(each.record.name for each in trace.tables)
     for name, number in named.items():
         if number > 1:
@@ -202,7 +202,7 @@ def remarks(trace: Trace) -> Iterator[str]:
 
 
 def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
-    """Why not all of it is proven; empty where it is."""
+    """Why the trace is not fully proven; empty if it is."""
     said = [*trace.order.changes, *trace.order.facts]
     newer = sum(each.verdict.unsupported for each in trace.receipts)
     refused = sum(not each.verdict.ok for each in trace.receipts) - newer
@@ -224,7 +224,7 @@ def complaint(trace: Trace, *, allow_asserted: bool = False) -> str:
 
 
 def told(each: ProvenanceEdge) -> str:
-    """A sentence, after how far it is shown."""
+    """The sentence of a statement, prefixed with its proof status."""
     if each.doubt:
         return f"in doubt: {each.sentence} {each.doubt}"
     if each.weakness:

@@ -176,7 +176,7 @@ def check_table(
 
 
 Members: TypeAlias = tuple[str, list[tuple[str, bytes]]]
-"""What the first contribution to a set-up built on, "nothing", "perpetual" or "elsewhere", and the name and the id of
+"""The starting point of a trusted setup ("nothing", "perpetual" or "elsewhere"), and the name and the id of
 each contribution."""
 
 

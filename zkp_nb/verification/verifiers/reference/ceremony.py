@@ -13,7 +13,7 @@ from zkp_nb.verification.verifiers.reference.group import Bn254, G1Point
 from zkp_nb.verification.verifiers.reference.transcript import Transcript
 
 Start = Literal["nothing", "perpetual", "elsewhere"]
-"""A secret that everybody knew, the Perpetual Powers of Tau, or a ceremony of which nothing is known here."""
+"""A publicly known secret, the Perpetual Powers of Tau, or a ceremony that this verifier does not know."""
 
 _MAGIC: Final = b"zkp-grid-tau/1\0\0"
 _MOST: Final = 250

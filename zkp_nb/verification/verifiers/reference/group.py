@@ -56,7 +56,7 @@ Projective: TypeAlias = tuple[int, int, int]
 """x / z and y / z of a point of G1."""
 
 _WINDOW: Final = 4
-"""Bits of a scalar that one addition takes care of."""
+"""The window size of scalar multiplication, in bits."""
 
 G1Point: TypeAlias = tuple[FQ, FQ, FQ]
 G2Point: TypeAlias = tuple[FQ2, FQ2, FQ2]

@@ -22,10 +22,10 @@ Line: TypeAlias = tuple[int, int, int, int]
 """`y - slope x w + shift w^3`: slope and shift, elements `a + b i` of FQ2, as `a - 9b` and `b`, since `i = w^6 - 9`."""
 
 U: Final = 4965661367192848881
-"""The number that the curve is made of."""
+"""The parameter `u` of the BN curve."""
 
 _DIGITS: Final = pseudo_binary_encoding[63::-1]
-"""Of 6u + 2, without the first, each -1, 0 or 1."""
+"""The signed binary digits (-1, 0 or 1) of 6u + 2, without the leading one."""
 
 _XI: Final = FQ2([9, 1])
 _ROOT: Final = _XI ** ((field_modulus - 1) // 6)
