@@ -35,13 +35,13 @@ if TYPE_CHECKING:
     Progress = Callable[[int, int], None]
 
 ROWS: Final = 1_000_000
-"""Rows of the tables that a setup is for, unless somebody says more."""
+"""The default maximum row count of a trusted setup."""
 
 _FEWEST_LANES: Final = 1024
-"""A small table may take so many."""
+"""The minimum number of lanes, since even a small table may use this many."""
 
 _State: TypeAlias = tuple[int, int, int] | None
-"""What tells one content of a file from another; None where there is no file."""
+"""A fingerprint that detects changes to a file; None if the file does not exist."""
 
 
 def begin(
@@ -164,7 +164,7 @@ def _contribute(
         raise SetupError(
             f"Somebody else wrote to {target} meanwhile.", todo="Run `zkp ceremony contribute` to add to it."
         )
-    # Known first: whoever is stopped in between has an id too many on their list, and never one too few.
+    # Record the id first, so that an interruption can leave an unused id, but never an unrecorded contribution.
     know(made.id, YOU)
     with _translated():
         powers.write(target)

@@ -22,8 +22,8 @@ from zkp_nb.table import Table
 from zkp_nb.verification.openings import column_label, opened_table
 
 _SMALL_DEPTH: Final = 64
-"""Proofs on grids up to this depth take a fraction of a second and little memory, and are too short for all threads:
-those of one statement are made at the same time."""
+"""Proofs on grids up to this depth take a fraction of a second and little memory, and cannot use all threads, so
+those of one statement run concurrently."""
 
 
 class LocalProver:
@@ -124,7 +124,7 @@ class LocalProver:
 
 
 def share_of(progress: Progress | None, part: int, parts: int) -> Callable[[int, int], None] | None:
-    """The callback of one of a statement's proofs."""
+    """The progress callback for one of a statement's proofs."""
     if progress is None:
         return None
     report = progress
@@ -133,7 +133,7 @@ def share_of(progress: Progress | None, part: int, parts: int) -> Callable[[int,
 
 @contextmanager
 def translated() -> Iterator[None]:
-    """Raises the engine's errors as ours."""
+    """Translates the engine's errors into this package's."""
     try:
         yield
     except (_core.Interrupted, KeyboardInterrupt) as error:

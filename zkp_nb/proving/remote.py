@@ -46,7 +46,7 @@ class _UploadLost(LedgerError):
 _PAUSE: Final = 0.2
 _PATIENCE_TO_CANCEL: Final = 3.0
 _PATIENCE_AT_WORK: Final = 5
-"""How many times longer a server may be away that has a job: the proof may have taken hours."""
+"""The factor on `patience` while the server has a job, whose proof may have taken hours."""
 
 _AWAY: Final = "waiting for the server"
 _OVER: Final = ("succeeded", "failed", "cancelled")
@@ -95,9 +95,9 @@ class RemoteProver:
     Args:
         url: of the server, "https://ledger.example.org".
         token: a JWT or an API key with the role prover.
-        tell: is given one sentence before the first upload: that the server will see the rows.
-        tls: trusted certificates; those of the system, where None.
-        patience: seconds to go on trying while the server cannot be reached; five times as long where it has a job.
+        tell: called once before the first upload, with a notice that the server will see the rows.
+        tls: trusted certificates; by default the system's.
+        patience: seconds to keep retrying while the server is unreachable; five times as long once it has a job.
 
     Raises:
         LedgerError: the address is not safe to send a token and rows to.
@@ -284,7 +284,7 @@ class RemoteProver:
             for event in self._http.events(f"{path}/events", last):
                 last = int(event.id) if event.id.isdigit() else last
                 _tell_of(event.event, event.data, task, report)
-            # The stream ends with the job, with the server, or with the network: ask which it was.
+            # The stream also ends if the server or the network fails, so ask whether the job has finished.
             result = self._result(path, report)
             if result is not None:
                 return result

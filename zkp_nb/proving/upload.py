@@ -16,10 +16,10 @@ from zkp_nb.proving.wire import table_chunks
 from zkp_nb.table import Table
 
 PIECE: Final = 4 * 1024 * 1024
-"""Bytes of one piece of an upload, as long as the network carries pieces of that size."""
+"""The initial chunk size of an upload, in bytes."""
 
 SMALLEST_PIECE: Final = 64 * 1024
-"""Pieces are halved when one does not arrive, to no less than this."""
+"""The chunk size is halved after a failed transfer, down to this minimum."""
 
 _TUS: Final = {"Tus-Resumable": "1.0.0"}
 _FRUITLESS: Final = 20
@@ -69,7 +69,7 @@ def send_table(
         except Unreachable:
             size = max(size // 2, min(SMALLEST_PIECE, PIECE))
         except Refused as refusal:
-            # An answer was lost and the server is further on, or a piece was damaged: ask where to go on.
+            # A response was lost or a chunk was corrupted: ask the server for the offset to resume from.
             if refusal.slug not in _AGAIN:
                 raise
             check()
@@ -96,7 +96,7 @@ def _send(http: Http, path: str, offset: int, piece: bytes) -> None:
         "Upload-Checksum": f"sha256 {digest}",
         **_TUS,
     }
-    # One try: after a failure it is the server who knows how far it is.
+    # No retry here: after a failure, only the server knows the current offset.
     http.answer(path, method="PATCH", content=piece, headers=headers, patience=0.0)
 
 

@@ -2,7 +2,7 @@
 
 One field for each part of each column, named "3.value" by the column's number and the part's label: int64,
 uint64, bool, or 32 bytes of a field element. The types of the columns are not in the stream but in the
-request that goes with it. The same table always gives the same bytes, so an upload can go on anywhere.
+request that goes with it. The same table always gives the same bytes, so an upload can resume at any offset.
 """
 
 from __future__ import annotations
@@ -50,10 +50,10 @@ def read_table(
     columns: Sequence[Mapping[str, Any]],
     length: int | None = None,
 ) -> Table:
-    """The table in a stream that somebody else sent.
+    """Reads a table from an untrusted stream.
 
     Args:
-        file: the stream, or the file that holds it; what reading a stream raises beside `OSError` is passed on.
+        file: the stream, or the file that holds it. Read errors other than `OSError` propagate.
         n_rows: what the request says.
         columns: for each column "name", "type" and "nullable", as a dataset's record has them.
         length: of the stream. One that would hold more cells than bytes, as a compressed one could, is refused before

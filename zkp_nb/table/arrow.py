@@ -36,19 +36,19 @@ _UTC_NAMES: Final = {
 }
 
 MAX_TEXTS: Final = 128
-"""Different texts that a column keeps."""
+"""The maximum number of distinct strings that a column keeps."""
 
 _SHORT: Final = 48
-"""Letters of a text that may be a number or a date."""
+"""The maximum length of a string that may be a number or a date."""
 
 _DIGITS: Final = bytes.maketrans(b"123456789", b"0" * 9)
 
 _BLOCK: Final = 64
 _BLOCKS: Final = 256
-"""Rows that are looked at for that lie in so many blocks of so many."""
+"""Strings are sampled from about `_BLOCKS` blocks of `_BLOCK` rows."""
 
 _USUAL_SCALES: Final = 10
-"""Digits after the point, of which most floats of 32 bits have fewer."""
+"""Most float32 values print with fewer decimal places than this."""
 
 
 def column_from_arrow(name: str, data: pa.ChunkedArray[Any]) -> Column:
@@ -101,7 +101,7 @@ def _converted(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> Col
 
 
 def unsupported(name: str, type_name: str) -> TableError:
-    """The sentence for a type that has no canonical form."""
+    """The error for a type that has no canonical form."""
     return TableError(
         f"Column {name!r} of type {type_name} cannot be committed.",
         why="Known are integers, bool, decimals, floats, text, bytes, dates, timestamps and durations.",
@@ -125,7 +125,7 @@ def is_binary(type_: pa.DataType) -> bool:
 
 
 def plain(name: str, data: pa.ChunkedArray[Any]) -> pa.ChunkedArray[Any]:
-    """Physical disguises off: run-end encoding, dictionaries of anything but text and bytes, views."""
+    """Decodes physical layouts: run-end encoding, views, and dictionaries of anything but strings and bytes."""
     if pt.is_run_end_encoded(data.type):
         values = data.type.value_type
         data = pa.chunked_array([pc.run_end_decode(chunk) for chunk in _chunks(data)], values)  # type: ignore[attr-defined]
@@ -175,7 +175,7 @@ def _single(name: str, typed: tuple[ColumnType, Cells], null: Cells | None) -> C
 
 
 def _buffers(data: pa.ChunkedArray[Any], dtype: Any, width: int = 1) -> Iterator[tuple[slice, Cells]]:
-    """Each chunk's values as they lie in memory (anything behind nulls), and their place in the column."""
+    """Each chunk's raw values (arbitrary where null), and their position in the column."""
     at, dtype = 0, np.dtype(dtype)
     for chunk in _chunks(data):
         raw = np.frombuffer(
@@ -224,7 +224,7 @@ def printed(values: Cells) -> Cells:
             left[block] &= ~same
             if not left[block].any():
                 break
-    if left.any():  # a few small ones; texts take ten times as long
+    if left.any():  # a few small values; converting through strings takes ten times as long
         found[left] = pa.array(values[left]).cast(pa.string()).cast(pa.float64())
     return found
 
@@ -248,7 +248,7 @@ def _decimals(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> tupl
 
 
 def too_long(name: str) -> TableError:
-    """The sentence for numbers beyond 38 digits."""
+    """The error for numbers beyond 38 digits."""
     return TableError(
         f"Column {name!r} holds numbers of more than 38 digits.",
         why="A cell is an exact number of at most 38 digits, so that sums cannot overflow the field.",
@@ -286,7 +286,7 @@ def _times(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> tuple[C
 
 
 def _hashed(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> Column:
-    """Text or bytes, hashed where they lie."""
+    """A column of strings or bytes, hashed without copying."""
     kind = "text" if is_text(data.type) else "bytes"
     hashes = [hash_array(name, kind, chunk) for chunk in _chunks(data)]
     heads, tails = hashes[0] if len(hashes) == 1 else map(np.concatenate, zip(*hashes, strict=True))
@@ -294,7 +294,7 @@ def _hashed(name: str, data: pa.ChunkedArray[Any], null: Cells | None) -> Column
 
 
 def _few(data: pa.ChunkedArray[Any]) -> tuple[str, ...]:
-    """The different texts among rows from all over a column; where they are many, short ones that look different."""
+    """The distinct strings in a sample of the column's rows, reduced by `some_of` if there are many."""
     if not is_text(data.type):
         return ()
     apart = max(_BLOCK, len(data) // _BLOCKS)
@@ -306,7 +306,7 @@ def _few(data: pa.ChunkedArray[Any]) -> tuple[str, ...]:
 
 
 def _with_heads(data: pa.ChunkedArray[Any], heads: Cells) -> dict[int, bytes]:
-    """The strings with these heads. They are hashed again, so a buffer that has changed gives none that is wrong."""
+    """The strings with these heads. They are hashed again, so a modified buffer cannot yield a wrong string."""
     found: dict[int, bytes] = {}
     for chunk in _chunks(data):
         own = hash_array("", "text", chunk)[0]
@@ -318,7 +318,7 @@ def _with_heads(data: pa.ChunkedArray[Any], heads: Cells) -> dict[int, bytes]:
 
 
 def some_of(texts: Iterable[str]) -> tuple[str, ...]:
-    """A few short texts: one of each kind that looks the same but for its digits, and then others."""
+    """Up to `MAX_TEXTS` short strings: first one of each pattern (ignoring which digits occur), then others."""
     short = [text for text in texts if len(text) <= _SHORT]
     looks = {text.encode(errors="replace").translate(_DIGITS): text for text in reversed(short)}
     return tuple([*dict.fromkeys([*looks.values(), *short])][:MAX_TEXTS])

@@ -46,11 +46,11 @@ def same_values(column: Column, other: Column) -> bool:
 
 
 def numbers(name: str, values: Sequence[Cells], null: Cells | None, convert: Callable[[], Column]) -> Column:
-    """A column of numbers: one that is at hand and was made of the same values, or a new one.
+    """A column of numbers: a cached one that was made of the same values, or a new one.
 
     Args:
-        values: vectors of one type, one after another; anything where null.
-        null: which rows are; None where none is.
+        values: consecutive chunks of one type; arbitrary where null.
+        null: the null mask; None if there are no nulls.
         convert: makes the column.
     """
     rows, dtype = sum(map(len, values)), values[0].dtype
@@ -81,7 +81,7 @@ def strings(
 
 
 def shared(column: Column) -> Column:
-    """The same column, with the very cells of a cached one if they are equal."""
+    """The same column, sharing the cells of a cached one if they are equal."""
     rows = len(column.data[0])
     if rows < _FEWEST:
         return column

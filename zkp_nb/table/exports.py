@@ -12,7 +12,7 @@ from zkp_nb.util.modules import imported
 
 _EXPORTS: Final = ("__arrow_c_stream__", "__arrow_c_array__")
 _BATCH: Final = 65_536
-"""Rows that are asked for at a time."""
+"""Rows per requested batch."""
 
 
 def is_of(obj: object, library: str, *names: str) -> bool:
@@ -33,7 +33,7 @@ def is_streamed(obj: object) -> bool:
 
 
 def exports_table(obj: object) -> bool:
-    """Whether it hands over Arrow tables. Nothing of it is read."""
+    """Whether the object exports Arrow tables. No data is read."""
     if _is_on_disk(obj) or _is_of_hugging_face(obj):
         return True
     # A single column is exported, too, and has a type of its own.
@@ -42,7 +42,7 @@ def exports_table(obj: object) -> bool:
 
 
 def exported(obj: Any) -> pa.Table:
-    """All rows of what hands over Arrow tables, read now.
+    """Reads all rows of an object that exports Arrow tables.
 
     Raises:
         TableError: they cannot be read, or were read before.

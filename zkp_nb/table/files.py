@@ -78,7 +78,7 @@ def reading_errors(file: DataFile) -> Iterator[None]:
     except PermissionError:
         raise TableError(f"There is no permission to read {file.name!r}.", todo="Check its owner.") from None
     except (pa.ArrowException, *_DAMAGED, *_BADLY_PACKED) as error:
-        # What the libraries say may quote the file.
+        # The libraries' messages may quote the file's contents.
         raise TableError(
             f"The file {file.name!r} cannot be read as {'Parquet' if os.path.isdir(file) else _suffix(file)}.",
             why=f"The reader reports {type(error).__name__}.",

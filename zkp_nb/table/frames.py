@@ -71,7 +71,7 @@ def may_be_mixed(frame: object) -> set[str]:
 
 @reporting_memory("read the table")
 def at_hand(frame: object) -> Any:
-    """A frame that can be read again and again: of a query, a stream or what lies on disk the rows that it has now."""
+    """A frame that can be read repeatedly. Queries, streams and on-disk data are materialized."""
     frame = as_frame(frame)
     if is_pandas(frame) or is_of(frame, "polars", "DataFrame") or isinstance(frame, pa.Table):
         return frame
@@ -106,8 +106,8 @@ def from_frame(
     Args:
         frame: pandas or polars DataFrame or Series, dataset of Hugging Face or pyarrow, or any table with the Arrow
             PyCapsule interface.
-        scales: digits after the point, for columns of numbers. Floats without a last digit are rounded, and the
-            column's type says so; of all others every value must be exact with that many.
+        scales: decimal places, for columns of numbers. Floats that are not exact decimals are rounded, and the
+            column's type records that; in other columns every value must be exact at that scale.
         widths: bits (8, 16, 32, 64, signed) or a name such as `"uint16"`, for columns of int or decimal. A
             narrower width is public, is checked, and makes proofs about ranges smaller and faster. For a column
             of strings, the most bytes of one, which is rounded up to a multiple of 31. They are then packed, which

@@ -13,7 +13,7 @@ from zkp_nb.table.index import has_row_labels, level_names, name_text
 from zkp_nb.table.objects import committed_values, object_column
 
 _WRITTEN: Final = ("PeriodDtype", "IntervalDtype")
-"""What only pandas has: months and bins, taken as the texts that it writes for them."""
+"""Periods and intervals, which only pandas has. They are committed as the strings that it prints."""
 
 
 def pandas_columns(frame: Any) -> list[tuple[Any, pa.ChunkedArray[Any] | Column]]:
@@ -26,7 +26,7 @@ def pandas_columns(frame: Any) -> list[tuple[Any, pa.ChunkedArray[Any] | Column]
 
 
 def pandas_column(frame: Any, name: str) -> Any:
-    """The column that is committed under a name, with the values that are.
+    """The column that is committed under a name, with its values as they are committed.
 
     Raises:
         KeyError: there is none.

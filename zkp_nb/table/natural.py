@@ -33,7 +33,7 @@ from zkp_nb.table.repacking import as_hashed, as_packed
 from zkp_nb.table.rounding import rounded
 
 _I64: Final = (-(2**63), 2**63 - 1)
-_PROBE: Final = 4096  # rows looked at before a whole column is: most refusals come at once
+_PROBE: Final = 4096  # rows checked before the whole column, since most failures show early
 
 
 def natural(column: Column) -> Column:
@@ -103,7 +103,7 @@ def natural_decimals(name: str, values: Cells | list[int], scale: int) -> tuple[
 
 
 def natural_floats(values: npt.NDArray[np.float64], null: Cells | None) -> tuple[ColumnType, Cells]:
-    """Finite floats and infinities, 0.0 where null, to int, decimal or float64; they may be written over."""
+    """Converts floats without NaN (0.0 where null) to int, decimal or float64. May overwrite `values`."""
     for scale in range(FLOAT_MAX_SCALE + 1):
         if have_scale(values[:_PROBE], scale) and have_scale(values, scale):
             type_ = ColumnType.decimal(scale) if scale else ColumnType.integer()
@@ -203,7 +203,7 @@ def _rescaled(column: Column, target: ColumnType) -> Cells:
 def _as_floats(column: Column, target: ColumnType) -> Cells:
     cells = column.data[0]
     scale = column.type.scale or 0
-    # Only what comes back as the same number: see have_scale.
+    # Only values that round-trip exactly: see have_scale.
     exact = cells.ndim == 1 and scale <= FLOAT_MAX_SCALE
     if not exact or max(-int(cells.min()), int(cells.max())) >= float_limit(scale):
         raise TableError(
@@ -240,7 +240,7 @@ def _zeroed(cells: Cells, null: Cells | None) -> Cells:
 
 
 def check_scale(name: str, scale: object) -> int:
-    """A declared scale, or a sentence about it."""
+    """Validates a declared scale."""
     if isinstance(scale, bool) or not isinstance(scale, int) or not 0 <= scale <= MAX_SCALE:
         raise TableError(f"The scale declared for column {name!r} is not an integer from 0 to {MAX_SCALE}.")
     return scale

@@ -97,14 +97,14 @@ def _records(name: str, values: Any) -> Iterator[tuple[Cells, Bytes]]:
             code = _codes(name, held[at])
             pair = np.concatenate([np.broadcast_to(called[place], (len(rows), 32)), code], axis=1)
             codes.append(pair)
-            # Whether a field is null or not there is a difference that not every library keeps.
+            # Not every library distinguishes a null field from a missing one.
             used.append(np.broadcast_to(code[:, :1] != 0, pair.shape))
         joined, there = np.concatenate(codes, axis=1), np.concatenate(used, axis=1)
         yield hash_values(HASH_TAGS["record"], joined[there], _ends(there), is_null(rows))
 
 
 def _ends(used: Cells) -> Cells:
-    """Where the bytes in use of each row begin among all of them, and last where they end."""
+    """The offset of each row's used bytes among all used bytes, followed by their total."""
     return np.append(0, np.cumsum(used.sum(axis=1), dtype=np.int64))
 
 

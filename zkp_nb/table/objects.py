@@ -190,10 +190,10 @@ def _nested(name: Any, values: list[Any]) -> pa.ChunkedArray[Any]:
 
 
 def _is_kept(value: Any, type_: Any) -> bool:
-    """Whether values stay what they are.
+    """Whether Arrow's conversion to this type preserves the value.
 
-    Arrow takes bytes for texts where there are both, also as names, sets for lists in any order, and of a masked array
-    what the mask hides.
+    Arrow coerces between bytes and strings (also in field names), turns sets into lists in arbitrary order, and
+    ignores the mask of a masked array.
     """
     if value is None:
         return True

@@ -90,7 +90,7 @@ def _in_rows(column: Column, rows: Places) -> tuple[Bytes, Places]:
     array = getattr(column.texts, "rows", None)
     if array is None or len(array) != len(column.data[0]):
         return np.empty(0, np.uint8), np.zeros(len(rows), np.int64)
-    import pyarrow as pa  # A verifier does without it.
+    import pyarrow as pa  # Imported here, since verifiers run without it.
 
     # From the buffer, as converting a NumPy array imports pandas.
     places = pa.Array.from_buffers(pa.int64(), len(rows), [None, pa.py_buffer(rows.data)])

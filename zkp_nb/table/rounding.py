@@ -25,15 +25,15 @@ from zkp_nb.formats.cells.rounding import decimal_places, how_exact, largest_mag
 from zkp_nb.formats.cells.types import MAX_SCALE, ColumnType
 
 _SURE: Final = 13
-"""Digits that some sums and products leave right: of `price * 1.19` they show the last one."""
+"""Significant digits that stay correct after a few float operations, enough to recover `price * 1.19` exactly."""
 
 
 def fitting(column: Column, most: int = MAX_SCALE) -> ColumnType:
-    """The type in which a column of floats keeps the digits that it would have without errors of floating point, else
-    `DIGITS`, at most so many after the point. It is a narrow one where that suffices, as proofs are faster then.
+    """The rounded type for a column of floats: the scale of its values without floating-point noise, or else `DIGITS`
+    significant digits, with at most `most` decimal places. It has 32 bits if they suffice, which makes proofs faster.
     """
     values = float_values(column.data[0])
-    values = values[np.isfinite(values)]  # nulls are no numbers
+    values = values[np.isfinite(values)]  # drop nulls and infinities
     scale = decimal_places(values, _SURE)
     cells, last = _nearest(values, scale), scale
     while last and cells is not None and not (cells % 10).any():
@@ -73,7 +73,7 @@ def rounded(column: Column, target: ColumnType) -> Column:
 
 
 def as_floats(column: Column) -> Cells:
-    """The codes of numbers of at most 64 bits as floats, and those that a rounded column was made of; 0 where null."""
+    """The float codes of a numeric column of at most 64 bits, before any rounding; 0 where null."""
     if column.type.kind == "float64":
         return column.data[0]
     if column.floats is not None:
@@ -83,7 +83,7 @@ def as_floats(column: Column) -> Cells:
 
 
 def lost(column: Column) -> npt.NDArray[np.bool_]:
-    """Where a column was rounded, and not only freed from errors of floating point."""
+    """The rows in which rounding removed more than floating-point noise."""
     if column.floats is None:
         return np.zeros(len(column.data[0]), np.bool_)
     values = float_values(column.floats)
@@ -94,7 +94,7 @@ def lost(column: Column) -> npt.NDArray[np.bool_]:
 
 
 def _nearest(values: npt.NDArray[np.float64], scale: int) -> Cells | None:
-    """`rint(values * 10^scale)`; None where that is infinite, or beyond what floats tell apart."""
+    """`rint(values * 10^scale)`; None if a result is infinite or exceeds the precision of floats."""
     cells, factor = np.empty(len(values), np.int64), 10.0**scale
     for block in blocks(len(values)):
         scaled = np.rint(values[block] * factor)

@@ -74,13 +74,13 @@ class Stream:
         return self.partition_rows is not None or self._budget() is not None
 
     def most_rows(self, schema: pa.Schema) -> int:
-        """Up to this many rows are one table. Without a budget, that may take the machine's memory."""
+        """The most rows that are read as one table. Without a budget, the limit is the machine's memory."""
         if self.is_limited:
             return self.partition_rows or max(_rows_within(self._budget() or 0, schema), 0)
         return max(_rows_within(psutil.virtual_memory().total, schema), _filling(_MIN_LANES))
 
     def rows_per_partition(self, schema: pa.Schema) -> int:
-        """The size of partitions. It fills a power of two of lanes, as a proof costs nearly as much as if it did."""
+        """Rows per partition. They fill a power of two of lanes, since fewer would cost nearly as much to prove."""
         if self.partition_rows:
             return self.partition_rows
         budget = self._budget()

@@ -130,11 +130,11 @@ class Table:
     def rounded(
         self, names: Collection[str], most: int = MAX_SCALE, types: Mapping[str, ColumnType] | None = None
     ) -> Table:
-        """The same with these columns of floats rounded to a few digits.
+        """The table with these float columns rounded to a few digits.
 
         Args:
-            most: digits after the point that any of them keeps.
-            types: those that some of them get instead.
+            most: the maximum number of decimal places.
+            types: explicit types for some of the columns.
 
         Raises:
             TableError: one holds infinities, or numbers that are too large or too small.

@@ -1,4 +1,4 @@
-"""What a column remembers of its strings, which its hashes do not tell."""
+"""The strings that a column keeps, since its hashes cannot be inverted."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ Finder: TypeAlias = "Callable[[Cells], dict[int, bytes]]"
 
 
 class Texts(tuple[str, ...]):
-    """Some strings of a column, and a way to all others. Columns that are derived from it pass this on as it is.
+    """A sample of a column's strings, and a function that finds the others. Derived columns inherit it unchanged.
 
     Attributes:
         rows: the Arrow array that was read, if any. A derived column has other rows.

@@ -129,7 +129,7 @@ def _picked(
     ties = order.settle(rows, picking.site, found, groups.key.order if groups.key else ())
     alike = [it for it in picking.measures if reads_ties(it) and it.order == measure.order]
     if ties is Ties.OPEN and len(alike) > 1:
-        # Otherwise each could pick another row, and their values together would be those of no order.
+        # Otherwise each measure could pick a different row, a combination that no single order gives.
         values = {it: relation.value(it.arg) for it in alike if it.arg}
         tie_break = partial(_tie_break, relation.rows, groups, order, alike, values, picking.guide)
         numbering = Numbering.of(relation.rows, groups.key, order, tie_break)
@@ -196,7 +196,7 @@ def summed(scope: Groups | Frame, rows: Rows, function: str, value: Value) -> Va
 
 
 def _leading(groups: Groups, rows: Rows, order: Order) -> Places:
-    """The rows that no row of their group comes before; for the prover."""
+    """The rows that come first in their group, including ties; for the prover."""
     live = np.flatnonzero(rows.mask)
     places, ranks = groups.places()[live], order.ranks(rows)[live]
     least = np.full(rows.count, rows.count)
@@ -220,7 +220,7 @@ def _least(
     groups: Groups, rows: Rows, order: Order, value: Value, null: Term,
     preferred: Callable[[Places], Places] | None = None, ties: Ties | None = None,
 ) -> Value:  # fmt: skip
-    """The value of one of the rows of each group that none of them comes before.
+    """The value of a row that comes first in each group.
 
     Args:
         ties: what is proven of the rows that tie with it.

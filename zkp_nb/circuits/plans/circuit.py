@@ -38,10 +38,10 @@ NARROW: Final = 32
 """The width of all range checks of a space whose numbers allow it."""
 
 SMALL: Final = 256
-"""Up to this many rows cost so little that the prover discloses nothing to make them cheaper."""
+"""Spaces of up to this many rows are so cheap that the prover discloses nothing to speed them up."""
 
 MAX_CONSTRAINTS: Final = 2000
-"""More do not fit one entry. The limit also bounds the work that a forged statement causes."""
+"""More do not fit one ledger entry. The limit also bounds the work that a forged statement causes."""
 
 _FIELD: Final = ColumnType.decimal(0, 128)
 _WORD: Final = ColumnType.integer()
@@ -78,13 +78,13 @@ class Circuit:
         self.untyped: set[tuple[str, int]] = set()
         """Committed columns whose cells it only moves or fixes, so that it does not rely on their types."""
         self.grounded: dict[Wire, tuple[int, int]] = {}
-        """Intervals that hold on all rows, and that rest on the window of no large table."""
+        """Intervals that hold on all rows without relying on the window of a large table."""
         self.bounded: dict[Wire, tuple[int, int]] = {}
         """The intervals that comparisons on all rows prove of committed columns."""
         self.hides_magnitudes = False
         """The prover takes no windows, and the full width of every range check."""
         self.is_part = False
-        """It is about one partition. All choose alike, so widths are not chosen, and windows have no unit or slack."""
+        """Whether it covers one partition. All share choices, so widths are fixed and windows have no unit or slack."""
         self.settled_ties: tuple[int, ...] = ()
         """The numbers of the operators whose ties it proves not to matter."""
         self.has_total_order = False
@@ -98,13 +98,13 @@ class Circuit:
         self._is_finished = False
 
     def once(self, key: Hashable, make: Callable[[], T]) -> T:
-        """A gadget that is built only the first time that its key is asked for."""
+        """Builds a gadget on the first request for its key, and caches it."""
         if key not in self._made:
             self._made[key] = make()
         return cast("T", self._made[key])
 
     def defer(self, action: Callable[[], None]) -> None:
-        """Runs an action at the end, when all that one constraint can prove together is known."""
+        """Runs an action at the end, so that one constraint can cover everything collected until then."""
         self.check_open()
         self._deferred.append(action)
 
@@ -135,7 +135,7 @@ class Circuit:
         return self._spaces.setdefault(rows, Space(self, rows))
 
     def narrowable(self) -> tuple[int, ...]:
-        """The row counts of the spaces whose range checks can be cut to `NARROW` bits; for a verifier, that might."""
+        """Row counts of the spaces whose range checks fit `NARROW` bits. A verifier gets all candidates."""
         wide = [
             it
             for it in (self.constraints if self.version == 1 else ())
@@ -208,7 +208,7 @@ class Circuit:
         return self._cells[wire]
 
     def columns(self) -> list[Column]:
-        """Those of the inputs and the output, for the prover."""
+        """The columns of the inputs and the output, for the prover."""
         return [column for table in self._tables.values() for column in table.columns]
 
     def witness_columns(self) -> dict[int, tuple[Column, ...]]:
@@ -253,15 +253,15 @@ class Space:
         return evaluate(term, self.rows, self.circuit.cells)
 
     def comparable(self, term: Term) -> Integers:
-        """The same only for comparing rows, so a committed column of uint64 stays as it is."""
+        """Like `values`, but only for comparing rows, so a committed uint64 column is not converted."""
         return self.circuit.cells(term.wire) if term.wire else self.values(term)
 
     def words(self, term: Term) -> Integers:
-        """The same modulo 2^64, as uint64."""
+        """Like `values`, modulo 2^64, as uint64."""
         return evaluate_words(term, self.rows, self.circuit.cells)
 
     def word(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:
-        """Like `wire`, for honest cells that fit int64. They are cheaper to commit, but no less free to lie."""
+        """Like `wire`, for honest cells that fit int64. They are cheaper to commit, but equally unconstrained."""
         return self.term(self.circuit.allocate(self.rows, _WORD, cells), low, high)
 
     def wire(self, low: int, high: int, cells: Callable[[], Integers]) -> Term:

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from zkp_nb.table import Table
 
 _FEW: Final = 32
-"""A table is small beside one with this many times its rows."""
+"""A table counts as small relative to one with this many times its rows."""
 
 
 class Copy(NamedTuple):
@@ -80,7 +80,7 @@ class Side(NamedTuple):
 
 
 class PublicRows(tuple[Side, ...]):
-    """The right sides of a public table, one for each row. There are thousands, so what follows from them is kept.
+    """The right sides of a public table, one for each row. There are thousands, so derived values are cached.
 
     Attributes:
         entries: their fractions.
@@ -91,7 +91,7 @@ class PublicRows(tuple[Side, ...]):
     @staticmethod
     @lru_cache(maxsize=64)
     def of(table: tuple[tuple[int, ...], ...]) -> PublicRows:
-        """Those of a table of integers."""
+        """The sides of a table of integers."""
         lifted = cache(lift)
         rows = PublicRows(Side(1, ONE, (*map(lifted, row),)) for row in table)
         rows.entries = [((1,), row) for row in table]
@@ -233,7 +233,7 @@ class Compiler:
         self._builder, self._witnesses, self._tables, self._plain = builder, witnesses, tables, plain
 
     def add(self, constraint: Constraint) -> None:
-        """Adds one."""
+        """Adds one constraint."""
         copies, table = (
             constraint.copies if isinstance(constraint, Zero | Balance) else (),
             self._builder.table,

@@ -16,7 +16,7 @@ from zkp_nb.formats.plan.operators import Named, Project, Scan, Sort, SortKey
 from zkp_nb.formats.records import DatasetRecord
 
 SUFFIX: Final = " as decimals"
-"""Of the name of a copy."""
+"""Appended to the name of a copy."""
 
 
 def row_by_row(columns: Mapping[str, Expr], names: Collection[str]) -> Project:

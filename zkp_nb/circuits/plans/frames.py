@@ -1,4 +1,4 @@
-"""The frame of a window: for each row, the rows of its partition from so many before it to so many after it."""
+"""The frame of a window: for each row, a range of preceding and following rows of its partition."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.util.arrays import np
 
 MAX_LISTED: Final = 1 << 22
-"""Rows times the length of their frames, where a measure needs every frame written out."""
+"""Limit on rows times frame length, for measures that need every frame materialized."""
 
 
 class Frame:

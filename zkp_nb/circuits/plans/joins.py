@@ -52,7 +52,7 @@ class Strategy(IntEnum):
     TOTAL = 2
     """Every left row has a partner."""
     FOREIGN_KEY = 3
-    """The same of all rows of the right space, before any filter. The partner counts if it is live."""
+    """Like `TOTAL`, matched against the unfiltered right space. A partner counts only if it is live."""
 
 
 _STRATEGY_REVEALS: Final = {
@@ -107,7 +107,7 @@ class Equijoin:
         self.build, self.build_key = Keyed(right, [pair[1] for pair in keys]).resolve()
 
     def strategy(self) -> Strategy:
-        """The one that the prover takes."""
+        """The strategy that the prover takes."""
         return Strategy(self.build.circuit.join_strategy(self.build.count, self._cheapest))
 
     def leak(self, strategy: int) -> Leak | None:
@@ -128,7 +128,7 @@ class Equijoin:
             return Strategy.MATCH
         if not is_unique(self.build, self.build_key):
             return Strategy.PAIRS
-        # The foreign key comes first, as it tells nothing about what a filter does.
+        # The foreign key comes first, as it discloses nothing about the effect of a filter.
         for strategy in (Strategy.FOREIGN_KEY, Strategy.TOTAL):
             source = self._source(strategy)
             if strategy is Strategy.TOTAL and not source.is_key(self.build_key.order):
@@ -218,7 +218,7 @@ def _pairs_leak(bits: int) -> Leak:
 
 
 def _room(pairs: int) -> int:
-    """The base-2 logarithm of a space for that many pairs, which tells their number only roughly."""
+    """The base-2 logarithm of a space for that many pairs, which discloses their number only roughly."""
     bits = max(pairs - 1, 63).bit_length()
     if 1 << bits > MAX_ROWS:
         raise Unsupported(

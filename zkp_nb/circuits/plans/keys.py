@@ -35,7 +35,7 @@ class Key(NamedTuple):
 
     @property
     def parts(self) -> tuple[Term, ...]:
-        """All of it."""
+        """All parts of the key."""
         return self.order + self.rest
 
 

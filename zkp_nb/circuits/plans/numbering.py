@@ -63,7 +63,7 @@ class Numbering:
         return rows.circuit.once(name, lambda: cls(rows, key, order, tie_break))
 
     def settle(self, order: Order, site: Site, values: Sequence[Value] | None) -> None:
-        """Proves, if the prover can, that tied rows are none, or equal in these values.
+        """Proves, if the prover can, that there are no ties, or that tied rows are equal in these values.
 
         Args:
             order: its own, with the caller's blurs.
@@ -117,7 +117,7 @@ class Numbering:
         return integers.take(self.sorted, np.clip(rows.values(place) - 1, -1, len(self.sorted)), -1)
 
     def _starts(self, continues: Term) -> Places:
-        """For each row in sequence, where the last row up to it is on which the bit is 0."""
+        """For each row in sequence, the index of the last row up to it on which the bit is 0."""
         return np.maximum.accumulate(np.where(self.along(continues), 0, np.arange(len(self.sorted))))
 
     # -- other rows
@@ -135,7 +135,7 @@ class Numbering:
         return self._previous[term].within(min(term.low, 0), max(term.high, 0))
 
     def _link(self) -> None:
-        """Every place but the last is some row's previous one, and so is 0: the places are 1, 2, 3 and so on."""
+        """Each place from 0 to the last but one precedes some row, which forces the places to be 1, 2, 3, ..."""
         self._is_linked = True
         if not self._previous:
             return

@@ -115,7 +115,7 @@ class Order:
         return ties
 
     def apart(self, steps: Sequence[Term], where: Term = ONE) -> list[Term]:
-        """Of the differences between two rows, those whose first nonzero one is positive only if the true keys differ.
+        """Adjusts two rows' key differences so that the first nonzero one is positive only if the true keys differ.
 
         Args:
             where: on other rows they have the sign of the approximations' difference.

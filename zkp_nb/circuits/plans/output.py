@@ -189,7 +189,7 @@ def _places(
 
 
 def _clusters(a: Integers, b: Integers) -> list[Places]:
-    """Numbers for the values of two columns that are nearly the same multiset: the same for values that are near."""
+    """Cluster labels for two columns that are nearly the same multiset; nearby values share a label."""
     a, b = a / 64, b / 64  # so that differences do not overflow
     both = np.concatenate([a, b])
     order, found = np.argsort(both), np.zeros(len(both), np.int64)

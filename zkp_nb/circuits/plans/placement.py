@@ -27,7 +27,7 @@ class Placement:
     def __init__(self, rows: Rows, order: Order, copies: Sequence[tuple[SourceColumn, SourceColumn]]) -> None:
         self.rows, self.order, self.copies = rows, order, copies
         self.in_order = rows.count == 1 or order.is_position(rows)
-        """Whether the output has the live rows in the order in which they lie."""
+        """Whether the output keeps the live rows in their physical order."""
         self.site = Site(rows.circuit, "the output")
         """It is open unless the order of the output is proven to be total."""
 

@@ -65,7 +65,7 @@ class PlanStatement(Statement):
         ties: the operators whose ties are proven not to matter, by their numbers in `plan.ties.numbered`.
         total_order: no two rows of the output are tied in the keys that it is ordered by.
         max_proof: the most bytes of each proof, from version 2 on.
-        hides_magnitudes: windows and widths were turned off, so taking none tells nothing. No constraint reads it.
+        hides_magnitudes: windows and widths were turned off, so their absence leaks nothing. No constraint reads it.
     """
 
     kind: ClassVar[str] = "plan"

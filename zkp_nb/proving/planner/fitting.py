@@ -1,4 +1,4 @@
-"""A plan is only a hint: it counts where it gives the user's table from the committed ones."""
+"""A plan is only a hint: it is used only if it reproduces the user's table from the committed ones."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class Planned:
         return {self.tables[name].dataset_id for name in position_dependence(self.plan, schemas).content}
 
     def fitted(self, table: Table) -> Planned:
-        """Itself, if the table is its result.
+        """Returns this plan after checking that the table is its result.
 
         Raises:
             StatementError: it is not the result, or the plan cannot be proven.

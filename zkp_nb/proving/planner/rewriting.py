@@ -1,4 +1,4 @@
-"""Rewrites of a plan that keep its result: pruning, and what keeps its constants from disclosing data."""
+"""Rewrites that preserve a plan's result: pruning, and keeping its constants from disclosing data."""
 
 from __future__ import annotations
 

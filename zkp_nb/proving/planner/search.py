@@ -1,4 +1,4 @@
-"""Finds the strongest plan that a front end's reading supports: all columns and the order, or as much as holds."""
+"""Finds the strongest plan that a front end's result supports: all columns and the order, or as much as holds."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class Fit:
     """A plan whose result a table is.
 
     Attributes:
-        unproven: why, for each column that the plan leaves open.
+        unproven: the reason for each column that the plan does not prove.
     """
 
     planned: Planned
@@ -36,7 +36,7 @@ def result_of(plan: Plan, schemas: Mapping[str, Sequence[str]]) -> Result:
 
 
 class Search:
-    """One reading and one table.
+    """The search for a plan that fits one table, given one front-end result.
 
     Args:
         partial: columns may be left unproven.

@@ -2,8 +2,8 @@
 
 A commitment hides a table because its blinding is drawn from a 32-byte seed. The seed and the table
 together open it; the seed is kept here and nowhere else. Whoever has a seed can test guesses
-about the table against its public commitments, so the file is readable by its owner alone and git is
-told to leave it. It also keeps what the log must not have: the source code of asserted steps, and private names.
+about the table against its public commitments, so the file is readable by its owner alone and is
+ignored by git. It also keeps what the log must not have: the source code of asserted steps, and private names.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ class Vault:
         path: str | None = None,
         parents: Iterable[str] = (),
     ) -> None:
-        """Keep how a dataset was committed, durably before this returns.
+        """Store the opening of a dataset's commitment. It is durable when this returns.
 
         Args:
             dataset_id: id of its record.
@@ -145,7 +145,7 @@ class Vault:
         return seed
 
     def datasets_of(self, digest: bytes) -> list[str]:
-        """Ids of the datasets committed from a frame with this content, in the order they came."""
+        """Ids of the datasets committed from a frame with this content, oldest first."""
         with self._database.reading() as connection:
             rows = connection.execute(
                 "SELECT dataset FROM openings WHERE digest = ? ORDER BY rowid", (digest,)
@@ -161,7 +161,7 @@ class Vault:
         return [dataset for (dataset,) in rows]
 
     def location(self, dataset_id: str) -> str | None:
-        """Where the data of a dataset lies; None where that was not said."""
+        """The path of a dataset's data; None if none was recorded."""
         with self._database.reading() as connection:
             row = connection.execute("SELECT path FROM openings WHERE dataset = ?", (dataset_id,)).fetchone()
         return None if row is None else row[0]

@@ -29,7 +29,7 @@ def check_row_count(name: str, rows: int) -> None:
     """Refuses a file that has more rows than can be committed.
 
     Raises:
-        TableError: it has.
+        TableError: it has too many rows.
     """
     if rows > MAX_ROWS:
         raise TableError(

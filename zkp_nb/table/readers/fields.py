@@ -202,11 +202,11 @@ class _Parser:
         return "float64" if is_rounded else self.expected
 
     def _plain(self, delimiter: str, evidence: set[str | None]) -> Any:
-        """The numbers without separators. A column of nothing but values like 1,200 takes those of the others."""
+        """The numbers without separators. An ambiguous column (only values like 1,200) follows the other columns."""
         values, mark = self.values, self.marks[0]
         if len(self.marks) == 2 and any_match(values, "[.,]"):
             has_commas = any_match(values, ",")
-            # No program writes 950 beside 1.200 for 1.2. A single column has no delimiter that would tell.
+            # Next to 950, 1.200 is unlikely to mean 1.2. A single column has no delimiter to give a hint.
             is_grouped = any_match(values, r"\.\d\d0$") and (self.is_alone or any_match(values, r"^-?\d+$"))
             is_open = delimiter != "," or has_commas or is_grouped
             known = evidence - {","} if delimiter == "," else evidence
@@ -250,7 +250,7 @@ class _Parser:
 
         if (found := convert(self.values)) is not None:
             return self._in_expected_zone(found)
-        good, bad = 0, len(self.values)  # lengths of beginnings that can and cannot be converted
+        good, bad = 0, len(self.values)  # lengths of prefixes that can and cannot be converted
         while bad - good > 1:
             middle = (good + bad) // 2
             good, bad = (good, middle) if convert(self.values[:middle]) is None else (middle, bad)

@@ -12,7 +12,7 @@ from zkp_nb.table.readers.options import DataFile
 
 MAX_DIGITS: Final = 38
 _FLOAT_DIGITS: Final = 15
-"""Every decimal of so many digits survives the way through a float."""
+"""Every decimal with this many digits round-trips through a float."""
 
 _MONEY_SCALE: Final = 8
 _PROBE: Final = 64

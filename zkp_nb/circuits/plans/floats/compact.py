@@ -38,10 +38,10 @@ from zkp_nb.errors import StatementFalse
 from zkp_nb.util.arrays import np
 
 LARGE: Final = 2**14
-"""Rows from which on the prover uses them. Below, their public tables cost more than they save."""
+"""The row count from which the prover uses these gadgets. Below it, their public tables cost more than they save."""
 
 _TOP_BITS: Final = 16
-"""Of a code: its sign, its exponent and 4 bits of its fraction. The others are three whole limbs."""
+"""The top bits of a code: sign, exponent and 4 bits of the fraction. The rest are three whole limbs."""
 _LOW_BITS: Final = 64 - _TOP_BITS
 _PER_BINADE: Final = IMPLICIT >> _LOW_BITS
 _TOP_OF_ZERO: Final = CODE_OF_ZERO >> _LOW_BITS

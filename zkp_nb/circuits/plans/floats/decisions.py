@@ -1,7 +1,7 @@
-"""Functions of reals that jump: signs, comparisons and rounding.
+"""Discontinuous functions of reals: signs, comparisons and rounding.
 
 A decision is proven to be that of the true value where it can be. Otherwise it is left open for values within a
-margin of the jump, which the statement names.
+margin of the discontinuity, which the statement names.
 """
 
 from __future__ import annotations
@@ -120,7 +120,7 @@ def signs(
 
 
 def whole_signs(rows: Rows, value: Value, found: Signs) -> Signs:
-    """The same with the signs of the infinities."""
+    """`found`, extended with the signs of the infinities."""
     if value.infinite == ZERO:
         return found
     above, below = rows.is_zero(value.infinite - 1), rows.is_zero(value.infinite + 1)
@@ -260,7 +260,7 @@ def rounded(
 
 
 class Blur(NamedTuple):
-    """What it takes to order rows by an approximation.
+    """The uncertainty in ordering rows by an approximation.
 
     Attributes:
         gap: numbers that are further apart than this are in the order of the true values.
@@ -277,8 +277,8 @@ def as_key(rows: Rows, value: Value) -> Value:
 
 
 def blurred(rows: Rows, value: Value, decision: Literal["key", "order"]) -> tuple[Value, Blur | None]:
-    """An exact value that is equal and ordered as this one is, but for a blur. That of an order is the caller's to
-    settle, from version 2 on.
+    """An exact value with the same equality and order as this one, up to a `Blur`. From version 2 on, the caller
+    must settle the blur of an order.
     """
     if value.kind != "real" and (value.divisor == ONE or decision == "order"):
         return value, None

@@ -16,7 +16,7 @@ from zkp_nb.util.arrays import np
 
 
 def _digits(constant: Integers) -> int:
-    """The constant is 0 on rows that are not live."""
+    """The value of a constant vector, which is 0 on rows that are not live."""
     return int(constant[np.abs(constant).argmax()])
 
 

@@ -190,7 +190,7 @@ def _times_constant(value: Value, factor: Fraction) -> Value:
 
 
 def _near_one(rows: Rows, value: Value) -> Value:
-    """The same real, which loses digits as a difference from 1 does."""
+    """The same real with 1 as its addend, since it loses precision like a difference from 1."""
     one = reals.as_addend(rows, constant(1), rows)
     return replace(value, approximation=replace(reals.about(value), addends=(one,)))
 

@@ -35,7 +35,7 @@ def _guide(rows: Rows, function: str, *args: Value) -> Integers:
 
 
 def _doubt(rows: Rows, function: str, args: Sequence[Value], result: Value) -> None:
-    """Notes that floating point may have decided otherwise."""
+    """Records that floating-point arithmetic may have given a different decision."""
 
     def differs(arithmetic: Arithmetic) -> bool:
         ours = reals.nearest_floats(rows, result)
@@ -138,7 +138,7 @@ def _divide(rows: Rows, a: Value, b: Value) -> Value:
 
 
 def extreme(rows: Rows, sign: int, values: Sequence[Value]) -> Value:
-    """The greatest or least approximation, which is as near to the true one as each is."""
+    """The greatest or least approximation. Its error is bounded by the errors of the arguments."""
 
     def better(a: Value, b: Value) -> Value:
         beyond = a.number.size + b.number.size + 1

@@ -21,7 +21,7 @@ from zkp_nb.errors import StatementFalse
 from zkp_nb.util.arrays import np
 
 STEP: Final = 8
-"""Public bit counts and exponents are multiples of this, so they tell a magnitude only to a factor of 256."""
+"""Public bit counts and exponents are multiples of this, so they disclose a magnitude only to a factor of 256."""
 
 
 def pick(rows: Rows, low: int, high: int, wanted: Callable[[], int], reveals: Reveals, step: int = 1) -> int:

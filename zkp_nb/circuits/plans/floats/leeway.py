@@ -117,7 +117,7 @@ class Leeway:
         return (each for each in known if any(doubt(each) for doubt in self.doubts))
 
     def terms(self) -> FloatTerms | None:
-        """What the statement says of it."""
+        """The float fields of the statement."""
         if not (self.floating or self.tolerances or self.relative or self.margins or self.is_compact):
             return None
         return FloatTerms(
@@ -133,7 +133,7 @@ class Leeway:
         self.margins[decision] = max(exponent, self.margins.get(decision, exponent))
 
     def note(self, floats: Integers) -> None:
-        """Looks whether an output column was calculated in float32. Numbers of few digits do not tell their type."""
+        """Detects an output column computed in float32. Numbers with few digits are no evidence of that."""
         some = floats[np.isfinite(floats) & (np.abs(floats) < 1e38)][:200]
         singles = some.astype(np.float32)
         # A float32 is committed as the decimal that it prints as, unless it was cast to float64.
@@ -142,5 +142,5 @@ class Leeway:
 
 
 def leeway_of(circuit: Circuit) -> Leeway:
-    """That of a circuit."""
+    """The `Leeway` of a circuit."""
     return circuit.once("leeway", Leeway)

@@ -35,7 +35,7 @@ ROOM: Final = 200
 
 _MAX_ADDENDS: Final = 4
 _MAX_UNIT_BITS: Final = 8192
-"""It bounds the work that a forged statement causes."""
+"""Bounds the work that a forged statement causes."""
 
 TWO: Final = Fraction(2)
 EXACT: Final = Fraction(0)
@@ -107,7 +107,7 @@ def is_infinite(value: Value) -> Term:
 
 
 def origin_of(value: Value) -> Origin | None:
-    """The call that made this very value."""
+    """The call that produced exactly this value, if any."""
     origin = value.origin
     return origin if origin and origin.number is value.number and origin.unit == value.unit else None
 

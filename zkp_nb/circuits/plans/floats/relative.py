@@ -28,7 +28,7 @@ TIGHT: Final = -9
 """The exponent of `freedom.MAX_ABSOLUTE`."""
 
 _USUAL_ABSOLUTE: Final = -12
-"""The prover takes no smaller exponent for values of about 1 or more, since the least one would tell their error."""
+"""The smallest exponent used for values of about 1 or more; the tightest one would disclose their error."""
 
 _PRECISION: Final = 8
 """Bits of the factor that stands for a relative tolerance."""

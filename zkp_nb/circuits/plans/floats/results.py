@@ -167,7 +167,7 @@ def _is_compactly_near(target: Rows, value: Value, committed: Value, column: Sou
 
 
 def _is_exact(target: Rows, excess: Value, shown: Value) -> bool:
-    """With an error bound, only a column without finite values is."""
+    """Whether the column equals the result exactly. With an error bound, only one without finite values does."""
     left = shown.present - reals.is_infinite(shown) if error_of(excess) else excess.number
     return not target.values(left).any()
 

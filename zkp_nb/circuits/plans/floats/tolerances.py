@@ -59,8 +59,8 @@ def tolerance(
     """The exponent of a tolerance above `error`; None if the prover finds none that is enough.
 
     Args:
-        own: the values that it is a tolerance of; at least one.
-        digits: of their magnitude that the prover keeps, unless cancellation or float32 has lost them.
+        own: the values that the tolerance applies to; at least one.
+        digits: the significant digits that the prover keeps, unless cancellation or float32 has lost them.
         needed: the least tolerance that is enough.
         head: see `Decoded`; if the first of `own` is a float, this proves its magnitude more cheaply.
         at_most: an exponent that is enough, because a relative tolerance covers the rest.

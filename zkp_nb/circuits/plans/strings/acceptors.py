@@ -17,13 +17,13 @@ from zkp_nb.circuits.plans.values import Value
 from zkp_nb.util.arrays import np
 
 MAX_STATES: Final = 96
-"""Of one acceptor."""
+"""The state limit of one acceptor."""
 
 MAX_PLAN_STATES: Final = 192
-"""Of all acceptors of a plan. Each takes 256 rows of a public table."""
+"""The state limit of all acceptors of a plan. Each state takes 256 rows of a public table."""
 
 _MAX_WORK: Final = 300_000
-"""Bounds the steps of the subset construction, which a verifier runs on patterns from strangers."""
+"""Bounds the steps of the subset construction, which a verifier runs on untrusted patterns."""
 
 _TOGETHER: Final = 7
 _START: Final = 2

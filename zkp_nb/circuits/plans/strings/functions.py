@@ -27,13 +27,13 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.util.arrays import np
 
 MAX_CONSTANT: Final = 1000
-"""Characters of a pattern, a separator or a replacement."""
+"""The maximum length of a pattern, a separator or a replacement, in characters."""
 
 _MAX_PLAN_WORK: Final = 8_000_000
 """Bounds the compiler's steps for all patterns of a plan. One with few transitions can still take seconds."""
 
 _LEAST_WORK: Final = 100_000
-"""What a pattern counts for beside those steps: parsing it and building its program."""
+"""The fixed cost of a pattern, in steps: parsing it and building its program."""
 
 _BIT: Final = (0, 1)
 _COUNT: Final = (0, 2**21)

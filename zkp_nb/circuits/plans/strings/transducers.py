@@ -22,7 +22,7 @@ MAX_TRANSITIONS: Final = 24_576
 _MAX_SETS: Final = 8192
 
 _MAX_WORK: Final = 2_000_000
-"""Bounds the steps of the compiler, which a verifier runs on patterns from strangers."""
+"""Bounds the steps of the compiler, which a verifier runs on untrusted patterns."""
 
 _WORD: Final = machines.symbols_of(machines.WORD)
 _AT_START, _AFTER_OTHER, _AFTER_WORD = range(3)
@@ -196,7 +196,7 @@ class Transducer:
         return sets, earlier
 
     def _transitions(self) -> tuple[Transition, ...]:
-        """Those that can be reached from state 0, breadth first."""
+        """The transitions that are reachable from state 0, in breadth-first order."""
         guesses: list[list[tuple[int, int]]] = [[] for _ in self._sets]
         for later, by_group in enumerate(self._earlier):
             for group, viable in enumerate(by_group):
