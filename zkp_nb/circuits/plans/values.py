@@ -117,7 +117,7 @@ class Value:
 
     @property
     def terms(self) -> tuple[Term, ...]:
-        """All that makes it up."""
+        """All terms of the value."""
         return self.number, self.null, self.divisor, self.tail or ZERO, self.infinite, *self.words
 
     def of_terms(self, terms: Iterator[Term]) -> Value:
@@ -135,7 +135,7 @@ class Value:
         )
 
     def cleaned(self) -> Value:
-        """The same value with 0 behind nulls."""
+        """The same value, with 0 in the cells of null rows."""
         if self.clean or self.null == ZERO:
             return self
         tail = self.tail and self.tail * self.present

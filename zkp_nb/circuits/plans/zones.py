@@ -23,7 +23,7 @@ _MAX_DAYS: Final = 84_000
 """A table of periods ends at most this long after 1970, in the year 2199."""
 
 _MAX_TABLES: Final = 32
-"""In one plan. The verifier looks at every day of each."""
+"""The limit for one plan, since the verifier examines every day of each table."""
 
 _FIXED: Final = re.compile(r"(?:Etc/)?UTC|(?:UTC)?([+-])([0-9]{2}):([0-9]{2})")
 _NAME: Final = re.compile(r"[A-Z][A-Za-z0-9_+-]{0,30}(/[A-Za-z0-9_+-]{1,30}){0,2}")

@@ -1,7 +1,7 @@
-"""Which values the code of a notebook made the value of a variable from, from statement to statement.
+"""Tracks which earlier values each variable's value was derived from, across the statements of a notebook.
 
-Made of what lineage.py reads in each of them. A guess about code: it says where to look for the origin of a frame, and
-which frames are its own offspring; what came from what the data decide.
+Built on the per-statement analysis of lineage.py. It is a heuristic: it suggests where to look for a frame's parents,
+and which frames are its descendants. The data decide the actual derivation.
 """
 
 from __future__ import annotations
@@ -23,8 +23,8 @@ class _Value:
     """A value that a variable got at some moment, and those that it was made from.
 
     Attributes:
-        kind: the same for values that the same code made from the same: a cell that runs again changes nothing.
-        chosen: those of the sources whose rows and columns the code chose.
+        kind: equal for values that the same code made from the same sources, so rerunning a cell changes nothing.
+        chosen: the sources from which the code only selected rows and columns.
     """
 
     since: VariableAt
@@ -61,7 +61,7 @@ class Ancestry:
                     self._of(value.since.name).append(value)
 
     def _of(self, name: str) -> list[_Value]:
-        """The values of a variable, the oldest first; the first one is from before all code."""
+        """The values of a variable, oldest first. The first is its value before any cell ran."""
         return self._values.setdefault(name, [_Value(VariableAt(name), self._kind(name))])
 
     def _kind(self, *made: str | int) -> int:
@@ -79,11 +79,11 @@ class Ancestry:
     def nearest(
         self, variable: VariableAt, among: Collection[VariableAt], *, chosen: bool = False
     ) -> list[VariableAt]:
-        """Those of some variables that a variable's value was made from, with none of them in between; in the order in
-        which the code names them. Of several that held one value, the latest.
+        """The nearest ancestors of a variable's value that are in `among`, in the order in which the code names them.
+        If several variables held the same value, the latest is returned.
 
         Args:
-            chosen: only those whose rows and columns the code chose for it.
+            chosen: follow only selections of rows and columns.
         """
         known = {self._value(each): each for each in sorted(among)}
         alike = {value.kind: each for value, each in known.items()}
@@ -106,7 +106,7 @@ _ELEMENT: Final = re.compile(r"\b(\w+)\[(?:\d+|'[^']*')\]")
 
 
 def _elements(names: set[str], code: str) -> set[str]:
-    """The names; for a list or dictionary of which the code reads only some elements those, as `months[3]`."""
+    """The names, plus subscripts such as `months[3]`, which replace a name that is read only through them."""
     found = [each for each in _ELEMENT.finditer(code) if each[1] in names]
     often = Counter(re.findall(r"\w+", code))
     often.subtract(each[1] for each in found)
@@ -114,5 +114,5 @@ def _elements(names: set[str], code: str) -> set[str]:
 
 
 def _whole(name: str) -> str:
-    """The variable that holds what is called so."""
+    """The variable of a possibly subscripted name: `months` for `months[3]`."""
     return name.partition("[")[0]

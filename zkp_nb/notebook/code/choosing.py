@@ -1,4 +1,4 @@
-"""Whether code chose the rows and columns of a frame from those of another one, and calculated nothing."""
+"""Detects code that only selects rows and columns of another frame, and computes nothing."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ filter first get_group group_by groupby head items last lazy limit melt nlargest
 reindex remove rename remove_columns rename_column rename_columns reset_index sample select select_columns set_index
 shard skip slice sort sort_index sort_values tail take to_frame to_pandas top_k unique unpivot values with_columns
 """
-"""Of frames, groups and dictionaries: they leave rows what they are, but for columns that they set or make rows."""
+"""Methods of frames, groups and dictionaries that preserve rows, apart from columns that they set or unpivot."""
 
 _CHOOSING: Final = frozenset(_METHODS.split())
 _SPLITTING: Final = ("train_test_split", "shuffle", "resample", "enumerate", "zip")
 
 
 def chosen_from(statement: ast.stmt, name: str) -> set[str]:
-    """The variables whose rows and columns a statement chooses for another one, where that is plain to see. What is
-    edited in place keeps its own.
+    """The variables from which a statement evidently selects the rows and columns of `name`. A variable that is
+    edited in place is its own source.
     """
     pairs: list[tuple[ast.expr, ast.expr]] = []
     for node in ast.walk(statement):
@@ -54,7 +54,7 @@ def _given(target: ast.expr, value: ast.expr, name: str) -> list[ast.expr]:
 
 
 def _chosen(value: ast.expr) -> set[str]:
-    """The variables whose rows an expression has, or the frames in the list or dictionary that it is."""
+    """The variables that an expression selects rows from; for a list or dictionary, those of its frames."""
     match value:
         case ast.Name(id=name):
             return {name}

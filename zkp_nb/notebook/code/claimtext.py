@@ -87,7 +87,7 @@ def claim_names() -> list[str]:
 
 
 def split_words(line: str) -> list[str]:
-    """Words of a line: split at blanks outside of brackets and quotes, quotes kept; a comment is none.
+    """Splits a line at spaces outside brackets and quotes. Keeps the quotes, and drops a comment.
 
     Raises:
         ZkpError: a bracket or a quote is left open.

@@ -1,11 +1,11 @@
-"""Which values a cell's code made which variables from.
+"""Finds the values from which a cell's code derived each variable.
 
 A walk over the syntax tree that follows assignments in order. Within a cell a variable may hold several
 values; only two can be looked at: the one from before the cell and the one after it. A value in between
 stands for what it was made from. So `a["x"] = 1; b = a[a.x > 0]` makes `b` from `a` after the cell, and
 `t = a.head(); t = t.query("x > 0")` makes `t` from `a`.
 
-The reading is a guess about code. Whether a frame really came from another one is decided by the data.
+The analysis is a heuristic. Whether a frame really came from another one is decided by the data.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ MAX_FUNCTIONS: Final = 64
 
 
 def globals_read(variables: Mapping[str, Any], name: str) -> Collection[str]:
-    """Names of the global variables that a function of the notebook reads; none where the variable holds no such."""
+    """The global variables that a notebook function reads; empty if `name` is not such a function."""
     function = variables.get(name)
     code: Any = getattr(function, "__code__", None)
     if code is None or getattr(function, "__module__", None) != "__main__":
@@ -83,7 +83,7 @@ def read_cell(
 def read_statements(
     code: str, globals_of: Callable[[str], Collection[str]]
 ) -> Iterator[tuple[ast.stmt, Mapping[str, Made]]]:
-    """Each statement of a cell, and what it made each variable from: values from before it."""
+    """Each statement of a cell, with the earlier values from which it derived each variable."""
     for statement in statements_of(code):
         yield statement, _Walk([statement], globals_of, ()).made()
 
@@ -279,7 +279,7 @@ _COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
 
 
 def _loaded(node: ast.AST, bound: frozenset[str] = frozenset()) -> Iterator[str]:
-    """Variables that are read; what lambdas and comprehensions call their own is none."""
+    """The variables that are read, excluding those bound by lambdas and comprehensions."""
     if isinstance(node, ast.Name):
         if isinstance(node.ctx, ast.Load) and node.id not in bound:
             yield node.id

@@ -101,7 +101,7 @@ def read_written(
     parents: Collection[VariableAt] = (),
     typed: Iterable[str] = (),
 ) -> Written:
-    """What the code that made a variable says; for None, what the last cell says.
+    """The values written in the code that made a variable; for None, in the last cell.
 
     Args:
         cells: the code that ran, oldest first, as the user wrote it: queries are not translated.
@@ -116,7 +116,7 @@ def read_written(
 
 
 def all_literals(cells: Sequence[str]) -> Written:
-    """The literals of all cells, but for data."""
+    """The literals of all cells, except those that frames are built from."""
     nodes = (node for cell in cells for each in _statements(cell) for node in _walk(each.node))
     return Written.of(
         node.value if isinstance(node, ast.Constant) else node.arg
@@ -126,9 +126,9 @@ def all_literals(cells: Sequence[str]) -> Written:
 
 
 def query_literals(query: str, caller: FrameType | None) -> Written:
-    """What the user wrote of a query in a program whose code is not followed.
+    """The user-written values of a query in a program that is not tracked.
 
-    That is all of it, unless a running function has only its beginning as a literal: then it was put together.
+    The whole query counts, unless a caller has only a prefix of it as a literal: it was then built at run time.
     """
     while caller is not None:
         literals = caller.f_code.co_consts

@@ -27,7 +27,7 @@ def date_of(call: ast.Call) -> date | datetime:
     """A date or time written out: `date(2013, 7, 4)`, `datetime(...)`, `Timestamp("2013-07-04")`.
 
     Raises:
-        ValueError, TypeError: it is none.
+        ValueError, TypeError: the call is not one of these.
     """
     name = call.func.attr if isinstance(call.func, ast.Attribute) else getattr(call.func, "id", "")
     values = [*map(ast.literal_eval, call.args)]

@@ -30,7 +30,7 @@ class Followed:
         inputs: the tables that it read.
         outputs: the tables that it wrote.
         tracking: how many steps are proven.
-        trouble: why not all of it was followed.
+        trouble: why tracking was incomplete, if it was.
         disclosed: what the receipts of all its steps make public, also of steps that led to no file.
     """
 
@@ -54,8 +54,8 @@ def run(
 
     Args:
         module: `script` is the name of a module, as `python -m` takes it.
-        out: folder for the receipts, in which they lie as their tables do in the working directory; by default they lie
-            beside their tables.
+        out: folder for the receipts, which mirrors the tables' paths in the working directory; by default they are
+            saved next to their tables.
         quiet: no progress bar.
 
     Raises:
@@ -74,7 +74,7 @@ def run(
         files[_place(call.path)] = tracking.version_of(frame)
 
     def on_event(event: str, arguments: tuple[Any, ...]) -> None:
-        if event == "os.rename":  # a table gets its name when it is whole
+        if event == "os.rename":  # a complete file is renamed to its final name
             before, after = map(_place, arguments[:2])
             if before in written:
                 written[after] = written.pop(before)
@@ -113,5 +113,5 @@ def _merged(several: Sequence[Disclosure]) -> Disclosure:
 
 
 def _place(path: Any) -> Path:
-    """One path for each file, however a script writes it: `data/../out.csv`."""
+    """A normalized path, so that spellings such as `data/../out.csv` compare equal."""
     return Path(os.path.abspath(os.fsdecode(path)))

@@ -16,22 +16,22 @@ from zkp_nb.notebook.code.literals import RUN_TIME
 
 _CONSTANT: Final = (bool, int, float, str, type(None))
 _HEADS: Final = (ast.If, ast.While, ast.Try, ast.Match, ast.AsyncFor, ast.AsyncWith)
-"""Statements of which only what stands inside them does something."""
+"""Compound statements whose headers have no effect on variables."""
 
 Place = tuple[int | None, int | None]
-"""Where a call ends: no two end with the same bracket."""
+"""The end position of a call, which identifies it: no two calls share a closing bracket."""
 
 Results = dict[Place, "list[ast.expr] | None"]
-"""What calls gave back, in the order in which they did; None where not every time is known."""
+"""The return values of each call, in order; None if some are unknown."""
 
 
 def place(call: ast.AST) -> Place:
-    """That of a call in a file."""
+    """The position of a call in its file."""
     return getattr(call, "end_lineno", None), getattr(call, "end_col_offset", None)
 
 
 def is_compound(statement: ast.stmt) -> bool:
-    """Whether other statements stand in it."""
+    """Whether it contains other statements."""
     return isinstance(getattr(statement, "body", None), list)
 
 
@@ -39,9 +39,9 @@ def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values
     """A statement that ran, as code for a cell; empty where it says nothing about variables.
 
     Args:
-        names: of its variables in the notebook.
-        results: of the calls in it.
-        values: of its variables, after it ran.
+        names: the notebook name of each variable.
+        results: the return values of its calls.
+        values: the values of its variables after it ran.
     """
     match statement:
         case ast.Expr(value=ast.Constant()) | ast.Pass() | ast.Return():
@@ -51,7 +51,7 @@ def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values
         case _ if is_compound(statement) and statement.body[0].lineno == statement.lineno:  # type: ignore[attr-defined]
             pass  # all on one line
         case ast.For(target=target, iter=over):
-            # Only this turn: the body follows in cells of its own.
+            # Only this iteration: the body follows in cells of its own.
             given = [each.id for each in ast.walk(target) if isinstance(each, ast.Name)]
             if all(is_constant(values.get(name)) for name in given):
                 source = RUN_TIME + ast.unparse(expression(over, names, results))
@@ -79,7 +79,7 @@ def expression(node: ast.expr | None, names: Mapping[str, str], results: Results
 
 
 def is_constant(value: object) -> bool:
-    """Whether code can say what it is."""
+    """Whether the value can be written as a literal."""
     return type(value) in _CONSTANT
 
 
@@ -105,7 +105,7 @@ class _WrittenOut(ast.NodeTransformer):
         return node
 
     def visit_Constant(self, node: ast.Constant) -> ast.Constant:
-        """Also in the text of a query, `"age > @least"`."""
+        """Also rewrites variables inside a query string, such as `"age > @least"`."""
         if not isinstance(node.value, str) or "@" not in node.value:
             return node
         return ast.Constant(
@@ -120,7 +120,7 @@ class _WrittenOut(ast.NodeTransformer):
         return node
 
     def visit_ListComp(self, node: ast.ListComp | ast.GeneratorExp) -> ast.expr:
-        """`[tidy(load(path)) for path in paths]` as a list of each turn, with what was loaded in it."""
+        """Unrolls `[tidy(load(path)) for path in paths]` into a list with one element per iteration."""
         calls = {place(each) for each in ast.walk(node.elt) if isinstance(each, ast.Call)}
         known = {each: results for each, results in self._results.items() if each in calls}
         turns = {len(results or ()) for results in known.values()}
@@ -138,8 +138,8 @@ class _WrittenOut(ast.NodeTransformer):
 
 
 def _copied(node: ast.AST) -> ast.AST:
-    """A copy of code, without what others have left on it: tracebacks of IPython hang the whole module of an error on
-    `Load()`, which all code shares.
+    """Copies a syntax tree without foreign attributes. IPython's tracebacks attach the whole module of an error to
+    the `Load()` node, which all trees share.
     """
 
     def copy(value: Any) -> Any:

@@ -27,8 +27,8 @@ class FileCall:
 
     Attributes:
         function: its name.
-        path: the file's.
-        written: what is written; None where it reads.
+        path: the path of the file.
+        written: the table that is written; None for a read.
     """
 
     function: str
@@ -37,7 +37,7 @@ class FileCall:
 
 
 def file_call(frame: FrameType) -> FileCall | None:
-    """The call that begins with a frame of the interpreter, if it is one."""
+    """The file call that this stack frame starts, if any."""
     code = frame.f_code
     if code.co_name not in FUNCTIONS:
         return None
@@ -53,7 +53,7 @@ def file_call(frame: FrameType) -> FileCall | None:
 
 
 def read_again(call: FileCall) -> Any:
-    """The frame that a query of polars has just written: it had no rows before."""
+    """Reads back the file that a lazy polars query has just written, since its rows were never in memory."""
     polars = sys.modules["polars"]
     if call.function == "sink_csv":
         return polars.read_csv(call.path, try_parse_dates=True)

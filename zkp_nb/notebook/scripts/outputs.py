@@ -30,17 +30,17 @@ class Input:
 
 @dataclass(frozen=True)
 class Output:
-    """A file that was written, and what can be said of its table.
+    """A file that the script wrote, and what is proven about its table.
 
     Attributes:
         table: name of the committed table, and `id` its id; empty where it could not be followed.
-        status: "proven" where every step to it is.
-        sentences: how it came to be: the last step, and where several led to it, all of them together.
+        status: "proven" if every step that leads to it is proven.
+        sentences: its derivation: the last step and, if there are several, a summary of all.
         reasons: why steps are only asserted, or why there is no receipt.
         receipts: files; the first one is of the last step.
-        opening: the file by which whoever has the table sees that it is the one spoken of; None where the file that
+        opening: the file with which a holder of the table can check it against the receipts; None if the file that
             was written does not hold that table.
-        remark: why not.
+        remark: why there is no opening.
         exact: whether every step to it is proven and exact.
     """
 
@@ -63,7 +63,7 @@ def saved(file: Path, found: Version | str, made: Mapping[str, Version], place: 
         file: where the table was written.
         found: its content, or why it was not followed.
         made: the contents that were followed, by the ids of their datasets.
-        place: what the names of its receipts begin with; the file itself, where they lie beside it.
+        place: the path prefix of its receipts; the file itself if they are saved next to it.
     """
     if isinstance(found, str) or found.dataset is None or found.receipt is None:
         why = found if isinstance(found, str) else found.trouble
@@ -136,7 +136,7 @@ def _save(steps: list[Receipt], place: Path) -> tuple[Path, ...]:
     place.parent.mkdir(parents=True, exist_ok=True)
     earlier = re.compile(re.escape(place.name) + r"\.\d+" + re.escape(SUFFIX))
     for each in place.parent.iterdir():
-        if earlier.fullmatch(each.name):  # of a run that took more steps
+        if earlier.fullmatch(each.name):  # left by an earlier run with more steps
             each.unlink()
     last, *before = steps
     numbered = [each.save(f"{place}.{number}{SUFFIX}") for number, each in enumerate(before, 1)]
@@ -144,7 +144,7 @@ def _save(steps: list[Receipt], place: Path) -> tuple[Path, ...]:
 
 
 def _opening(file: Path, dataset: Dataset, receipt: Receipt) -> tuple[Path | None, str]:
-    """Saves what opens a table, if the file really holds it; else says why not."""
+    """Saves the table's opening if the file really holds that table; otherwise returns the reason."""
     place = Path(f"{file}{OPENING}")
     place.unlink(missing_ok=True)
     try:

@@ -26,7 +26,7 @@ INTERRUPTED: Final = 130
 def run_script(
     script: str, arguments: Sequence[str], around: AbstractContextManager[object], *, module: bool = False
 ) -> int:
-    """Runs it, and gives the exit code that Python would end with; what it raises is shown as Python shows it.
+    """Runs the script and returns Python's exit code. Exceptions are printed as Python prints them.
 
     Args:
         script: a Python file, or a notebook, whose cells then are one script.
@@ -121,7 +121,7 @@ def _exit_code(end: SystemExit) -> int:
 
 
 def _show(error: BaseException, path: str) -> None:
-    """Shows an error by the lines of the script, without those that run it."""
+    """Prints a traceback of the script, without the runner's own frames."""
     trace = error.__traceback__
     while trace is not None and trace.tb_frame.f_code.co_filename != path:
         trace = trace.tb_next

@@ -20,13 +20,13 @@ class Run:
 
     Attributes:
         lines: the statement on each of its lines.
-        site: the call above it by which it runs; None where a library calls it.
+        site: the call that started it; None if a library called it.
         own: names of its variables in the notebook, where they differ.
-        statement: what it is at.
+        statement: the statement that is running.
         failed: whether that raised.
-        results: what the calls in that statement gave back.
-        kept: variables of the functions that it called; what they gave back is made of them.
-        returned: what it gives back.
+        results: the return values of the calls in that statement.
+        kept: variables of the functions that it called, which their return values refer to.
+        returned: its return expression.
     """
 
     frame: FrameType
@@ -70,7 +70,7 @@ class Run:
 
     @property
     def variables(self) -> dict[str, Any]:
-        """All of them and those that are kept, by their names in the notebook."""
+        """Its own and the kept variables, by their names in the notebook."""
         names = self.names
         return self.kept | {names.get(name, name): value for name, value in self.values.items()}
 
@@ -79,7 +79,7 @@ class Run:
         return self.own.get(name, name)
 
     def gave(self, call: ast.Call, result: ast.expr | None) -> None:
-        """Notes what a call in the running statement gave back; None where that is not known."""
+        """Records the return value of a call in the running statement; None if it is unknown."""
         before = self.results.get(place(call), [])
         self.results[place(call)] = None if result is None or before is None else [*before, result]
 
@@ -89,8 +89,8 @@ def shared_names(
 ) -> dict[str, str]:
     """Names in the notebook that a function's variables share with those of the code that calls it.
 
-    What it returns is called like the variable that gets it, and a parameter like the variable that is given for it, if
-    the function puts nothing else there.
+    A returned variable takes the name of the variable that receives it. A parameter takes the name of its argument,
+    unless the function reassigns it.
     """
     names = {name: above.called(it) for name, it in received(function, call, above.statement).items()}
     kept = stored(function)
@@ -105,7 +105,7 @@ def shared_names(
 def own_names(
     function: str, variables: Iterable[str], taken: Collection[str], shared: Mapping[str, str]
 ) -> dict[str, str]:
-    """Names in the notebook for all of a function's variables: their own, but for those that are taken."""
+    """Notebook names for all of a function's variables. Each keeps its own name unless that is taken."""
     names = dict(shared)
     for name in variables:
         if name not in names:

@@ -13,7 +13,7 @@ class ScriptShell:
     """A script as a notebook with one statement in each cell.
 
     Attributes:
-        user_ns: all variables that can be seen where the script is.
+        user_ns: all variables that are visible at the script's current position.
     """
 
     def __init__(self) -> None:
@@ -24,20 +24,20 @@ class ScriptShell:
         self._has_frames = False
 
     def register(self, event: str, hook: Callable[..., None]) -> None:
-        """Has a function called when something is about to run, or has run."""
+        """Registers a hook for an event before or after execution."""
         self._hooks.setdefault(event, []).append(hook)
 
     def unregister(self, event: str, hook: Callable[..., None]) -> None:
-        """Has it called no more."""
+        """Removes a hook."""
         self._hooks[event].remove(hook)
 
     def transform_cell(self, code: str) -> str:
-        """Plain Python stays what it is."""
+        """Returns the code unchanged: a script has no magics."""
         return code
 
     def ran(self, code: str, variables: dict[str, Any]) -> None:
-        """Takes in what ran, and the variables as they are now."""
-        self.user_ns = variables  # at once: another thread may be reading
+        """Records the code that ran and the current variables."""
+        self.user_ns = variables  # one atomic assignment: another thread may be reading
         # Before the first frame there is nothing to follow.
         self._has_frames = self._has_frames or any(map(is_followed, variables.values()))
         info = SimpleNamespace(transformed_cell=code, raw_cell=code)

@@ -20,7 +20,7 @@ _OWN_SCOPE = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)
 
 
 class Source:
-    """The syntax tree of a file, by places.
+    """The syntax tree of a file, indexed by position.
 
     Attributes:
         repeated: calls in comprehensions, which may run several times in one statement.
@@ -63,10 +63,10 @@ class Source:
 
 
 class Sources:
-    """What lies in the script's folder and was not installed there: the author's own code, as far as one can tell.
+    """The user's own code: files in the script's folder, other than installed packages.
 
     Attributes:
-        foreign: files that were asked for and are somebody else's.
+        foreign: files that were looked up and are not the user's.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -75,7 +75,7 @@ class Sources:
         self.foreign = set[str]()
 
     def of(self, file: str) -> Source | None:
-        """The file, None where it is somebody else's."""
+        """The parsed file; None if it is not the user's."""
         if file in self.foreign:
             return None
         if file not in self._own:
@@ -86,12 +86,12 @@ class Sources:
         return self._own[file]
 
     def define(self, value: object) -> bool:
-        """Whether a class of theirs made an object."""
+        """Whether the object's class is defined in the user's code."""
         module = sys.modules.get(type(value).__module__)
         return self.of(getattr(module, "__file__", None) or "") is not None
 
     def _is_own(self, file: Path) -> bool:
-        file = file.resolve()  # Python itself finds modules beside what a link leads to
+        file = file.resolve()  # Python also resolves symlinks to find a script's modules
         if not file.is_relative_to(self._folder) or not file.is_file():
             return False
         installed = (os.path.realpath(sysconfig.get_path(each)) for each in ("stdlib", "purelib", "platlib"))
@@ -100,7 +100,7 @@ class Sources:
 
 def _by_line(scope: ast.AST) -> dict[int, ast.stmt]:
     found: dict[int, ast.stmt] = {}
-    for each in within(scope):  # what stands inside of a statement comes after it
+    for each in within(scope):  # nested nodes come after their statement
         # `if late: return` is one statement.
         if isinstance(each, ast.stmt) and not (
             each.lineno in found and _begins(found[each.lineno], each.lineno)
@@ -115,12 +115,12 @@ def _begins(statement: ast.stmt, line: int) -> bool:
 
 
 def _first_line(statement: ast.stmt) -> int:
-    """That of its first decorator, where it has some."""
+    """The first line of a statement, including its decorators."""
     return min([statement.lineno, *(each.lineno for each in getattr(statement, "decorator_list", ()))])
 
 
 def within(function: ast.AST) -> Iterator[ast.AST]:
-    """What stands in a function, without the functions and classes in it."""
+    """The nodes of a function, without the contents of nested functions and classes."""
     for child in ast.iter_child_nodes(function):
         yield child
         if not isinstance(child, _OWN_SCOPE):
@@ -128,7 +128,7 @@ def within(function: ast.AST) -> Iterator[ast.AST]:
 
 
 def given(function: ast.FunctionDef, call: ast.Call) -> Mapping[str, ast.expr]:
-    """What a call gives the function's parameters, as far as it names them one by one."""
+    """The argument for each parameter, as far as the call passes them individually."""
     parameters = [each.arg for each in (*function.args.posonlyargs, *function.args.args)]
     if parameters[:1] in (["self"], ["cls"]):
         parameters = parameters[1:]
@@ -149,13 +149,13 @@ def received(function: ast.FunctionDef, call: ast.Call, statement: ast.stmt | No
             returned = [each.value for each in within(function) if isinstance(each, ast.Return)]
             pairs = {pair for each in returned for pair in _paired(each, target)}
             found = dict(pairs)
-            # Where it returns now this and now that, neither is meant.
+            # If the returns disagree, the mapping is ambiguous.
             return found if len(found) == len(pairs) == len({*found.values()}) else {}
     return {}
 
 
 def stored(function: ast.FunctionDef) -> set[str]:
-    """Names to which a function gives another value."""
+    """The names that a function assigns."""
     names = (each for each in within(function) if isinstance(each, ast.Name))
     return {each.id for each in names if not isinstance(each.ctx, ast.Load)}
 

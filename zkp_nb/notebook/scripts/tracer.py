@@ -32,13 +32,13 @@ from zkp_nb.notebook.versions import is_followed
 from zkp_nb.table.exports import is_of
 
 MAX_TURNS: Final = 64
-"""Of a loop or a function that is followed, those of loops within it counted."""
+"""The maximum number of times that a statement is traced, over all iterations and calls."""
 
 _PAUSING: Final = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
 _COMPREHENSIONS: Final = ("<listcomp>", "<genexpr>")
 
 MAX_IDLE: Final = 100_000
-"""Lines of a loop that nobody looks at any more."""
+"""After this many skipped lines of a loop, line tracing is turned off."""
 
 _Trace = Callable[[FrameType, str, Any], Any]
 
@@ -48,7 +48,7 @@ class Follower:
 
     Args:
         folder: where the script is.
-        on_file: is told of each table that was read from a file or written to one, while the shell has a variable for
+        on_file: called for each table that was read from a file or written to one, while the shell has a variable for
             it.
 
     Attributes:
@@ -63,8 +63,8 @@ class Follower:
         self._times: Counter[ast.AST | None] = Counter()
         self._often = set[ast.AST | None]()
         self._in_library = False
-        self._missed = False  # whether anything ran that was not looked at
-        self._idle = 0  # lines since then
+        self._missed = False  # whether any code ran untracked
+        self._idle = 0  # lines skipped since then
         self.trouble = ""
 
     def __enter__(self) -> Follower:
@@ -73,7 +73,7 @@ class Follower:
         except ZkpError as error:  # the script runs all the same
             self.trouble = f"Nothing was followed. {error}"
             return self
-        # A process that is forked off has no thread that proves.
+        # A forked process has no proving thread.
         os.register_at_fork(after_in_child=lambda: sys.settrace(None))
         sys.settrace(self._called)
         return self
@@ -86,14 +86,14 @@ class Follower:
         sys.settrace(None)
 
     def _lost(self, frame: FrameType, error: Exception) -> None:
-        """The script must not suffer from being watched."""
+        """Stops tracking after an internal error, which must not affect the script."""
         self.trouble = f"Nothing was followed from line {frame.f_lineno} on ({type(error).__name__})."
         sys.settrace(None)
 
     # -- what runs ----------------------------------------------------------------------------
 
     def _called(self, frame: FrameType, event: str, value: Any) -> _Trace | None:
-        """Python calls this for every function that begins, so it is quick to say that one does not matter."""
+        """Python calls this on every function call, so it must reject irrelevant ones quickly."""
         code = frame.f_code
         if self._in_library or (code.co_filename in self._sources.foreign and code.co_name not in FUNCTIONS):
             return None
@@ -127,7 +127,7 @@ class Follower:
         return happened
 
     def _begun(self, frame: FrameType, source: Source) -> Run | None:
-        """A file or a function that begins; None where it is not looked into."""
+        """The `Run` for a file or function that starts; None if it is not traced."""
         code = frame.f_code
         if code.co_name == "<module>":
             self._stack.append(Run(frame, source, self._sources, source.statements(None)))
@@ -162,7 +162,7 @@ class Follower:
         return run
 
     def _said(self, run: Run, arguments: Mapping[str, ast.expr]) -> str:
-        """Code that gives the parameters of a function what they have."""
+        """Code that assigns the function's arguments to its parameters."""
         made: dict[str, str] = {}
         constants = []
         for name, value in dict(run.frame.f_locals).items():
@@ -194,13 +194,13 @@ class Follower:
         return None
 
     def _go_on(self, run: Run, statement: ast.stmt | None) -> None:
-        """Leaves one statement for another."""
+        """Finishes the current statement and starts the next."""
         if statement in self._often:
             if run.statement is not None:
                 self._finish(run)
             self._missed = True
             self._idle += 1
-            # Until it calls something that matters, as Python's tracing makes a long loop slow.
+            # Line tracing makes a long loop slow, so it stops until the next relevant call.
             run.frame.f_trace_lines = self._idle < MAX_IDLE
             return
         self._finish(run)
@@ -213,7 +213,7 @@ class Follower:
                 self._often.add(statement)
 
     def _finish(self, run: Run) -> None:
-        """Has what a statement did looked at."""
+        """Passes the finished statement to tracking."""
         if run.returned is not None:  # only the ends of `with` and `try` follow
             return
         statement, run.statement = run.statement, None
@@ -237,7 +237,7 @@ class Follower:
             result = run.returned or (ast.Constant(None) if value is None else None)
             if run.site not in above.source.repeated:
                 above.kept |= run.variables
-            elif is_followed(value):  # each turn gives back something else
+            elif is_followed(value):  # each iteration returns a different value
                 said = "" if result is None else ast.unparse(result)
                 result = self._hold(above, [run.frame.f_code.co_name], said, value)
             above.gave(run.site, result)
@@ -261,12 +261,12 @@ class Follower:
         self._shell.ran(code, self._variables())
 
     def _look(self) -> None:
-        """Takes in what changed where nobody looked: nothing is said of how."""
+        """Reports the changes made by untracked code, as a cell without code."""
         self._missed, self._idle = False, 0
         self._ran("")
 
     def _variables(self) -> dict[str, Any]:
-        """All that can be seen, by their names in the notebook."""
+        """All visible variables, by their names in the notebook."""
         found: dict[str, Any] = {}
         for run in self._stack:
             found |= {name: each for name, each in run.frame.f_globals.items() if not name.startswith("__")}
@@ -317,7 +317,7 @@ class Follower:
         return happened
 
     def _done(self, call: FileCall, site: ast.Call | None, value: Any) -> None:
-        """Has a table looked at that was read or written. Its name is the file's, where no variable has it."""
+        """Passes a table that was read or written to tracking. Without a variable, it is named after the file."""
         run = self._stack[-1]
         file = Path(call.path).name
         names = [file.partition(".")[0], file]

@@ -142,12 +142,12 @@ def sequence(*pieces: Piece) -> Piece:
 
 
 def either(*pieces: Piece) -> Piece:
-    """The first with which the whole string is accepted."""
+    """Ordered alternation: the first piece with which the whole string is accepted."""
     return lambda machine, then: machine.add(Choice([piece(machine, then) for piece in pieces]))
 
 
 def repeat(piece: Piece, least: int = 0, most: int | None = None, *, lazy: bool = False) -> Piece:
-    """As often as possible, or if `lazy` as seldom."""
+    """Greedy repetition, or as few repetitions as possible if `lazy`."""
 
     def build(machine: Machine, then: int) -> int:
         order, first = -1 if lazy else 1, then
@@ -157,7 +157,9 @@ def repeat(piece: Piece, least: int = 0, most: int | None = None, *, lazy: bool 
         for _ in range(least, most or 0):
             first = machine.add(Choice([piece(machine, first), then][::order]))
         for _ in range(least):
-            first = machine.add(Choice([piece(machine, first)]))  # a node each, so that their limit ends it
+            first = machine.add(
+                Choice([piece(machine, first)])
+            )  # one node per repetition, so the node limit applies
         return first
 
     return build
@@ -185,7 +187,7 @@ def character(codes: Ranges = ((0, MAX_CODE),), *, copy: bool = False) -> Piece:
 
 
 def _encodings(codes: Ranges) -> Iterator[Ranges]:
-    """Sequences of byte ranges. To be few, they include some that are not UTF-8."""
+    """Sequences of byte ranges. To keep them few, they include some that are not valid UTF-8."""
     forms = (
         (0, 0x7F, 0, 7),
         (0x80, 0x7FF, 0xC0, 11),

@@ -69,7 +69,7 @@ class Memory(ABC):
 
     @classmethod
     def of(cls, circuit: Circuit) -> Self:
-        """The one of a circuit."""
+        """The memory of a circuit."""
         return circuit.once(cls, partial(cls, circuit))
 
     def addresses(self, texts: Iterable[bytes]) -> Places:
@@ -200,5 +200,5 @@ class HashedMemory(Memory):
 
 
 def key_of_strings(gadget: type, rows: Rows, value: Value) -> tuple[object, ...]:
-    """What a gadget for the strings of some rows is remembered by."""
+    """The cache key of a gadget for the strings of some rows."""
     return gadget, rows.count, rows.live, value.number, value.rest

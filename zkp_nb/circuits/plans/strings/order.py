@@ -46,7 +46,7 @@ class Budget:
 
     @classmethod
     def of(cls, circuit: Circuit) -> Budget:
-        """The one of a circuit."""
+        """The budget of a circuit."""
         return circuit.once("budget", cls)
 
     def reach_output(self) -> None:

@@ -13,13 +13,13 @@ from zkp_nb.circuits.plans.strings.transducers import Transducer
 from zkp_nb.formats.plan.expressions import Unsupported
 
 DIGITS: Final = 18
-"""Before the point, and after it."""
+"""The maximum number of digits on each side of the decimal point."""
 
 READ, NEGATIVE, WHOLE, FRACTION = range(4)
-"""The registers of a number. The first says that there is one."""
+"""The registers of a number. The first is set if a number was read."""
 
 _, YEAR, DAY_OF_YEAR, SPARE_DAYS, AFTER_FEBRUARY, MICROSECONDS = range(6)
-"""Those of a time. Days are those of a common year; the spare ones are what the month has after the day."""
+"""The registers of a time, in a common year. `SPARE_DAYS` counts the days of the month after the day."""
 
 _BLANK: Final = m.byte((9, 13), (32, 32))
 _NUMBER: Final = r"(?i)[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|inf|infinity)"

@@ -28,10 +28,10 @@ from zkp_nb.circuits.plans.terms import ZERO, Term, lift
 from zkp_nb.util.arrays import np
 
 MAX_STEPS: Final = 2**23
-"""Transitions that are taken in one plan."""
+"""The maximum number of transitions taken in one plan."""
 
 MAX_LISTED: Final = 49_152
-"""Transitions of all automata of one plan."""
+"""The maximum number of transitions in all automata of one plan."""
 
 _IDLE: Final = Automaton((0,), (Transition(0, 0, 0, 0, 0, 0, 0, 1),))
 """Automaton 0 fills the table."""
@@ -88,7 +88,7 @@ class Runs:
 
     @classmethod
     def of(cls, memory: Memory) -> Runs:
-        """The one of a memory."""
+        """The runs of a memory."""
         return memory.circuit.once((cls.__name__, memory), partial(cls, memory))
 
     def require_walks(self, queries: Sequence[Query]) -> None:
