@@ -157,9 +157,7 @@ def repeat(piece: Piece, least: int = 0, most: int | None = None, *, lazy: bool 
         for _ in range(least, most or 0):
             first = machine.add(Choice([piece(machine, first), then][::order]))
         for _ in range(least):
-            first = machine.add(
-                Choice([piece(machine, first)])
-            )  # one node per repetition, so the node limit applies
+            first = machine.add(Choice([piece(machine, first)]))  # each counts towards the node limit
         return first
 
     return build
