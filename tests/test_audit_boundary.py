@@ -38,7 +38,8 @@ def inside_package(file):
 
 def test_plan_receipts_import_at_most_28000_lines():
     code = "import zkp_nb\nassert all(map(zkp_nb.verify, sys.argv[1:]))"
-    plans = [STORED / "plans" / f"{name}.zkp" for name in ("groups", "pairs", "windows", "floats", "compact")]
+    # All but the one that is a filter, and holds no plan.
+    plans = [file for file in (STORED / "plans").glob("*.zkp") if file.stem != "near-filter"]
     files = files_imported_by(code, *plans)
     names = {inside_package(file) for file in files}
     assert "circuits/plans/lowering.py" in names

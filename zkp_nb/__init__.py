@@ -17,6 +17,7 @@ from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb._moved import MOVED, SPLIT, keep_old_paths
+from zkp_nb._moved import defer_missing_libraries as defer_missing_libraries
 from zkp_nb._registration import register_accessors
 
 if TYPE_CHECKING:

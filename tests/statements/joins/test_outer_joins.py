@@ -12,8 +12,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.gadgets import matching
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable

@@ -8,10 +8,9 @@ from typing import Any
 from zkp_nb.circuits.expressions.literals import Literal, literal, value_of
 from zkp_nb.circuits.expressions.resolved import Member, interval, parts_of
 from zkp_nb.circuits.programs.compare import Mask
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.errors import StatementError, TableError
-from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import Cells, to_ints, wide_from_ints
 from zkp_nb.util.arrays import np, npt
 
@@ -80,12 +79,6 @@ def published(cell: int, column: SourceColumn) -> Literal:
             todo=f'Round it before it is committed: df["{column.name}"].dt.round("1us").',
         )
     return document_of(value, column)
-
-
-def data_of(column: SourceColumn) -> Column:
-    """The column's cells; needs the data."""
-    assert column.source.table is not None
-    return column.source.table.columns[column.number]
 
 
 def cells_of(column: SourceColumn) -> Cells:

@@ -14,20 +14,12 @@ from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Fact, Name
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
-from zkp_nb.circuits.expressions.values import (
-    Members,
-    data_of,
-    equal_to,
-    key_members,
-    marked,
-    present_of,
-    slots,
-)
+from zkp_nb.circuits.expressions.values import Members, equal_to, key_members, marked, present_of, slots
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, MAX_SHOWN
 from zkp_nb.circuits.gadgets.matching import present
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
-from zkp_nb.circuits.programs.sources import Cell, SourceColumn
+from zkp_nb.circuits.programs.sources import Cell, SourceColumn, data_of
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import name_of, quoted, value_text

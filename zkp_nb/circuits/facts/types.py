@@ -9,13 +9,12 @@ from typing import ClassVar, Final, Self
 from pydantic import model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, distinct
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
-from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, data_of
 from zkp_nb.circuits.programs.usage import FLOAT_CODES, ColumnUse, Properties, Property, required
 from zkp_nb.circuits.programs.witness import Words, words
 from zkp_nb.circuits.statement import Records, Statement, register

@@ -18,7 +18,6 @@ from zkp_nb.circuits.expressions.values import (
     Members,
     cell_of,
     cells_of,
-    data_of,
     key_members,
     marked,
     present_of,
@@ -31,7 +30,7 @@ from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Entry
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import limb_widths
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.statement import DocumentModel, register
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError

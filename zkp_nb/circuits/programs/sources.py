@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.programs.usage import Property, TypeUsage, required
 from zkp_nb.errors import ColumnMissing, StatementError
+from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.formats.cells.rounding import how_exact
 from zkp_nb.formats.cells.types import UNITS, ColumnType
@@ -223,3 +224,9 @@ def common_units(columns: Sequence[SourceColumn], terms: int = 1) -> tuple[int, 
             todo="Declare a smaller width, or the same scale in both tables.",
         )
     return units
+
+
+def data_of(column: SourceColumn) -> Column:
+    """The column's cells; needs the data."""
+    assert column.source.table is not None
+    return column.source.table.columns[column.number]

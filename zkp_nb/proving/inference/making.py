@@ -18,9 +18,10 @@ from zkp_nb.circuits.columns.time_part import TimePart, column_with, parts
 from zkp_nb.circuits.expressions.formula import Compare, Constant, Formula, IsNull, Predicate, col
 from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.resolved import holds, literals, parts_of, resolve
-from zkp_nb.circuits.expressions.values import data_of, document_of, member_of, present_of
+from zkp_nb.circuits.expressions.values import document_of, member_of, present_of
 from zkp_nb.circuits.gadgets.matching import active, known_in
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.circuits.windows.cummax import holding
 from zkp_nb.circuits.windows.partitioned_fill import nearest_within
 from zkp_nb.circuits.windows.partitioned_lag import Rows

@@ -8,14 +8,9 @@ from collections.abc import Sequence
 import numpy as np
 
 from zkp_nb.circuits.columns.binning import MAX_BINS, Cut, bin_bounds, bin_numbers
-from zkp_nb.circuits.expressions.values import (
-    cells_of,
-    data_of,
-    document_of,
-    equal_to,
-    present_of,
-)
+from zkp_nb.circuits.expressions.values import cells_of, document_of, equal_to, present_of
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of

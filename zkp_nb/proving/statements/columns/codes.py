@@ -8,10 +8,11 @@ import numpy as np
 
 from zkp_nb.circuits.columns.codes import Codes, code_column
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
+from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.gadgets.equations import aligned
 from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import groups, places, taken

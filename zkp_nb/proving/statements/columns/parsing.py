@@ -14,9 +14,9 @@ import numpy as np
 from zkp_nb.circuits.columns.parsing import Parsed, Parsing, reads_packed, text_column
 from zkp_nb.circuits.expressions.formats import listing
 from zkp_nb.circuits.expressions.literals import Literal, literal, number_literal
-from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
+from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.gadgets.equations import aligned
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import hash_scalar

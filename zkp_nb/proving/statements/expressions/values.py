@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.expressions.values import cells_of, present_of
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import Cells, to_ints
 from zkp_nb.formats.cells.vectors import taken

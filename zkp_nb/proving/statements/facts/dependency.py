@@ -7,12 +7,11 @@ from contextlib import suppress
 from dataclasses import replace
 
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.facts.dependency import Dependency
 from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.program import ProgramTooLarge
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells import vectors

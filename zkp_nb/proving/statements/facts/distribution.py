@@ -11,16 +11,9 @@ import numpy as np
 
 from zkp_nb.circuits.expressions.formula import Predicate
 from zkp_nb.circuits.expressions.resolved import Member, holds, interval, literals, resolve
-from zkp_nb.circuits.expressions.values import (
-    cells_of,
-    data_of,
-    document_of,
-    member_of,
-    present_of,
-    published,
-)
+from zkp_nb.circuits.expressions.values import cells_of, document_of, member_of, present_of, published
 from zkp_nb.circuits.facts.distribution import MAX_LISTED, Histogram, Share, ValueCount, ValueCounts, cuts_of
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse

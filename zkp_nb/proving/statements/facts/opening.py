@@ -8,16 +8,10 @@ from typing import Any
 import numpy as np
 
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.expressions.values import (
-    data_of,
-    document_of,
-    key_members,
-    present_of,
-    published,
-)
+from zkp_nb.circuits.expressions.values import document_of, key_members, present_of, published
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
 from zkp_nb.circuits.facts.opening import Opened, Opening
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of

@@ -12,8 +12,9 @@ import numpy as np
 
 from zkp_nb.circuits.expressions.number_format import plain
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import data_of, published
+from zkp_nb.circuits.expressions.values import published
 from zkp_nb.circuits.facts.quantiles import SHARE, Method, Point, Quantiles
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.statements.expressions.values import some_values

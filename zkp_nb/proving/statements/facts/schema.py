@@ -8,11 +8,11 @@ from typing import Any
 import numpy as np
 
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.expressions.values import cells_of, data_of, document_of, present_of
+from zkp_nb.circuits.expressions.values import cells_of, document_of, present_of
 from zkp_nb.circuits.facts.bounds import bounds_of
 from zkp_nb.circuits.facts.schema import Conforms, NotNull, Rule, is_one, member_groups
 from zkp_nb.circuits.programs.program import ProgramTooLarge
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of

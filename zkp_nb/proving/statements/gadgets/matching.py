@@ -8,9 +8,9 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
-from zkp_nb.circuits.programs.sources import SourceColumn, common_units
+from zkp_nb.circuits.programs.sources import SourceColumn, common_units, data_of
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import ColumnType

@@ -7,9 +7,8 @@ from collections.abc import Collection
 from typing import Final
 
 from zkp_nb.circuits.expressions.resolved import Tree
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.gadgets.near import in_window, thresholds_of, width_of
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.errors import StatementError
 
 FEWEST_ROWS: Final = 1 << 16

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from fractions import Fraction
 
-from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.groups.aggregates import EXTREMES, MEDIANS, AggregateColumns, Function, units_of
 from zkp_nb.circuits.groups.published import Partition
 from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.proving.statements.groups.bounds import wrong_extremes
 from zkp_nb.proving.statements.groups.means import wrong_means

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import numpy as np
 
-from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.groups.bounds import Columns
 from zkp_nb.circuits.groups.published import Partition
 from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.programs.sources import SourceColumn, common_units
+from zkp_nb.circuits.programs.sources import SourceColumn, common_units, data_of
 from zkp_nb.formats.cells.encoding import to_ints
 
 

@@ -10,12 +10,12 @@ import numpy as np
 
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS, holds
 from zkp_nb.circuits.expressions.resolved import OneOf as AnyOf
-from zkp_nb.circuits.expressions.values import cells_of, data_of, document_of, member_of, present_of
+from zkp_nb.circuits.expressions.values import cells_of, document_of, member_of, present_of
 from zkp_nb.circuits.gadgets.matching import active, keyed
 from zkp_nb.circuits.groups.pivoting import Across, Function, Pivot, amounts, hidden_type, pivot_units
 from zkp_nb.circuits.groups.published import Partition
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells import vectors

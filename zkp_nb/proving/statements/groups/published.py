@@ -10,17 +10,12 @@ import numpy.typing as npt
 
 from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.literals import number_text
-from zkp_nb.circuits.expressions.values import (
-    data_of,
-    document_of,
-    member_of,
-    present_of,
-)
+from zkp_nb.circuits.expressions.values import document_of, member_of, present_of
 from zkp_nb.circuits.expressions.values import published as published_cell
 from zkp_nb.circuits.facts.distribution import MAX_LISTED
 from zkp_nb.circuits.groups.published import Group, Grouped, Partition, summed
 from zkp_nb.circuits.programs.compare import hash_rows
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.formats.cells.scalars import is_null

@@ -9,7 +9,7 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.gadgets.matching import (
     Places,
     active,
@@ -18,7 +18,7 @@ from zkp_nb.circuits.gadgets.matching import (
 )
 from zkp_nb.circuits.joins.left import InnerJoin, Join, JoinTables, LeftJoin, Taken, lacks_columns
 from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
-from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, data_of
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells import vectors

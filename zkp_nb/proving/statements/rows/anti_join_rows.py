@@ -9,11 +9,11 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.gadgets.matching import Places
 from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
 from zkp_nb.circuits.programs.program import ProgramTooLarge
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.rows.anti_join_rows import RowsWithout
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import StatementError, StatementFalse

@@ -8,9 +8,9 @@ from dataclasses import replace
 import numpy as np
 
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.gadgets.matching import active, keyed
 from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.circuits.rows.folds import Folds
 from zkp_nb.circuits.rows.partition import MAX_PARTS
 from zkp_nb.circuits.wording import count_of, listed

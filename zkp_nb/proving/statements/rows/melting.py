@@ -8,9 +8,9 @@ from contextlib import suppress
 import numpy as np
 
 from zkp_nb.circuits.expressions.resolved import parts_of
-from zkp_nb.circuits.expressions.values import data_of, document_of, member_of, present_of
+from zkp_nb.circuits.expressions.values import document_of, member_of, present_of
 from zkp_nb.circuits.programs.compare import hash_rows, surplus
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.rows.melting import Melt, Melted
 from zkp_nb.circuits.wording import count_of, quoted
 from zkp_nb.errors import StatementError, StatementFalse

@@ -8,10 +8,10 @@ import numpy as np
 
 from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.resolved import parts_of
-from zkp_nb.circuits.expressions.values import data_of, document_of, equal_to, member_of, present_of
+from zkp_nb.circuits.expressions.values import document_of, equal_to, member_of, present_of
 from zkp_nb.circuits.programs.compare import hash_rows, surplus
 from zkp_nb.circuits.programs.program import ProgramTooLarge
-from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.programs.sources import Source, data_of
 from zkp_nb.circuits.rows.nulls import DropNulls, Filled, FillNulls, rows_complete
 from zkp_nb.circuits.rows.subsets import compared
 from zkp_nb.circuits.wording import count_of, listed

@@ -9,9 +9,10 @@ from fractions import Fraction
 import numpy as np
 
 from zkp_nb.circuits.expressions.number_format import shown
-from zkp_nb.circuits.expressions.values import data_of, present_of
+from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.gadgets.matching import occurrences
 from zkp_nb.circuits.programs.compare import hash_rows
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.circuits.rows.partition import MAX_PARTS
 from zkp_nb.circuits.rows.stratified import Counts, Stratified
 from zkp_nb.errors import StatementError, StatementFalse

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from zkp_nb.circuits.expressions.columns import distinct
-from zkp_nb.circuits.expressions.values import data_of
 from zkp_nb.circuits.gadgets.equations import aligned
 from zkp_nb.circuits.gadgets.matching import active
+from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.circuits.windows.partitioned import Function, InGroups
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import StatementError

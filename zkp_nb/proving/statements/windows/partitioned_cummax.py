@@ -8,11 +8,11 @@ import numpy as np
 
 from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, data_of, present_of
+from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.gadgets.equations import aligned
 from zkp_nb.circuits.gadgets.matching import active
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
-from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.programs.sources import SourceColumn, data_of
 from zkp_nb.circuits.windows.partitioned_cummax import ExtremeInGroups
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.errors import StatementError
