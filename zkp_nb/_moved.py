@@ -108,24 +108,30 @@ SPLIT: Final = {
         "circuits.arguments", "proving.statements.conjunctions", "proving.inference.direct",
         "proving.inference.origin", "proving.inference.paths",
     ),
-    "proving.claims.changes": _CLAIMS,
-    "proving.claims.rewrites": _CLAIMS,
+    "statements.statement": ("circuits.statement", "circuits.decimals", "circuits.wording"),
+    "statements.claims.auditing": ("proving.claims.auditing", *_CLAIMS),
+    "statements.claims.basic": ("proving.claims.basic", *_CLAIMS),
+    "statements.claims.everyday": ("proving.claims.basic", *_CLAIMS),
+    "statements.claims.changes": _CLAIMS,
+    "statements.claims.rewrites": _CLAIMS,
 }  # fmt: skip
 """Modules whose names are now in several others."""
 
 _RENAMED: Final = {"Subject": "BoundTable"}
 
-_STATEMENTS: Final = ("circuits", "legacy", "proving.statements")
+_STATEMENTS: Final = ("circuits", "proving.statements")
 """The packages into which the modules of `statements` were divided."""
 
 
 def current_names(module: str) -> tuple[str, ...]:
     """The modules that hold what a module of an earlier release held."""
     name = module.removeprefix("zkp_nb.")
+    if name in SPLIT:
+        return tuple(f"zkp_nb.{part}" for part in SPLIT[name])
     for old, new in MOVED.items():
         if f"{name}.".startswith(f"{old}."):
             name = new + name.removeprefix(old)
-    names = SPLIT.get(name, (name,))
+    names: tuple[str, ...] = (name,)
     if name.startswith("statements."):
         names = tuple(filter(_exists, (package + name.removeprefix("statements") for package in _STATEMENTS)))
     return tuple(f"zkp_nb.{name}" for name in names)

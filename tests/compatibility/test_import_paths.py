@@ -44,3 +44,12 @@ def test_deferring_libraries_installs_no_import_hook():
     import_module("zkp_nb._deferred").defer_data_libraries()
     import_module("zkp_nb.util.lazy_imports").defer_missing_libraries()
     assert sys.meta_path == before
+
+
+def test_a_split_module_keeps_its_names():
+    from zkp_nb.statements.claims.basic import derive, mean
+    from zkp_nb.statements.claims.rewrites import lag, rounded
+    from zkp_nb.statements.statement import parse, quoted
+
+    found = (derive, mean, lag, rounded, parse, quoted)
+    assert [name.__name__ for name in found] == ["derive", "mean", "lag", "rounded", "parse", "quoted"]
