@@ -35,8 +35,9 @@ def test_every_released_module_imports():
 
 
 def test_a_moved_package_runs_under_its_old_name():
-    command = [sys.executable, "-m", "zkp_nb.deploy.containers", "--help"]
-    assert "dask-worker" in subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    command = [sys.executable, "-m", "zkp_nb.deploy.containers", "unknown"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert "The image cannot run 'unknown'" in done.stderr
 
 
 def test_deferring_libraries_installs_no_import_hook():

@@ -75,7 +75,6 @@ def _authority(volumes: provisioning.Store) -> dict[str, str]:
 def run(container: Container, arguments: Sequence[str]) -> int:
     """Starts a service or does one task of deploy.sh, and returns the exit code."""
     volumes = provisioning.Volumes(container.path(layout.SECRETS))
-    usage = f"Run `zkp ...` or one of: {', '.join(STARTS)}."
     match arguments:
         case [service] if service in STARTS:
             return supervise(STARTS[service](container))
@@ -106,10 +105,11 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             database.restore(container, options)
         case ["set-aside"]:
             database.set_aside(container)
-        case ["--help"]:
-            print(usage)
         case _:
-            raise ZkpError(f"The image cannot run {' '.join(arguments)!r}.", todo=usage)
+            raise ZkpError(
+                f"The image cannot run {' '.join(arguments)!r}.",
+                todo=f"Run `zkp ...` or one of: {', '.join(STARTS)}.",
+            )
     return 0
 
 
