@@ -160,6 +160,11 @@ class _Aliases(MetaPathFinder, Loader):
         if len(names) == 1:
             # The import system returns what it finds here afterwards, so both names share one module.
             sys.modules[module.__name__] = import_module(names[0])
+            # Importing a submodule again would replace a function of its name in the package.
+            for name, loaded in sys.modules.copy().items():
+                old = module.__name__ + name.removeprefix(names[0])
+                if name.startswith(f"{names[0]}.") and current_names(old) == (name,):
+                    sys.modules.setdefault(old, loaded)
             return
 
         def attribute(name: str) -> Any:

@@ -16,9 +16,9 @@ from unittest import mock
 import pandas as pd
 
 from tests.compatibility import fixtures
-from zkp_nb.circuits.gadgets import near
 from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.project import Project
+from zkp_nb.proving.statements.gadgets import near
 
 
 def main(target: Path) -> None:

@@ -54,3 +54,8 @@ def test_a_split_module_keeps_its_names():
 
     found = (derive, mean, lag, rounded, parse, quoted)
     assert [name.__name__ for name in found] == ["derive", "mean", "lag", "rounded", "parse", "quoted"]
+
+
+def test_an_old_path_does_not_shadow_a_function():
+    import_module("zkp_nb.verifiers.reference.verify")
+    assert callable(import_module("zkp_nb.verification.verifiers.reference").verify)

@@ -15,10 +15,10 @@ from tests.soundness.search.target import Target, read
 from tests.soundness.search.weakening import weakenings
 from tests.soundness.test_search import assert_no_forgery
 from zkp_nb.circuits.facts import float_sums
-from zkp_nb.circuits.plans import fixed_point
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.cells.encoding import float_values, signed
 from zkp_nb.proving import claims
+from zkp_nb.proving.statements.plans import fixed_point
 
 FRAME = pd.DataFrame(
     {"x": [25 / 3, -60 / 7, 0.0, np.nan], "y": [6 + 1 / 3, 0.0, -50 / 7, 7.0], "n": [1, 2, 3, 4]}

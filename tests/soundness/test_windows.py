@@ -27,7 +27,6 @@ from tests.statements.plans.building import (
     where,
 )
 from tests.statements.plans.forger import Forger, table
-from zkp_nb.circuits.plans import statement as plan_statement
 from zkp_nb.circuits.plans.circuit import SMALL
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero, cells_of
 from zkp_nb.circuits.programs.usage import Property
@@ -36,6 +35,7 @@ from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, signed
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, call
+from zkp_nb.proving.statements.plans import statement as plan_statement
 from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Column, ColumnType, Table, from_frame

@@ -138,7 +138,7 @@ def attempt(plan, table, result, strategy):
     else:
         return circuit, None
     _EVALUATED.pop(result.table, None)
-    with patch.object(statement, "evaluated", lambda *_: (circuit, ordered_by)):
+    with patch(f"{evaluation_of.__module__}.evaluated", lambda *_: (circuit, ordered_by)):
         fields = evaluation_of(plan, {"t": table}, result).fields
     fields |= statement.stated_of_tables(plan, sources, result.source)
     stated = statement.PlanStatement(

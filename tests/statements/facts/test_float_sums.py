@@ -13,7 +13,6 @@ from hypothesis import strategies as st
 
 import zkp_nb as zkp
 from zkp_nb.circuits.partitions.facts import Aggregated
-from zkp_nb.circuits.plans import fixed_point
 from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.errors import StatementError
@@ -22,6 +21,7 @@ from zkp_nb.notebook.views.summary import summary_of
 from zkp_nb.proving import claims
 from zkp_nb.proving.row_local import is_row_local
 from zkp_nb.proving.statements.facts.float_sums import rounded_sum
+from zkp_nb.proving.statements.plans import fixed_point
 from zkp_nb.table import Column, ColumnType
 
 from ..forging import claimed, forged

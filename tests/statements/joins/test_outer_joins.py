@@ -12,11 +12,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zkp_nb.circuits.gadgets import matching
 from zkp_nb.circuits.programs.sources import data_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.statements.gadgets import matching
 from zkp_nb.table import ColumnType, Table
 from zkp_nb.table.natural import cast
 

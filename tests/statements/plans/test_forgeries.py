@@ -10,7 +10,6 @@ import pytest
 
 from tests.statements.frames import committed, edited
 from tests.statements.plans.forger import Forger, table
-from zkp_nb.circuits.plans import statement as plan_statement
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.errors import ProofRejected, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
@@ -18,6 +17,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.protocol import CommittedTable, Task
+from zkp_nb.proving.statements.plans import statement as plan_statement
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import Column as TableColumn
 from zkp_nb.table import ColumnType, Table, to_ints

@@ -8,11 +8,11 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.circuits.gadgets import near
 from zkp_nb.circuits.type_safety import relied_on
 from zkp_nb.errors import ProofRejected, StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.proving import claims
+from zkp_nb.proving.statements.gadgets import near
 from zkp_nb.verification.verdict import verify_entry
 
 from .. import model
