@@ -336,7 +336,7 @@ def test_the_datasets_of_a_conjunction_are_those_of_its_claims() -> None:
 
 
 def test_every_kind_is_known_in_a_fresh_process() -> None:
-    code = "from zkp_nb.circuits import parse; from zkp_nb.circuits.statement import kinds; print(*kinds())"
+    code = "from zkp_nb.circuits.statement import kinds; print(*kinds())"
     found = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
     assert set(found.split()) == set(kinds())
     assert {case.statement.kind for case in cases()} <= set(kinds())
