@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.plans.statement import PlanStatement, _circuit_of
 from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.formats.plan.operators import Scan
 from zkp_nb.proving.disclosure.plans import private_argument
@@ -133,6 +133,7 @@ def test_many_choices_make_few_lines(disclosed):
 
 def test_properties_are_computed_on_first_use(disclosed, monkeypatch):
     found, lowered, lower = monthly(disclosed, [2**0.5]), [], PlanStatement.circuit
+    _circuit_of.cache_clear()
     monkeypatch.setattr(PlanStatement, "circuit", lambda *args: lowered.append(1) or lower(*args))
     assert (bool(found.warnings), found.withheld, lowered) == (True, (), [])
     assert str(found) == str(found)

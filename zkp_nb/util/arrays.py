@@ -6,21 +6,26 @@ verifier imports take numpy from here, and use nothing of it at import time, so 
 
 from __future__ import annotations
 
+from functools import cached_property
 from importlib import import_module
+from types import ModuleType
 from typing import TYPE_CHECKING
 
 __all__ = ["np", "npt"]
 
 
 class _Lazy:
-    def __init__(self, module: str) -> None:
-        self._module = module
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    @cached_property
+    def _module(self) -> ModuleType:
+        return import_module(self._name)
 
     def __getattr__(self, name: str) -> object:
         if name.startswith("__"):  # asked by tools that inspect a module's globals
             raise AttributeError(name)
-        value = vars(self)[name] = getattr(import_module(self._module), name)
-        return value
+        return getattr(self._module, name)
 
 
 if TYPE_CHECKING:
