@@ -4,11 +4,11 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.circuits.plans import statement
 from zkp_nb.notebook.tracking import current
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.project import derivations
 from zkp_nb.proving.project.step import Step
+from zkp_nb.proving.statements.plans import statement
 
 SALES = pd.DataFrame({"shop": [1, 2, 1, 3, 2, 1], "units": [310, 415, 520, 625, 730, 835]})
 
