@@ -1,1 +1,1 @@
-../../../zkp_nb/deploy/defaults.yml
+../../../zkp_nb/server/deploy/defaults.yml
