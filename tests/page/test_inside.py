@@ -23,7 +23,6 @@ from pathlib import Path
 
 sys.modules |= dict.fromkeys(["numpy", "pyarrow", "psutil"])  # as where they are not installed
 from zkp_nb.notebook.page import inside
-from zkp_nb.notebook.page.runtime import own_files
 
 inside.preload()
 from zkp_nb.notebook.views.summary import summary_of
@@ -36,6 +35,8 @@ for file in sorted(Path(sys.argv[1]).iterdir()):
 
 # The page leaves out the prover's packages, so none of them may be needed.
 used = {name.replace(".", "/") for name in sys.modules if name.startswith("zkp_nb.") and name != "zkp_nb._core"}
+from zkp_nb.notebook.page.runtime import own_files
+
 held = own_files()
 assert not (missing := {it for it in used if not {f"page/{it}.py", f"page/{it}/__init__.py"} & held.keys()}), missing
 """
