@@ -8,13 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from types import ModuleType
 
 import numpy as np
 import pandas as pd
 
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.rows.sampling import sample_rows
-from zkp_nb.proving import claims as zkp
+from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 
 VARIANTS = ("plain", "nullable", "narrow")
@@ -153,7 +154,7 @@ def _join(claim: Callable[..., Claim], how: str, right=_levels, on: str = "g") -
     )
 
 
-def _asof(by: str | None = None, **options: object) -> Example:
+def _asof(zkp: ModuleType, by: str | None = None, **options: object) -> Example:
     return Example(
         "id h x",
         lambda quotes: zkp.asof_join(quotes, "id", by or (), **options),
@@ -163,7 +164,7 @@ def _asof(by: str | None = None, **options: object) -> Example:
     )
 
 
-def _grouped(function: str | float, columns: str = "g x") -> Example:
+def _grouped(zkp: ModuleType, function: str | float, columns: str = "g x") -> Example:
     def child(frame: pd.DataFrame) -> pd.DataFrame:
         groups = frame.groupby(columns.split()[0].rstrip("!")).x
         values = groups.quantile(function) if isinstance(function, float) else groups.agg(function)
@@ -172,7 +173,7 @@ def _grouped(function: str | float, columns: str = "g x") -> Example:
     return Example(columns, zkp.grouped(columns.split()[0].rstrip("!"), value=("x", function)), child)
 
 
-def _rank(method: str, within: str | None = None, descending: bool = False) -> Example:
+def _rank(zkp: ModuleType, method: str, within: str | None = None, descending: bool = False) -> Example:
     def ranks(frame: pd.DataFrame) -> pd.Series:
         return (frame.groupby(within) if within else frame).x.rank(method=method, ascending=not descending)
 
@@ -180,12 +181,12 @@ def _rank(method: str, within: str | None = None, descending: bool = False) -> E
     return Example(f"{within or ''} x", claim, _with("place", ranks))
 
 
-def _time_part(part: str, attribute: str) -> Example:
+def _time_part(zkp: ModuleType, part: str, attribute: str) -> Example:
     claim = zkp.time_part("when", part, into="part")
     return Example("when y", claim, _with("part", lambda f: getattr(f.when.dt, attribute)))
 
 
-def _filter(columns: str, predicate: str) -> Example:
+def _filter(zkp: ModuleType, columns: str, predicate: str) -> Example:
     return Example(columns, zkp.filter(predicate), lambda frame: frame.query(predicate))
 
 
@@ -206,235 +207,256 @@ def _by_id(frame: pd.DataFrame) -> pd.DataFrame:
     return frame.assign(person=frame.id // 3, question=frame.id % 3).drop(columns="id")
 
 
-EXAMPLES: dict[str, Example] = {
-    # facts
-    "sum": Example("x price", zkp.sum("x", "price")),
-    "mean": Example("y", zkp.mean("y")),
-    "mean-several": Example("x price flag", zkp.mean("x", "price", "flag")),
-    "variance": Example("x", zkp.variance("x")),
-    "weighted_mean": Example("x y", zkp.weighted_mean("y", "x")),
-    "skewness": Example("x", zkp.skewness("x")),
-    "kurtosis": Example("x", zkp.kurtosis("x")),
-    "covariance": Example("x y", zkp.covariance("x", "y")),
-    "correlation": Example("x y", zkp.correlation("x", "y")),
-    "sum_between": Example("x", zkp.sum_between("x", 150, 166)),
-    "mean_between": Example("x! y", zkp.mean_between("x", 20, 21)),
-    "nulls": Example("x state", zkp.nulls("x", "state")),
-    "not_null": Example("x id", zkp.not_null("id")),
-    "between": Example("x", zkp.between("x", -4, 65)),
-    "between-float": Example("score y", zkp.between("score", -3.5, 3)),
-    "conforms": Example(
-        "x y state flag", zkp.conforms({"x": (-4, 65), "y": None, "state": ["CA", "NY", "TX"], "flag": None})
-    ),
-    "minimum": Example("x", zkp.minimum("x")),
-    "maximum": Example("x", zkp.maximum("x")),
-    "min_max": Example("x y", zkp.min_max("x", "y")),
-    "median": Example("x", zkp.median("x")),
-    "quantile-nearest": Example("y", zkp.quantile("y", 0.25, 0.75, method="nearest-rank")),
-    "value_counts": Example("g", zkp.value_counts("g")),
-    "value_counts-string": Example("state y", zkp.value_counts("state", ["CA", "NY", "TX"])),
-    "histogram": Example("x", zkp.histogram("x", [0, 18, 40])),
-    "share": Example("x", zkp.share("x >= 18")),
-    "share-equal": Example("y", zkp.share("y == 4")),
-    "share-fraction": Example("y", zkp.share("y == 2.5")),
-    "group_by": Example("g x", zkp.group_by("g", "x")),
-    "group_extremes": Example("g x", zkp.group_extremes("g", "x")),
-    "group_rates": Example("g x", zkp.group_rates("g", "x >= 18")),
-    "confusion": Example("g y", zkp.confusion("g", "y")),
-    "prediction_errors": Example("x y", zkp.prediction_errors("x", "y")),
-    "prediction_errors-absolute": Example("x y", zkp.prediction_errors("x", "y", absolute=True)),
-    "regression": Example("x y id", zkp.regression("x", ["y", "id"])),
-    "auc": Example("flag! x", zkp.auc("flag", "x")),
-    "t_test": Example("h x", zkp.t_test("x", by="h")),
-    "chi_squared": Example("g h", zkp.chi_squared("g", "h")),
-    "unique": Example("x", zkp.unique("x"), parent=lambda f: f.drop(index=3)),
-    "unique-several": Example("g! y! x", zkp.unique("g", "y")),
-    "determines": Example("g x", zkp.determines("g", "x"), parent=_with("x", lambda f: f.g // 2)),
-    "sorted_by": Example("x", zkp.sorted_by("x"), parent=lambda f: f.sort_values("x")),
-    "sorted_by-several": Example(
-        "g! x",
-        zkp.sorted_by("g", "x", descending=[False, True]),
-        parent=lambda f: f.sort_values(["g", "x"], ascending=[True, False]),
-    ),
-    "contains": Example("x state", zkp.contains(x=0, state="NY")),
-    "lacks": Example("x y", zkp.lacks({"x": 31, "y": 4}, {"x": 0, "y": 0})),
-    "opening": Example("x price", zkp.opening([1, 7])),
-    "all": Example("x y", [zkp.mean("x"), zkp.maximum("y"), zkp.nulls("x")]),
-    "in_key": Example("g", lambda other: zkp.in_key("g", other), others=lambda f: _levels(f, (1, 2, 3))),
-    "disjoint_keys": Example("x", lambda test: zkp.disjoint_keys(test, "x"), parent=_head, others=_tail),
-    "class_balance": Example("g", lambda test: zkp.class_balance("g", test), _head, others=_tail),
-    # rows of one table
-    "same_rows": Example("x state", zkp.same_rows(), lambda f: f.iloc[::-1]),
-    "filter": _filter("x y", "x >= 18"),
-    "filter-string": _filter("state x", "state in ['CA', 'TX']"),
-    "filter-columns": _filter("x y", "x * y > 40 or x < y"),
-    "filter-large": _filter("x y id", "0 <= x < 40 and y > 1 and id < 6"),
-    "rows_of": Example("x y", zkp.rows_of(), _head),
-    "sample": Example("x y", zkp.sample("beacon 7"), lambda f: f.iloc[sample_rows(8, 3, "beacon 7")]),
-    "drop_nulls": Example("x y", zkp.drop_nulls(), lambda f: f.dropna(), parent=_gaps),
-    "drop_duplicates": Example("id x", zkp.drop_duplicates(), lambda f: f.drop_duplicates(), parent=_twice),
-    "drop_duplicates-key": Example("h x", zkp.drop_duplicates("h"), lambda f: f.drop_duplicates("h")),
-    "split": Example("x y", zkp.split, _head, others=_tail),
-    "folds": Example("id x", lambda test: zkp.folds(test, key="id"), _head, others=_tail),
-    "stratified_split": Example(
-        "g! x", lambda test: zkp.stratified_split("g", test, tolerance=0.3), _head, others=_tail
-    ),
-    "rows_without": Example("id x", zkp.rows_without, _head, others=_tail),
-    "slice": Example("x y", zkp.slice(2, 6), lambda f: f.iloc[2:6]),
-    "append": Example("x y", zkp.append(), lambda f: pd.concat([f, f.iloc[:2]])),
-    # columns
-    "select": Example("x y state", zkp.select(), lambda f: f[["state", "x"]]),
-    "derive": Example("x y", zkp.derive(total="x * y + 1"), _with("total", lambda f: f.x * f.y + 1)),
-    "derive-decimal": Example(
-        "price y", zkp.derive(total="price - y"), _with("total", lambda f: (f.price - f.y).round(1))
-    ),
-    "fill_nulls": Example("x y", zkp.fill_nulls(x=7), lambda f: f.fillna({"x": 7}), parent=_gaps),
-    "replace": Example("y", zkp.replace("y", {4: 9, 2: 0}), _with("y", lambda f: f.y.replace({4: 9, 2: 0}))),
-    "replace-map": Example(
-        "state y",
-        zkp.replace("state", {"CA": "west", "NY": "east"}, others="null"),
-        _with("state", lambda f: f.state.map({"CA": "west", "NY": "east"})),
-    ),
-    "clip": Example("x", zkp.clip("x", 5, 30), _with("x", lambda f: f.x.clip(5, 30))),
-    "cast": Example("flag y", zkp.cast("flag"), _with("flag", lambda f: f.flag.astype("Int64"))),
-    "parsed": Example(
-        "y",
-        zkp.parsed("y", formats="{} years", low=0, high=9),
-        _with("y", lambda f: f.y.str[0].astype(float)),
-        parent=_with("y", lambda f: f.y.map("{:.0f} years".format, na_action="ignore")),
-    ),
-    "cut": Example(
-        "x",
-        zkp.cut("x", [-5, 18, 65], [1, 2], into="bin"),
-        _with("bin", lambda f: pd.cut(f.x, [-5, 18, 65], labels=False) + 1),
-    ),
-    "scaled": Example(
-        "x", zkp.scaled("x", divide=10, rule="down", into="tens"), _with("tens", lambda f: f.x // 10)
-    ),
-    "rounded": Example("price y", zkp.rounded("price"), _with("price", lambda f: f.price.round())),
-    "remainder": Example("x", zkp.remainder("x", 7, into="rest"), _with("rest", lambda f: f.x % 7)),
-    "quotient": Example(
-        "x y", zkp.quotient("x", "y", into="rate", digits=2), _with("rate", lambda f: (f.x / f.y).round(2))
-    ),
-    "flag": Example("x y", zkp.flag("low", "x < y"), _with("low", lambda f: f.x < f.y)),
-    "choose": Example(
-        "x y",
-        zkp.choose("most", ("x >= y", col("x")), otherwise=col("y")),
-        _with("most", lambda f: f.x.where(f.x >= f.y, f.y)),
-    ),
-    "one_hot": Example("g", zkp.one_hot("g"), lambda f: pd.get_dummies(f.astype("Int64"), columns=["g"])),
-    "absolute": Example("x", zkp.absolute("x", into="size"), _with("size", lambda f: f.x.abs())),
-    "root": Example(
-        "y", zkp.root("y", into="side", digits=2), _with("side", lambda f: np.sqrt(f.y).round(2))
-    ),
-    "time_floor": Example(
-        "when y", zkp.time_floor("when", "day", into="day"), _with("day", lambda f: f.when.dt.floor("D"))
-    ),
-    "time_part": _time_part("hour", "hour"),
-    "time_part-month": _time_part("month", "month"),
-    "time_part-weekday": _time_part("weekday", "day_of_week"),
-    "codes": Example("h x", zkp.codes("h", into="code"), _with("code", lambda f: 1 - f.h)),
-    # windows
-    "lag": Example("x", zkp.lag("x", into="last"), _with("last", lambda f: f.x.shift())),
-    "difference": Example(
-        "x! y", zkp.difference("x", -2, into="step"), _with("step", lambda f: f.x.diff(-2))
-    ),
-    "ffill": Example("x y", zkp.ffill("x"), _with("x", lambda f: f.x.ffill()), parent=_gaps),
-    "running_sum": Example("x! y", zkp.running_sum("x", into="sum"), _with("sum", lambda f: f.x.cumsum())),
-    "rolling_sum": Example(
-        "x! y", zkp.rolling_sum("x", 3, into="sum"), _with("sum", lambda f: f.x.rolling(3).sum())
-    ),
-    "running_max": Example("x", zkp.running_max("x", into="peak"), _with("peak", lambda f: f.x.cummax())),
-    "running_min-groups": Example(
-        "h x! y",
-        zkp.running_min("x", within="h", into="low"),
-        _with("low", lambda f: f.groupby("h").x.cummin()),
-    ),
-    "running_count": Example("h x", zkp.running_count("h", into="nth"), _counted),
-    "lag-groups": Example(
-        "h x", zkp.lag("x", within="h", into="last"), _with("last", lambda f: f.groupby("h").x.shift())
-    ),
-    "running_sum-groups": Example(
-        "h x! y",
-        zkp.running_sum("x", within="h", into="sum"),
-        _with("sum", lambda f: f.groupby("h").x.cumsum()),
-    ),
-    "ffill-groups": Example(
-        "h x", zkp.ffill("x", within="h"), _with("x", lambda f: f.groupby("h").x.ffill()), parent=_gaps
-    ),
-    "place_lag": Example(
-        "h x",
-        zkp.place_lag("x", 2, within="h", place="nth", into="before"),
-        _with("before", lambda f: f.groupby("h").x.shift(2)),
-        parent=_counted,
-    ),
-    "rank": _rank("average"),
-    "rank-groups": _rank("min", "h"),
-    "rank-dense": _rank("dense", descending=True),
-    "rank-first": _rank("first"),
-    # groups
-    "with_totals": Example(
-        "g x",
-        zkp.with_totals("g", total=("x", "sum")),
-        _with("total", lambda f: f.groupby("g").x.transform("sum")),
-    ),
-    "grouped": _grouped("sum"),
-    "grouped-string": _grouped("count", "state x"),
-    "grouped-mean": _grouped("mean"),
-    "grouped-max": _grouped("max", "h x"),
-    "grouped-median": _grouped("median", "h x"),
-    "grouped-quantile": _grouped(0.25, "h x"),
-    "grouped-variance": _grouped("var", "h x"),
-    "melt": Example("id x y", zkp.melt(), lambda f: f.melt("id"), parent=_head),
-    "pivot": Example(
-        "g h x",
-        zkp.pivot("g", "h", "x"),
-        lambda f: f.pivot_table(
-            index="g", columns="h", values="x", aggfunc="sum", fill_value=0
-        ).reset_index(),
-    ),
-    "unstack": Example(
-        "id x! y",
-        zkp.unstack("person", "question", "x"),
-        lambda f: f.pivot(index="person", columns="question", values="x").reset_index(),
-        parent=_by_id,
-    ),
-    # several tables
-    "concat": Example("x y", zkp.concat, lambda _, *parts: pd.concat(parts), parent=_head, others=_halves),
-    "labelled_concat": Example(
-        "x y",
-        lambda *parts: zkp.labelled_concat(*parts, into="part"),
-        lambda _, *parts: pd.concat([part.assign(part=number) for number, part in enumerate(parts)]),
-        parent=_head,
-        others=_halves,
-    ),
-    "side_by_side": Example(
-        "x y",
-        zkp.side_by_side,
-        lambda _, *parts: pd.concat(parts, axis=1),
-        parent=lambda f: f[["x"]],
-        others=lambda f: [f[["x"]], f[["y"]]],
-    ),
-    "left_join": _join(zkp.left_join, "left"),
-    "left_join-string": _join(zkp.left_join, "left", _regions, "state"),
-    "left_join-many": _join(zkp.left_join, "left", _repeated_levels),
-    "inner_join": _join(zkp.inner_join, "inner"),
-    "inner_join-many": _join(zkp.inner_join, "inner", _repeated_levels),
-    "right_join": _join(zkp.right_join, "right"),
-    "outer_join": _join(zkp.outer_join, "outer"),
-    "asof_join": _asof("h"),
-    "asof_join-forward": _asof(direction="forward", tolerance=1, allow_exact_matches=False),
-    "semi_join": Example(
-        "g x", lambda other: zkp.semi_join(other, "g"), lambda f, other: f[f.g.isin(other.g)], others=_levels
-    ),
-    "anti_join": Example(
-        "g x", lambda other: zkp.anti_join(other, "g"), lambda f, other: f[~f.g.isin(other.g)], others=_levels
-    ),
-    "flag_known": Example(
-        "g x",
-        lambda other: zkp.flag_known("known", other, "g"),
-        lambda f, other: f.assign(known=f.g.isin(other.g)),
-        others=_levels,
-    ),
-}
-"""By the name of the claim; after a hyphen, what tells several examples of one claim apart."""
+def examples_of(zkp: ModuleType) -> dict[str, Example]:
+    """The examples, made with the claims of a module. Each has the name of its claim, up to a hyphen."""
+    return {
+        # facts
+        "sum": Example("x price", zkp.sum("x", "price")),
+        "mean": Example("y", zkp.mean("y")),
+        "mean-several": Example("x price flag", zkp.mean("x", "price", "flag")),
+        "variance": Example("x", zkp.variance("x")),
+        "weighted_mean": Example("x y", zkp.weighted_mean("y", "x")),
+        "skewness": Example("x", zkp.skewness("x")),
+        "kurtosis": Example("x", zkp.kurtosis("x")),
+        "covariance": Example("x y", zkp.covariance("x", "y")),
+        "correlation": Example("x y", zkp.correlation("x", "y")),
+        "sum_between": Example("x", zkp.sum_between("x", 150, 166)),
+        "mean_between": Example("x! y", zkp.mean_between("x", 20, 21)),
+        "nulls": Example("x state", zkp.nulls("x", "state")),
+        "not_null": Example("x id", zkp.not_null("id")),
+        "between": Example("x", zkp.between("x", -4, 65)),
+        "between-float": Example("score y", zkp.between("score", -3.5, 3)),
+        "conforms": Example(
+            "x y state flag",
+            zkp.conforms({"x": (-4, 65), "y": None, "state": ["CA", "NY", "TX"], "flag": None}),
+        ),
+        "minimum": Example("x", zkp.minimum("x")),
+        "maximum": Example("x", zkp.maximum("x")),
+        "min_max": Example("x y", zkp.min_max("x", "y")),
+        "median": Example("x", zkp.median("x")),
+        "quantile-nearest": Example("y", zkp.quantile("y", 0.25, 0.75, method="nearest-rank")),
+        "value_counts": Example("g", zkp.value_counts("g")),
+        "value_counts-string": Example("state y", zkp.value_counts("state", ["CA", "NY", "TX"])),
+        "histogram": Example("x", zkp.histogram("x", [0, 18, 40])),
+        "share": Example("x", zkp.share("x >= 18")),
+        "share-equal": Example("y", zkp.share("y == 4")),
+        "share-fraction": Example("y", zkp.share("y == 2.5")),
+        "group_by": Example("g x", zkp.group_by("g", "x")),
+        "group_extremes": Example("g x", zkp.group_extremes("g", "x")),
+        "group_rates": Example("g x", zkp.group_rates("g", "x >= 18")),
+        "confusion": Example("g y", zkp.confusion("g", "y")),
+        "prediction_errors": Example("x y", zkp.prediction_errors("x", "y")),
+        "prediction_errors-absolute": Example("x y", zkp.prediction_errors("x", "y", absolute=True)),
+        "regression": Example("x y id", zkp.regression("x", ["y", "id"])),
+        "auc": Example("flag! x", zkp.auc("flag", "x")),
+        "t_test": Example("h x", zkp.t_test("x", by="h")),
+        "chi_squared": Example("g h", zkp.chi_squared("g", "h")),
+        "unique": Example("x", zkp.unique("x"), parent=lambda f: f.drop(index=3)),
+        "unique-several": Example("g! y! x", zkp.unique("g", "y")),
+        "determines": Example("g x", zkp.determines("g", "x"), parent=_with("x", lambda f: f.g // 2)),
+        "sorted_by": Example("x", zkp.sorted_by("x"), parent=lambda f: f.sort_values("x")),
+        "sorted_by-several": Example(
+            "g! x",
+            zkp.sorted_by("g", "x", descending=[False, True]),
+            parent=lambda f: f.sort_values(["g", "x"], ascending=[True, False]),
+        ),
+        "contains": Example("x state", zkp.contains(x=0, state="NY")),
+        "lacks": Example("x y", zkp.lacks({"x": 31, "y": 4}, {"x": 0, "y": 0})),
+        "opening": Example("x price", zkp.opening([1, 7])),
+        "all": Example("x y", [zkp.mean("x"), zkp.maximum("y"), zkp.nulls("x")]),
+        "in_key": Example("g", lambda other: zkp.in_key("g", other), others=lambda f: _levels(f, (1, 2, 3))),
+        "disjoint_keys": Example("x", lambda test: zkp.disjoint_keys(test, "x"), parent=_head, others=_tail),
+        "class_balance": Example("g", lambda test: zkp.class_balance("g", test), _head, others=_tail),
+        # rows of one table
+        "same_rows": Example("x state", zkp.same_rows(), lambda f: f.iloc[::-1]),
+        "filter": _filter(zkp, "x y", "x >= 18"),
+        "filter-string": _filter(zkp, "state x", "state in ['CA', 'TX']"),
+        "filter-columns": _filter(zkp, "x y", "x * y > 40 or x < y"),
+        "filter-large": _filter(zkp, "x y id", "0 <= x < 40 and y > 1 and id < 6"),
+        "rows_of": Example("x y", zkp.rows_of(), _head),
+        "sample": Example("x y", zkp.sample("beacon 7"), lambda f: f.iloc[sample_rows(8, 3, "beacon 7")]),
+        "drop_nulls": Example("x y", zkp.drop_nulls(), lambda f: f.dropna(), parent=_gaps),
+        "drop_duplicates": Example(
+            "id x", zkp.drop_duplicates(), lambda f: f.drop_duplicates(), parent=_twice
+        ),
+        "drop_duplicates-key": Example("h x", zkp.drop_duplicates("h"), lambda f: f.drop_duplicates("h")),
+        "split": Example("x y", zkp.split, _head, others=_tail),
+        "folds": Example("id x", lambda test: zkp.folds(test, key="id"), _head, others=_tail),
+        "stratified_split": Example(
+            "g! x", lambda test: zkp.stratified_split("g", test, tolerance=0.3), _head, others=_tail
+        ),
+        "rows_without": Example("id x", zkp.rows_without, _head, others=_tail),
+        "slice": Example("x y", zkp.slice(2, 6), lambda f: f.iloc[2:6]),
+        "append": Example("x y", zkp.append(), lambda f: pd.concat([f, f.iloc[:2]])),
+        # columns
+        "select": Example("x y state", zkp.select(), lambda f: f[["state", "x"]]),
+        "derive": Example("x y", zkp.derive(total="x * y + 1"), _with("total", lambda f: f.x * f.y + 1)),
+        "derive-decimal": Example(
+            "price y", zkp.derive(total="price - y"), _with("total", lambda f: (f.price - f.y).round(1))
+        ),
+        "fill_nulls": Example("x y", zkp.fill_nulls(x=7), lambda f: f.fillna({"x": 7}), parent=_gaps),
+        "replace": Example(
+            "y", zkp.replace("y", {4: 9, 2: 0}), _with("y", lambda f: f.y.replace({4: 9, 2: 0}))
+        ),
+        "replace-map": Example(
+            "state y",
+            zkp.replace("state", {"CA": "west", "NY": "east"}, others="null"),
+            _with("state", lambda f: f.state.map({"CA": "west", "NY": "east"})),
+        ),
+        "clip": Example("x", zkp.clip("x", 5, 30), _with("x", lambda f: f.x.clip(5, 30))),
+        "cast": Example("flag y", zkp.cast("flag"), _with("flag", lambda f: f.flag.astype("Int64"))),
+        "parsed": Example(
+            "y",
+            zkp.parsed("y", formats="{} years", low=0, high=9),
+            _with("y", lambda f: f.y.str[0].astype(float)),
+            parent=_with("y", lambda f: f.y.map("{:.0f} years".format, na_action="ignore")),
+        ),
+        "cut": Example(
+            "x",
+            zkp.cut("x", [-5, 18, 65], [1, 2], into="bin"),
+            _with("bin", lambda f: pd.cut(f.x, [-5, 18, 65], labels=False) + 1),
+        ),
+        "scaled": Example(
+            "x", zkp.scaled("x", divide=10, rule="down", into="tens"), _with("tens", lambda f: f.x // 10)
+        ),
+        "rounded": Example("price y", zkp.rounded("price"), _with("price", lambda f: f.price.round())),
+        "remainder": Example("x", zkp.remainder("x", 7, into="rest"), _with("rest", lambda f: f.x % 7)),
+        "quotient": Example(
+            "x y",
+            zkp.quotient("x", "y", into="rate", digits=2),
+            _with("rate", lambda f: (f.x / f.y).round(2)),
+        ),
+        "flag": Example("x y", zkp.flag("low", "x < y"), _with("low", lambda f: f.x < f.y)),
+        "choose": Example(
+            "x y",
+            zkp.choose("most", ("x >= y", col("x")), otherwise=col("y")),
+            _with("most", lambda f: f.x.where(f.x >= f.y, f.y)),
+        ),
+        "one_hot": Example("g", zkp.one_hot("g"), lambda f: pd.get_dummies(f.astype("Int64"), columns=["g"])),
+        "absolute": Example("x", zkp.absolute("x", into="size"), _with("size", lambda f: f.x.abs())),
+        "root": Example(
+            "y", zkp.root("y", into="side", digits=2), _with("side", lambda f: np.sqrt(f.y).round(2))
+        ),
+        "time_floor": Example(
+            "when y", zkp.time_floor("when", "day", into="day"), _with("day", lambda f: f.when.dt.floor("D"))
+        ),
+        "time_part": _time_part(zkp, "hour", "hour"),
+        "time_part-month": _time_part(zkp, "month", "month"),
+        "time_part-weekday": _time_part(zkp, "weekday", "day_of_week"),
+        "codes": Example("h x", zkp.codes("h", into="code"), _with("code", lambda f: 1 - f.h)),
+        # windows
+        "lag": Example("x", zkp.lag("x", into="last"), _with("last", lambda f: f.x.shift())),
+        "difference": Example(
+            "x! y", zkp.difference("x", -2, into="step"), _with("step", lambda f: f.x.diff(-2))
+        ),
+        "ffill": Example("x y", zkp.ffill("x"), _with("x", lambda f: f.x.ffill()), parent=_gaps),
+        "running_sum": Example(
+            "x! y", zkp.running_sum("x", into="sum"), _with("sum", lambda f: f.x.cumsum())
+        ),
+        "rolling_sum": Example(
+            "x! y", zkp.rolling_sum("x", 3, into="sum"), _with("sum", lambda f: f.x.rolling(3).sum())
+        ),
+        "running_max": Example("x", zkp.running_max("x", into="peak"), _with("peak", lambda f: f.x.cummax())),
+        "running_min-groups": Example(
+            "h x! y",
+            zkp.running_min("x", within="h", into="low"),
+            _with("low", lambda f: f.groupby("h").x.cummin()),
+        ),
+        "running_count": Example("h x", zkp.running_count("h", into="nth"), _counted),
+        "lag-groups": Example(
+            "h x", zkp.lag("x", within="h", into="last"), _with("last", lambda f: f.groupby("h").x.shift())
+        ),
+        "running_sum-groups": Example(
+            "h x! y",
+            zkp.running_sum("x", within="h", into="sum"),
+            _with("sum", lambda f: f.groupby("h").x.cumsum()),
+        ),
+        "ffill-groups": Example(
+            "h x", zkp.ffill("x", within="h"), _with("x", lambda f: f.groupby("h").x.ffill()), parent=_gaps
+        ),
+        "place_lag": Example(
+            "h x",
+            zkp.place_lag("x", 2, within="h", place="nth", into="before"),
+            _with("before", lambda f: f.groupby("h").x.shift(2)),
+            parent=_counted,
+        ),
+        "rank": _rank(zkp, "average"),
+        "rank-groups": _rank(zkp, "min", "h"),
+        "rank-dense": _rank(zkp, "dense", descending=True),
+        "rank-first": _rank(zkp, "first"),
+        # groups
+        "with_totals": Example(
+            "g x",
+            zkp.with_totals("g", total=("x", "sum")),
+            _with("total", lambda f: f.groupby("g").x.transform("sum")),
+        ),
+        "grouped": _grouped(zkp, "sum"),
+        "grouped-string": _grouped(zkp, "count", "state x"),
+        "grouped-mean": _grouped(zkp, "mean"),
+        "grouped-max": _grouped(zkp, "max", "h x"),
+        "grouped-median": _grouped(zkp, "median", "h x"),
+        "grouped-quantile": _grouped(zkp, 0.25, "h x"),
+        "grouped-variance": _grouped(zkp, "var", "h x"),
+        "melt": Example("id x y", zkp.melt(), lambda f: f.melt("id"), parent=_head),
+        "pivot": Example(
+            "g h x",
+            zkp.pivot("g", "h", "x"),
+            lambda f: f.pivot_table(
+                index="g", columns="h", values="x", aggfunc="sum", fill_value=0
+            ).reset_index(),
+        ),
+        "unstack": Example(
+            "id x! y",
+            zkp.unstack("person", "question", "x"),
+            lambda f: f.pivot(index="person", columns="question", values="x").reset_index(),
+            parent=_by_id,
+        ),
+        # several tables
+        "concat": Example(
+            "x y", zkp.concat, lambda _, *parts: pd.concat(parts), parent=_head, others=_halves
+        ),
+        "labelled_concat": Example(
+            "x y",
+            lambda *parts: zkp.labelled_concat(*parts, into="part"),
+            lambda _, *parts: pd.concat([part.assign(part=number) for number, part in enumerate(parts)]),
+            parent=_head,
+            others=_halves,
+        ),
+        "side_by_side": Example(
+            "x y",
+            zkp.side_by_side,
+            lambda _, *parts: pd.concat(parts, axis=1),
+            parent=lambda f: f[["x"]],
+            others=lambda f: [f[["x"]], f[["y"]]],
+        ),
+        "left_join": _join(zkp.left_join, "left"),
+        "left_join-string": _join(zkp.left_join, "left", _regions, "state"),
+        "left_join-many": _join(zkp.left_join, "left", _repeated_levels),
+        "inner_join": _join(zkp.inner_join, "inner"),
+        "inner_join-many": _join(zkp.inner_join, "inner", _repeated_levels),
+        "right_join": _join(zkp.right_join, "right"),
+        "outer_join": _join(zkp.outer_join, "outer"),
+        "asof_join": _asof(zkp, "h"),
+        "asof_join-forward": _asof(zkp, direction="forward", tolerance=1, allow_exact_matches=False),
+        "semi_join": Example(
+            "g x",
+            lambda other: zkp.semi_join(other, "g"),
+            lambda f, other: f[f.g.isin(other.g)],
+            others=_levels,
+        ),
+        "anti_join": Example(
+            "g x",
+            lambda other: zkp.anti_join(other, "g"),
+            lambda f, other: f[~f.g.isin(other.g)],
+            others=_levels,
+        ),
+        "flag_known": Example(
+            "g x",
+            lambda other: zkp.flag_known("known", other, "g"),
+            lambda f, other: f.assign(known=f.g.isin(other.g)),
+            others=_levels,
+        ),
+    }
+
+
+EXAMPLES = examples_of(claims)

@@ -10,6 +10,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
+from zkp_nb.circuits.operations.operation import operation_class
 from zkp_nb.circuits.plans.statement import PlanStatement, _circuit_of
 from zkp_nb.circuits.statement import Statement, kinds
 from zkp_nb.formats.plan.operators import Scan
@@ -23,7 +25,7 @@ from zkp_nb.verification.disclosure.properties import DESCRIPTIONS
 
 def all_fields():
     """Model and name of each field that a statement can hold, outside its results."""
-    waiting, seen = [*kinds().values()], set()
+    waiting, seen = [*kinds().values(), *map(operation_class, OPERATION_MODULE_OF)], set()
     while waiting:
         if (model := waiting.pop()) in seen:
             continue

@@ -81,4 +81,20 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
 }
 
 MODULE_OF: Final = {kind: f"{__package__}.{module}" for module, kinds in _MODULES.items() for kind in kinds}
-"""The module of each kind."""
+"""The module of each kind that has a circuit of its own."""
+
+_OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
+    # Columns
+
+    # Conversions
+
+    # Windows and reshaping
+
+    # Joins and rows
+    "rows": ("slice",),
+}  # fmt: skip
+
+OPERATION_MODULE_OF: Final = {
+    kind: f"{__package__}.operations.{module}" for module, kinds in _OPERATIONS.items() for kind in kinds
+}
+"""The module of each kind that is proven as a plan. Its circuit in `MODULE_OF` only verifies released receipts."""

@@ -31,7 +31,7 @@ def _dependencies(statement: Statement, records: Records) -> dict[Cell, frozense
 
     The row order of each table counts as one more column: sorting by a column passes on its taint.
     """
-    if statement.kind == "plan":
+    if statement.is_plan:
         return _of_plan(statement, records)
     inputs, outputs = frozenset(_cells(statement.inputs, records)), _cells(statement.outputs, records)
     if statement.dependence is Dependence.ALL:

@@ -49,9 +49,9 @@ def _null_notes(claims: Sequence[Statement], dataset: str, nullable: Set[str]) -
         if claim.null_rule is Nulls.SKIPPED:
             skipped |= _named(claim, ())
         elif claim.null_rule is Nulls.UNMATCHED and dataset == claim.inputs[0]:
-            keys.update(claim.document()["parameters"]["on"])
+            keys.update(claim.parameters()["on"])
         elif claim.null_rule is Nulls.FALSE:
-            compared |= _negated(claim.document()["parameters"])
+            compared |= _negated(claim.parameters())
     if columns := sorted(nullable & compared):
         yield f"Comparisons of nulls, of which {listed(map(quoted, columns))} may have some, count as no."
     if columns := sorted(nullable & skipped):
@@ -109,11 +109,10 @@ def _named(claim: Statement, exact: Container[str]) -> set[str]:
         return set()
     if (compared := claim.compares(exact)) is not None:
         return {*compared}
-    document = claim.document()
-    parameters = dict(document["parameters"])
+    parameters = claim.parameters()
     if claim.outputs and all(isinstance(each, str) for each in parameters.get("columns") or ()):
         parameters.pop("columns", None)  # those that the output has
-    return {*_texts(parameters), *_texts(document["results"])}
+    return {*_texts(parameters), *_texts(claim.document()["results"])}
 
 
 def rounded_digits(record: DatasetRecord) -> Mapping[str, int | None]:

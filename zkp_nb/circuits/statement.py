@@ -14,12 +14,12 @@ from functools import cached_property
 from importlib import import_module
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, Literal, NamedTuple, Self, TypeVar
 
-from pydantic import BeforeValidator, Field, PlainSerializer, ValidationError, model_validator
+from pydantic import BaseModel, BeforeValidator, Field, PlainSerializer, ValidationError, model_validator
 from pydantic_core import to_json
 
 from zkp_nb.circuits.compilation import Compiled, LayoutCacheKey, Source, compiled, fastest
 from zkp_nb.circuits.freedom import Bound, Freedom
-from zkp_nb.circuits.kinds import MODULE_OF
+from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import MAX_PROOF, Program, elements_of
@@ -137,6 +137,8 @@ class Statement(DocumentModel):
     """
 
     kind: ClassVar[str]
+    is_plan: ClassVar[bool] = False
+    """Whether it has a field `plan`, from which its lineage and exactness follow. Operations have one too."""
     result_fields: ClassVar[frozenset[str]] = frozenset()
     """Fields that are results; the others are parameters."""
     circuit_fields: ClassVar[frozenset[str]] = frozenset()
@@ -229,6 +231,16 @@ class Statement(DocumentModel):
             "parameters": {name: value for name, value in fields.items() if name not in self.result_fields},
             "results": {name: value for name, value in fields.items() if name in self.result_fields},
         }
+
+    @property
+    def claimed(self) -> BaseModel:
+        """The model whose fields hold what was claimed: the statement itself, or its operation."""
+        return self
+
+    def parameters(self) -> dict[str, Any]:
+        """The parameters of `claimed` as JSON values."""
+        parameters: dict[str, Any] = self.document()["parameters"]
+        return parameters
 
     def says_the_same(self, document: Mapping[str, Any]) -> bool:
         """Whether a document is its own, apart from the `circuit_fields`."""
@@ -427,6 +439,14 @@ def _class_of(kind: str) -> type[Statement]:
     return _READ[kind]
 
 
+def _read(kind: str, fields: Mapping[str, Any]) -> Statement:
+    if kind not in OPERATION_MODULE_OF or "plan" not in fields:
+        return _class_of(kind).model_validate_json(to_json(fields))
+    from zkp_nb.circuits.operations.statement import OperationStatement  # It imports this module.
+
+    return OperationStatement.read(kind, fields)
+
+
 def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
     """The statement of a document.
 
@@ -453,7 +473,7 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
         fields |= section  # type: ignore[arg-type]
     try:
         canonical = canonical or canonical_json(dict(document))
-        statement = _class_of(kind).model_validate_json(to_json(fields))
+        statement = _read(kind, fields)
         # Bytes are compared, because Python treats 1, 1.0 and True as equal.
         same = is_canonical_json_of(canonical, statement.document())
     except ValidationError as error:

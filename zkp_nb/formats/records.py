@@ -413,7 +413,10 @@ class ProofEntry(_Claim, Proven):
     def leaf(self, canonical: bytes | None = None) -> bytes:
         """The leaf: the entry itself, or its hash where only type proofs, parts or a plan's proofs are too large."""
         leaf = canonical or self.canonical()
-        is_plan = self.statement.get("kind") == "plan"
+        parameters = self.statement.get("parameters")
+        is_plan = self.statement.get("kind") == "plan" or (
+            isinstance(parameters, dict) and "plan" in parameters
+        )
         if len(leaf) <= MAX_LEAF_BYTES or not (self.type_proofs or self.parts or is_plan):
             return super().leaf(leaf)
         beside = ["type_proofs", "parts", *(["proofs", "layouts"] if is_plan else [])]

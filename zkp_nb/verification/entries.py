@@ -162,7 +162,7 @@ def _verify_typed(
     assumed = coverage(entry, statement, records).assumed
     is_first_version = isinstance(entry, ProofEntry) and entry.version == 1
     # No release wrote a plan without its type proofs, and its intervals are worthless without them.
-    if assumed and (not is_first_version or any(each.kind == "plan" for each in statement.parts)):
+    if assumed and (not is_first_version or any(each.is_plan for each in statement.parts)):
         raise ProofRejected(
             "The entry lacks a type proof that its statement needs.",
             why=f"It would assume this: {assumption_text(next(iter(assumed)), records, names_of(records))}",

@@ -77,6 +77,8 @@ class Outline:
             self.fact = Aggregated(claim, Source(claim.inputs[0], self.tables[TABLE]))
             self.each = self.fact.plan
             return
+        if claim.kind != "plan":  # Nothing here would compare the plan with the operation.
+            raise Unsupported(f"A statement of kind {claim.kind!r} cannot be proven partition by partition.")
         self.tables = {
             name: records[it] for name, it in zip(op.tables_of(claim.plan), claim.inputs, strict=True)
         }

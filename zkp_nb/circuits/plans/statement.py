@@ -69,6 +69,7 @@ class PlanStatement(Statement):
     """
 
     kind: ClassVar[str] = "plan"
+    is_plan: ClassVar[bool] = True
     strength: ClassVar[int] = 10
     shape: ClassVar[tuple[int, int, int] | None] = None
     row_order = RowOrder.OPEN
@@ -182,15 +183,20 @@ class PlanStatement(Statement):
             notes.insert(0, f"nothing is proven about {listed(map(quoted, self.unproven))}")
         if self.renamed:
             notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
-        for name, scale in self.rounded:
-            reach = decimal_text(1, scale) if self.version == 1 else decimal_text(51, scale + 2)
-            notes.append(f"{quoted(name)} to within {reach}")
-        inexact = [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]
-        notes += inexact
+        inexact = self._float_notes()
+        notes += [*self._rounding_notes(), *inexact]
         result = "a possible result" if has_ties else "the result" if inexact else "exactly the result"
         remark = f" ({'; '.join(notes)})" if notes else ""
         query = describe(self.plan, tables, has_rowid=self.has_rowid)
         return f"{name_of(names, self.outputs[0])} is {result}{remark} of {query}."
+
+    def _rounding_notes(self) -> Iterator[str]:
+        for name, scale in self.rounded:
+            reach = decimal_text(1, scale) if self.version == 1 else decimal_text(51, scale + 2)
+            yield f"{quoted(name)} to within {reach}"
+
+    def _float_notes(self) -> list[str]:
+        return [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
         named, circuit = self._named_tables(builder), self.cached_circuit(builder)

@@ -15,7 +15,6 @@ from zkp_nb.proving.statements.rows.hconcat import state_side_by_side
 from zkp_nb.proving.statements.rows.labelled_concat import state_labelled
 from zkp_nb.proving.statements.rows.nulls import state_drop_nulls
 from zkp_nb.proving.statements.rows.sampling import state_sample
-from zkp_nb.proving.statements.rows.slicing import state_slice
 
 
 def concat(*frames: object) -> Claim:
@@ -104,8 +103,13 @@ def slice(start: int | None = None, end: int | None = None) -> Claim:
         >>> out.zkp.prove(zkp.slice(0, 2), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: state_slice(parent, child, start, end))
-    return Claim(call("slice", start, end), state)
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.selecting import state_slice
+
+        return state_slice(parent, child, start, end)
+
+    return Claim(call("slice", start, end), of_a_parent(state))
 
 
 def sample(seed: str) -> Claim:

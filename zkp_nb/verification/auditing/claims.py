@@ -120,10 +120,12 @@ def _copies(table: str, trace: Trace) -> Iterator[tuple[str, Decimal]]:
 
 def _match(rule: ClaimRule, tables: Sequence[str], edge: ProvenanceEdge, trace: Trace) -> _Match | None:
     statement = edge.statement
-    if statement is None or rule.kind not in (None, edge.kind) or not _is_about(statement, tables):
+    if statement is None or not _is_about(statement, tables):
+        return None
+    if rule.kind not in (None, edge.kind) and not (rule.kind == "plan" and statement.is_plan):
         return None
     wanted = dict(rule.parameters)
-    parameters = statement.document()["parameters"]
+    parameters = statement.parameters()
     if edge.kind in _KEYS:
         own, other = _KEYS[edge.kind]
         wanted.setdefault(other, parameters[own])

@@ -63,7 +63,7 @@ def _confirm(query: str, edge: ProvenanceEdge, sources: Mapping[str, str], trace
 
     files = (it.file for it in trace.receipts if it.file and it.name in edge.receipts)
     file = next((it for it in files if edge.outputs[0] in it.entry.named()["outputs"]), None)
-    if edge.kind != "plan" or not edge.proven or file is None:
+    if not (edge.statement and edge.statement.is_plan and edge.proven) or file is None:
         raise ZkpError("No receipt proves it by a query.", todo="Ask for the receipt of a `zkp.query` claim.")
     inputs = [trace.records[table] for table in edge.inputs]
     for record in inputs:

@@ -46,7 +46,7 @@ _NEUTRAL: Final = {
 
 def constants_of(statement: Statement) -> list[Use]:
     """The constants among the parameters of a statement, without repeats. Its results are not among them."""
-    uses = (use for part in statement.parts for use in uses_in(part))
+    uses = (use for part in statement.parts for use in uses_in(part.claimed))
     return [*{(repr(use.value), use.role, use.columns): use for use in uses}.values()]
 
 

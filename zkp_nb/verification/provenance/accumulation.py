@@ -54,7 +54,7 @@ class Accumulation:
         inherited: Mapping[Cell, Bound] = {}
         same_order = True
         if any(self.of(table) or table in self._reordered for table in step.inputs):
-            follow = self._through_plan if statement.kind == "plan" else self._through_other
+            follow = self._through_plan if statement.is_plan else self._through_other
             inherited, same_order = follow(statement)
         own = statement.bounds(self._records) if self._tolerances else {}
         own = {**own, **dict.fromkeys(statement.unproven, UNLIMITED)}

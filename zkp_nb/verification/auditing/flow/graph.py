@@ -56,7 +56,7 @@ class FlowGraph:
         if edge.statement is None:
             columns = dict.fromkeys(self.columns(table), ColumnFlow(asserted=True))
             return Flow(columns, frozenset(Node(it, aspect=Aspect.ROWS) for it in edge.inputs), asserted=True)
-        if edge.kind == "plan":
+        if edge.statement.is_plan:
             # Imported on first use: building the classes of plans takes time.
             from zkp_nb.verification.auditing.flow.plans import plan_flow
 

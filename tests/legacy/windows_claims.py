@@ -1,0 +1,1 @@
+"""Claims that state the retired circuits of windows."""

@@ -1,0 +1,1 @@
+"""Operations: named steps, such as `slice`, that are proven as plans."""

@@ -1,0 +1,34 @@
+"""Pieces that the plans of several operations share."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+
+from zkp_nb.circuits.operations.operation import table_name
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.formats.plan.expressions import Column, Expr
+from zkp_nb.formats.plan.operators import Named, Plan, Project, Scan, Sort, SortKey
+
+
+def unused(name: str, taken: Collection[str]) -> str:
+    """The name, with underscores appended until it is not taken."""
+    while name in taken:
+        name += "_"
+    return name
+
+
+def numbered(source: Source, number: int = 0) -> tuple[Scan, Column]:
+    """The scan of an input with the positions of its rows, and the column of those."""
+    position = unused("row", source.names)
+    return Scan(table=table_name(number), position=position), Column(name=position)
+
+
+def ordered(rows: Plan, *keys: Expr) -> Sort:
+    """The rows in ascending order of the keys."""
+    return Sort(input=rows, keys=tuple(SortKey(expr=key) for key in keys))
+
+
+def selected(rows: Plan, names: Iterable[str], computed: Mapping[str, Expr] | None = None) -> Project:
+    """These columns of the rows: each is computed, or else copied."""
+    columns = (Named(name=name, expr=(computed or {}).get(name, Column(name=name))) for name in names)
+    return Project(input=rows, columns=tuple(columns))

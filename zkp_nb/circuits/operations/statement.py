@@ -1,0 +1,112 @@
+"""The statement that a table is the result of an operation."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Container, Iterable, Mapping
+from typing import Any
+
+from pydantic import BaseModel, Field
+from pydantic_core import to_json
+
+from zkp_nb.circuits.operations.operation import Operation, operation_class, table_name
+from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.programs.builder import Builder
+from zkp_nb.circuits.statement import ROLES, KeysOf
+from zkp_nb.circuits.traits import Nulls
+from zkp_nb.circuits.wording import name_of
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan.operators import tables_of
+from zkp_nb.formats.plan.positions import top_sort
+
+
+class OperationStatement(PlanStatement):
+    """A plan statement whose plan is that of an operation.
+
+    Its document has the kind and parameters of the operation, which is what policies and programs name. One more
+    parameter, `plan`, holds those of the plan statement. `circuit` derives the plan again and compares.
+    """
+
+    operation: Operation = Field(exclude=True)
+
+    @classmethod
+    def of(cls, operation: Operation, proven: PlanStatement) -> OperationStatement:
+        """Raises `StatementError` if the plan statement cannot be that of the operation, whatever the records."""
+        count, sort = len(proven.inputs), top_sort(proven.plan)
+        if count not in operation.input_counts or tables_of(proven.plan) != (*map(table_name, range(count)),):
+            raise StatementError(
+                f"A statement of kind {operation.kind!r} names the wrong number of datasets."
+            )
+        if (
+            proven.version < 2
+            or proven.renamed
+            or proven.unproven
+            or (sort and proven.ordered_by < len(sort.keys))
+        ):
+            raise StatementError(
+                f"A statement of kind {operation.kind!r} must prove all columns and their order."
+            )
+        return cls.model_construct(None, **dict(proven), operation=operation)
+
+    @classmethod
+    def read(cls, kind: str, fields: Mapping[str, Any]) -> OperationStatement:
+        """The statement with the roles and parameters of a document."""
+        if not isinstance(fields["plan"], Mapping):
+            raise StatementError("The statement cannot be read.", why="Its plan is not a JSON object.")
+        own = {name: value for name, value in fields.items() if name not in (*ROLES, "plan")}
+        of_plan = {**fields["plan"], **{role: fields[role] for role in ROLES if role in fields}}
+        return cls.of(
+            operation_class(kind).model_validate_json(to_json(own)),
+            PlanStatement.model_validate_json(to_json(of_plan)),
+        )
+
+    # These are class attributes of other statements.
+
+    @property
+    def kind(self) -> str:  # type: ignore[override]
+        return self.operation.kind
+
+    @property
+    def strength(self) -> int:  # type: ignore[override]
+        return self.operation.strength
+
+    @property
+    def null_rule(self) -> Nulls | None:  # type: ignore[override]
+        return self.operation.null_rule
+
+    @property
+    def reads_only_nulls(self) -> bool:  # type: ignore[override]
+        return self.operation.reads_only_nulls
+
+    @property
+    def commutes_with_rounding(self) -> bool:  # type: ignore[override]
+        return self.operation.commutes_with_rounding
+
+    @property
+    def claimed(self) -> BaseModel:
+        return self.operation
+
+    def parameters(self) -> dict[str, Any]:
+        return self.operation.model_dump(mode="json", by_alias=True)
+
+    def document(self) -> dict[str, Any]:
+        document = super().document()
+        return document | {"parameters": self.parameters() | {"plan": document["parameters"]}}
+
+    def compares(self, exact: Container[str]) -> Collection[str] | None:
+        return self.operation.compares(exact)
+
+    def unique_keys(self, known: KeysOf) -> Iterable[Collection[str]]:
+        return self.operation.unique_keys(self.inputs, known)
+
+    def sentence(self, names: Mapping[str, str], *, has_ties: bool = False) -> str:
+        inputs = [name_of(names, table) for table in self.inputs]
+        text = self.operation.sentence(inputs, name_of(names, self.outputs[0]))
+        notes = [*self._rounding_notes(), *self._float_notes()]
+        return f"{text.removesuffix('.')} ({'; '.join(notes)})." if notes else text
+
+    def circuit(self, builder: Builder) -> Circuit:
+        *inputs, output = self._named_tables(builder)
+        if self.plan != self.operation.plan(inputs, output):
+            raise StatementError(f"The plan of the statement is not that of its operation {self.kind!r}.")
+        return super().circuit(builder)
