@@ -109,6 +109,7 @@ nav:
       - specification/windows.md
       - specification/joins.md
       - specification/plans.md
+      - specification/operations.md
       - specification/exactness.md
       - specification/partitions.md
       - specification/floats.md

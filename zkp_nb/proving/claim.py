@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from zkp_nb.circuits.expressions.formula import Formula, Predicate
 from zkp_nb.circuits.statement import Statement
@@ -12,6 +12,9 @@ from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import ColumnMissing, StatementError, StatementFalse
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.proving.bound_table import BoundTable
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.plan.expressions import Expr
 
 Keys = str | Sequence[str]
 """One column name, or several."""
@@ -28,6 +31,7 @@ class Claim:
         predicate: the predicate of a filter; a hint for lineage inference.
         formulas: the formulas of calculated columns, by name; also a hint.
         changes: the only columns that the operation sets; also a hint.
+        sets: gives the columns that it sets in each row, as expressions of the parent's; hints compose by it.
         makes: computes the changed column from a table, to build intermediate tables.
         rounds: like `makes`, rounded to a given scale; for results that are not finite decimals.
         steps: successive changes of one column, if it takes several.
@@ -45,6 +49,7 @@ class Claim:
     predicate: Predicate | None = None
     formulas: Mapping[str, Formula] = field(default_factory=dict)
     changes: tuple[str, ...] = ()
+    sets: Callable[[], Mapping[str, Expr]] | None = None
     makes: Callable[[BoundTable], Column] | None = None
     rounds: Callable[[BoundTable, int], Column] | None = None
     steps: tuple[Claim, ...] = ()
