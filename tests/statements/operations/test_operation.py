@@ -104,4 +104,4 @@ def test_a_receipt_verifies(tmp_path):
         receipt = project.prove(TABLE[2:6], [zkp.slice(2, 6)], name="part", parents=table)
         assert zkp.verify(receipt, verifier="both").ok
         assert receipt.status == "proven"
-        assert "plan" in receipt.statement["parameters"]
+        assert zkp.verify(receipt).sentence.startswith("`part` is rows 3 to 6 of `table`, in the same order.")
