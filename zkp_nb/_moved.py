@@ -33,6 +33,7 @@ MOVED: Final = {
     "notebook.held": "notebook.change_detection",
     "notebook.scripts.writing_out": "notebook.scripts.cell_synthesis",
     "notebook.scripts.following": "notebook.scripts.tracer",
+    "statements.partitions.predicates": "statements.operations.formulas",
     "statements.terms.figures": "statements.expressions.number_format",
     "statements.terms.named": "statements.expressions.columns",
     "statements.terms.reach": "statements.expressions.range_analysis",

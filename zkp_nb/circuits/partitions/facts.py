@@ -20,7 +20,7 @@ from zkp_nb.circuits.facts.extremes import Maximum, Minimum, MinMax
 from zkp_nb.circuits.facts.schema import NotNull
 from zkp_nb.circuits.facts.sums import Means, NullCounts, Sums, Variances
 from zkp_nb.circuits.groups.published import Group, Grouped
-from zkp_nb.circuits.partitions.predicates import constant_of, expression_of
+from zkp_nb.circuits.operations.formulas import constant_of, of_predicate
 from zkp_nb.circuits.partitions.splitting import SIZE
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement
@@ -130,7 +130,7 @@ class Aggregated:
         elif isinstance(fact, ValueCounts):
             self.keys = [source.column(fact.column)]
         elif isinstance(fact, Share):
-            rows = op.Filter(input=rows, predicate=expression_of(fact.predicate, source))
+            rows = op.Filter(input=rows, predicate=of_predicate(fact.predicate, source))
         elif isinstance(fact, Between):
             column, ends = source.column(fact.column), {"<": fact.low, ">": fact.high}.items()
             beyond = [

@@ -246,9 +246,13 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
 
     def as_plan(parent: BoundTable, child: BoundTable) -> Statement:
         # Imported on first use: most claims need no plan.
-        from zkp_nb.proving.claims.float_columns import of_formula, state_columns
+        from zkp_nb.circuits.expressions.polynomials import constants_as_literals
+        from zkp_nb.circuits.operations.formulas import of_formula
+        from zkp_nb.proving.claims.float_columns import state_columns
 
-        return state_columns(parent, child, {name: of_formula(each) for name, each in read.items()})
+        return state_columns(
+            parent, child, {name: of_formula(constants_as_literals(each)) for name, each in read.items()}
+        )
 
     return Claim(text, state, formulas=read, changes=tuple(read), makes=makes, of_floats=of_a_parent(as_plan))
 

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import reduce
 
-from zkp_nb.circuits.expressions.formula import Arithmetic, Constant, Formula, Reference
 from zkp_nb.circuits.plans.fixed_point import row_by_row
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Unsupported, all_of, call, columns_of
+from zkp_nb.formats.plan.expressions import Column, Expr, all_of, call, columns_of
 from zkp_nb.frontends.symbolic import literal
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claims.estimators import Feature, Weights, held_by, parts_of, weights_of
@@ -23,18 +22,6 @@ def state_columns(parent: BoundTable, child: BoundTable, exprs: Mapping[str, Exp
     for name in columns_of(*columns.values()):
         parent.source.column(name)
     return state_plan(row_by_row(columns, parent.table.names), {"t": parent}, child)
-
-
-def of_formula(formula: Formula) -> Expr:
-    """A formula of numbers as an expression."""
-    match formula:
-        case Reference():
-            return Column(name=formula.name)
-        case Constant():
-            return Literal(type="number", value=str(formula.value))
-        case Arithmetic():
-            return call(formula.op, of_formula(formula.left), of_formula(formula.right))
-    raise Unsupported("A formula cannot calculate with both times and floats.")
 
 
 def of_linear_model(model: object, method: str) -> Expr:

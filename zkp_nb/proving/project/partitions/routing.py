@@ -310,7 +310,7 @@ def _plan(
 ) -> tuple[Plan, Mapping[str, DatasetRecord]]:
     """The plan of a query or a filter, and its tables."""
     from zkp_nb.circuits.expressions.resolved import literals
-    from zkp_nb.circuits.partitions.predicates import expression_of
+    from zkp_nb.circuits.operations.formulas import of_predicate
     from zkp_nb.circuits.programs.sources import Source
     from zkp_nb.formats.plan import operators as op
     from zkp_nb.formats.plan.expressions import Column
@@ -330,7 +330,7 @@ def _plan(
         )
     (parent,) = parents
     source = Source(parent.id, parent)
-    predicate = expression_of(literals(claim.predicate, source), source)
+    predicate = of_predicate(literals(claim.predicate, source), source)
     plan: Plan = op.Filter(input=op.Scan(table=parent.name), predicate=predicate)
     if output and (names := tuple(each.name for each in output.columns)) != source.names:
         columns = (op.Named(name=name, expr=Column(name=source.column(name).name)) for name in names)

@@ -1,0 +1,56 @@
+"""The base class of operations that set columns row by row."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import ClassVar
+
+from zkp_nb.circuits.operations.operation import Operation
+from zkp_nb.circuits.plans.fixed_point import row_by_row
+from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.wording import count_of
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
+from zkp_nb.formats.plan.operators import Plan
+
+
+class RowWise(Operation):
+    """The rows of the input in the same order, with some columns set or dropped and all others copied."""
+
+    strength: ClassVar[int] = 12
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        """The columns that it sets, as expressions of the input's. Raises as `plan`."""
+        raise NotImplementedError
+
+    def dropped(self, source: Source, output: Source) -> Collection[str]:
+        """The columns of the input that the output lacks."""
+        return ()
+
+    def changes(self) -> str:
+        """The end of its sentence, after "with"."""
+        raise NotImplementedError
+
+    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
+        (source,) = inputs
+        if source.extent.rows != output.extent.rows:
+            raise StatementError(
+                f"`{output.record.name}` has {count_of(output.extent.rows, 'row')} and `{source.record.name}` "
+                f"has {count_of(source.extent.rows, 'row')}, so that they cannot be compared row by row."
+            )
+        computed = self.computed(source, output)
+        for name in computed:
+            output.column(name)
+        for name in sorted(columns_of(*computed.values())):
+            source.column(name)
+        if {*output.names} != {*source.names, *computed} - {*self.dropped(source, output)}:
+            raise StatementError(
+                f"`{output.record.name}` does not have the columns of `{source.record.name}` and those "
+                "that are calculated.",
+                todo="Prove selected and renamed columns in a step of their own.",
+            )
+        columns = {name: computed.get(name) or Column(name=name) for name in output.names}
+        return row_by_row(columns, source.names)
+
+    def sentence(self, inputs: Sequence[str], output: str) -> str:
+        return f"{output} has the rows of {inputs[0]} in the same order, with {self.changes()}."
