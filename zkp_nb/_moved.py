@@ -69,8 +69,11 @@ MOVED: Final = {
     "statements.hidden": "statements.witness_tables",
     "statements.subject": "statements.bound_table",
     "statements.claims.everyday": "statements.claims.basic",
-    "statements.claims.bytable": "statements.claims.data_dependent",
-    "statements.claims.modelsteps": "statements.claims.model_steps",
+    "statements.claims.estimators": "frontends.sklearn.fitted",
+    **{
+        f"statements.claims.{name}": "statements.claims.predicting"
+        for name in ("bytable", "data_dependent", "modelsteps", "model_steps")
+    },
     "statements.programs.inplace": "statements.programs.positional",
     **{
         f"ledger.{name}": f"formats.{name}"

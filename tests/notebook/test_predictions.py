@@ -20,6 +20,7 @@ scored = sales.copy()
 scored["dear"] = model.predict(scored[cols])
 """
 THRESHOLD = b"11.05"
+SPLIT = "CASE WHEN price < 11.055 THEN FALSE ELSE TRUE END AS dear"
 
 
 def logged() -> bytes:
@@ -42,13 +43,15 @@ def test_a_model_is_told_once_the_user_names_it(scored: Notebook) -> None:
     assert 'zkp.predicted("column", model)' in reason
     assert THRESHOLD not in logged()
     receipt = scored.run('import zkp_nb as zkp\nscored.zkp.prove(zkp.predicted("dear", model))')
-    assert (
-        receipt.sentence
-        == "`scored` has the rows of `sales` in the same order, with dear = whether price >= 11.055."
-    )
+    assert SPLIT in receipt.sentence
     # The readers know it now.
     cheap = "cheap = sales[sales.price < 15].copy()\ncheap['dear'] = model.predict(cheap[cols])"
-    assert "dear = whether price >= 11.055" in scored.run(f"{cheap}\ncheap.zkp.prove()").sentence
+    receipt = scored.run(f"{cheap}\ncheap.zkp.prove()")
+    assert SPLIT in receipt.sentence
+    assert receipt.exact
+    # Here the code cannot be followed, so the published model is tried on the data.
+    scored.run("again = sales.copy()\nagain['high'] = eval('model.predict(sales[cols])')")
+    assert "price < 11.055" in scored.run("again.zkp.prove()").sentence
     scored.run("model.fit(sales[cols], sales['price'] > 16)\nscored['dear'] = model.predict(scored[cols])")
     assert not scored.run("scored.zkp.prove()").exact
 
@@ -86,7 +89,7 @@ def test_code_around_predictions_tells_no_model_either(scored: Notebook, code: s
     assert THRESHOLD not in logged()
 
 
-def test_a_float_is_rounded_for_claims_about_it(sales: Notebook) -> None:
+def test_float_predictions_and_a_fact_about_them(sales: Notebook) -> None:
     sales.run(
         "import zkp_nb as zkp\nfrom sklearn.linear_model import LinearRegression\n"
         "cols = ['count', 'price']\nmodel = LinearRegression().fit(sales[cols], sales['id'] % 17)\n"
@@ -95,9 +98,8 @@ def test_a_float_is_rounded_for_claims_about_it(sales: Notebook) -> None:
     proven = sales.proven(
         "out.zkp.prove(zkp.predicted('guess', model), zkp.prediction_errors('id', 'guess'))"
     )
-    assert "guess = count * " in proven[0]
-    assert "guess = guess + 5e-07 rounded down to a multiple of 0.000001" in proven[1]
-    assert "guess has a mean error of" in proven[1]
+    assert "count * " in proven[0].replace('"', "")
+    assert "guess has a mean error of" in proven[-1]
 
 
 def test_rounded_predictions_of_a_published_model_are_exact(sales: Notebook) -> None:

@@ -6,7 +6,7 @@ stand-in has the methods of the real object, and builds a plan instead of comput
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import date, datetime
@@ -155,12 +155,14 @@ class Context:
         variable: a variable as the current call sees it, for `@name` in a query and for the tables of SQL.
         guess: whether to assume a named fact that only the data decide. It is true in the first reading, and false in
             a later one.
+        published: the predictions of the models that the user has disclosed, as JSON.
 
     Attributes:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
         codes: the numbers in dictionaries of the running session. They may number labels in the order of the rows.
         places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, and the 1
             that makes a rank count from 0.
+        disclosed: the constants of the published models that the code uses.
     """
 
     def __init__(
@@ -170,12 +172,14 @@ class Context:
         real_of: Callable[[Symbolic], Any] = lambda _: None,
         variable: Callable[[str], Any] = lambda name: Unknown(f"`{name}` is not known."),
         guess: Callable[[str], bool] = lambda _: True,
+        published: Container[str] = (),
     ) -> None:
-        self.variable, self.guess = variable, guess
+        self.variable, self.guess, self.published = variable, guess, published
         self.result_labels, self.real_of, self._add_source = result_labels, real_of, add_source
         self.computed = False
         self.codes: set[Expr] = set()
         self.places: set[Expr] = set()
+        self.disclosed: set[Expr] = set()
         self._numbers = count(1)
 
     def fresh(self, stem: str) -> str:

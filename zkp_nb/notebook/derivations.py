@@ -102,7 +102,8 @@ class FromCode:
         captured: dict[str, list[Source]] = {}
         for site, layout, each in self.captured:
             captured.setdefault(site, []).append(committed(each, layout))
-        code = Code(with_tables(self.cells), Moment(*self.until), self.variables, anchors, captured)
+        until = Moment(*self.until)
+        code = Code(with_tables(self.cells), until, self.variables, anchors, captured, None, inputs.published)
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
         files = [committed(each, _layouts[at]) for each, at in self.files.items() if at in _layouts]
@@ -113,7 +114,10 @@ class FromCode:
                 # A file that is only read is left to the data, which tell a copy from a coincidence.
                 found += (each for each in tried if each.result.plan.op != "scan")
         found = found or translate(code, self.expression, self.labels, added)
-        return [Reading(each.result, each.computed or run_time, each.codes, each.places) for each in found]
+        return [
+            Reading(each.result, each.computed or run_time, each.codes, each.places, each.disclosed)
+            for each in found
+        ]
 
 
 def from_code(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.expressions.formula import Formula, Predicate
 from zkp_nb.circuits.statement import Statement
@@ -38,7 +38,7 @@ class Claim:
         drops: columns that the operation may remove.
         found: finds changes by comparing a parent with the frame, such as one-hot columns.
         publishes: a model that it discloses, as text.
-        model: a copy of that model, and its method; its predictions may be proven from then on.
+        model: what that model predicts, which may be proven of other tables from then on.
         others: frames other than the parents that supply columns; those columns keep their types.
         of_floats: its statement as a plan, for an explicit claim that calculates with a float64 column.
         sql: the text of a query, and the names that it gives to `others`.
@@ -56,7 +56,7 @@ class Claim:
     drops: tuple[str, ...] = ()
     found: Callable[[BoundTable, BoundTable], Sequence[Claim]] | None = None
     publishes: str = ""
-    model: tuple[object, Any] | None = None
+    model: Expr | None = None
     others: tuple[object, ...] = ()
     of_floats: State | None = None
     sql: tuple[str, tuple[str, ...]] | None = None

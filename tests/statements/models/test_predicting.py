@@ -8,9 +8,10 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from zkp_nb.circuits.exactness import Chain
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.frontends.sklearn.fitted import Feature
 from zkp_nb.proving import claims
-from zkp_nb.proving.claims.estimators import Feature
 
 from ..frames import Case, committed
 
@@ -43,17 +44,22 @@ def scored(model: Any, columns: list[str], method: str = "predict", **declared: 
     return Case(claims.predicted("guess", model, method=method), child)
 
 
+def is_exact(case: Case) -> bool:
+    return not Chain((), case.records, {}).freedoms(case.statement)
+
+
 def test_a_tree() -> None:
     model = tree.DecisionTreeClassifier(max_depth=1, **SMALL).fit(FRAME[NUMBERS], FRAME.age > 40)
     case = scored(model, NUMBERS)
-    assert case.sentence == (
-        "`scored` has the rows of `people` in the same order, with guess = whether age > 40.5."
+    assert case.sentence.startswith("`scored` is exactly the result of SELECT")
+    assert (
+        "CASE WHEN age <= 40.5 THEN FALSE ELSE TRUE END AS guess FROM people ORDER BY rowid" in case.sentence
     )
     assert case.holds()
 
 
 @pytest.mark.parametrize("depth", [2, 5])
-def test_a_tree_of_several_classes_takes_as_many_steps_as_it_needs(depth: int) -> None:
+def test_a_tree_of_several_classes(depth: int) -> None:
     model = tree.DecisionTreeClassifier(max_depth=depth, **SMALL).fit(FRAME[NUMBERS], GRADE)
     assert len(set(model.predict(FRAME[NUMBERS]))) == 3
     assert scored(model, NUMBERS).holds()
@@ -74,7 +80,7 @@ def test_linear_models() -> None:
     two = linear_model.LogisticRegression().fit(FRAME[NUMBERS], RISK > 70)
     two.coef_, two.intercept_ = np.array([[-0.5, 0.25]]), np.array([12.25])
     case = scored(two, NUMBERS)
-    assert "guess = whether age * -1 + price * 0.5 > -24.5" in case.sentence
+    assert "WHEN age * -0.5 + price * 0.25 + 12.25 > 0 THEN TRUE" in case.sentence
     assert case.holds()
     assert scored(two, NUMBERS, "decision_function", scales={"guess": 4}).holds()
     several = linear_model.LogisticRegression(max_iter=1000).fit(FRAME[NUMBERS], GRADE)
@@ -85,18 +91,36 @@ def test_linear_models() -> None:
 def test_predictions_without_a_last_digit_are_said_to_be_rounded() -> None:
     model = linear_model.LinearRegression().fit(FRAME[NUMBERS], np.sqrt(RISK))
     case = scored(model, NUMBERS, scales={"guess": 5})
-    assert case.sentence.endswith("guess = guess + 5e-06 rounded down to a multiple of 0.00001.")
+    assert "round(age * " in case.sentence
     assert case.holds()
-    assert not any(part.bounds(case.records) for part in case.statement.parts)
+    assert is_exact(case)
 
 
-def test_predictions_with_a_tie_that_went_down_are_rounded_either_way() -> None:
+@pytest.mark.parametrize(("rule", "half"), [("round", 0.001), ("round_even", 0)])
+def test_predictions_with_ties_are_rounded_as_the_user_did(rule: str, half: float) -> None:
     model = linear_model.LinearRegression().fit(FRAME[NUMBERS], RISK)
     model.coef_, model.intercept_ = np.array([1.0, 1.0]), 0.0
-    frame = FRAME.assign(guess=model.predict(FRAME[NUMBERS]).round(1))
+    frame = FRAME.assign(guess=(model.predict(FRAME[NUMBERS]) + half).round(1))
     case = Case(claims.predicted("guess", model), committed(frame, "scored", [committed(FRAME, "people")]))
-    assert case.sentence.endswith("guess = guess rounded to the nearest multiple of 0.1 (ties either way).")
+    assert f"{rule}(age * 1 + price * 1 + 0, 1) AS guess" in case.sentence
     assert case.holds()
+    assert is_exact(case)
+
+
+def test_nulls_go_to_the_side_that_the_tree_learned() -> None:
+    for target in (FRAME.debt.isna(), ~(FRAME.debt > 20), ~(FRAME.debt < 20)):
+        model = tree.DecisionTreeClassifier(max_depth=1, **SMALL).fit(FRAME[["debt"]], target)
+        assert scored(model, ["debt"]).holds()
+
+
+def test_the_deepest_tree_and_a_wide_linear_model_fit_a_plan() -> None:
+    frame = pd.DataFrame({"x": np.arange(400) // 10})
+    deep = tree.DecisionTreeRegressor(**SMALL).fit(frame, (frame.x + 100) * (-1) ** frame.x)
+    assert (deep.get_n_leaves(), deep.get_depth()) == (40, 39)
+    wide = pipeline.make_pipeline(preprocessing.OneHotEncoder(), linear_model.Ridge()).fit(frame, frame.x**2)
+    for model in (deep, wide):
+        child = committed(frame.assign(guess=model.predict(frame)), "scored", [committed(frame, "t")])
+        assert is_exact(Case(claims.predicted("guess", model), child))
 
 
 @pytest.mark.parametrize(
@@ -156,8 +180,8 @@ def test_thresholds_are_those_of_numbers_in_single_precision() -> None:
         True,
         False,
     ]
-    assert Case(claims.predicted("y", model), child).sentence.endswith("y = whether x >= 0.3.")
-    assert Feature("x").within(-np.inf, 24.5).value == 24.5
+    assert "WHEN x < 0.3 THEN FALSE" in Case(claims.predicted("y", model), child).sentence
+    assert Feature("x").bound(24.5) == (24.5, False)
 
 
 def test_other_predictions_are_refused() -> None:
@@ -166,8 +190,9 @@ def test_other_predictions_are_refused() -> None:
     guess = model.predict(FRAME[NUMBERS])
     guess[7] = not guess[7]
     child = committed(FRAME.assign(guess=guess), "scored", [parent])
-    with pytest.raises(StatementFalse, match="1 value of column 'guess' of `scored` does not follow"):
+    with pytest.raises(StatementFalse, match="plan") as error:
         claims.predicted("guess", model).state(child)
+    assert error.value.column == "guess"
 
 
 def test_rows_that_were_chosen_first_are_shown_to_be_the_parents() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache
@@ -39,6 +39,7 @@ class Code:
         variables: the real global variables.
         captured: the tables that the last cell read from files.
         any_file: a table to try for reads that nobody saw.
+        published: see `Context`.
     """
 
     cells: Sequence[str]
@@ -47,6 +48,7 @@ class Code:
     anchors: Sequence[Anchor] = ()
     captured: Mapping[Site, Sequence[Source]] = field(default_factory=dict)
     any_file: Source | None = None
+    published: Container[str] = ()
 
 
 @dataclass(frozen=True)
@@ -55,13 +57,14 @@ class Translation:
 
     Attributes:
         computed: it may have constants that do not follow from the code's literals.
-        codes, places: see `Context`.
+        codes, places, disclosed: see `Context`.
     """
 
     result: Result
     computed: bool
     codes: frozenset[Expr]
     places: frozenset[Expr]
+    disclosed: frozenset[Expr]
 
 
 def translate(
@@ -112,7 +115,7 @@ class _Run:
         self, expression: str, labels: Sequence[Any], add_source: Callable[[Any, str], Source]
     ) -> Translation:
         guess = cache(lambda _: self.interpreter.guess())
-        context = Context(labels, add_source, self._real_of, self._variable, guess)
+        context = Context(labels, add_source, self._real_of, self._variable, guess, self._code.published)
         token = CONTEXT.set(context)
         try:
             (last,) = statements_of(expression)
@@ -122,7 +125,8 @@ class _Run:
             if not isinstance(value, Symbolic):
                 raise Unsupported("The code does not compute it from a committed table.")
             result = value.as_result()
-            return Translation(result, context.computed, frozenset(context.codes), frozenset(context.places))
+            codes, places, disclosed = map(frozenset, (context.codes, context.places, context.disclosed))
+            return Translation(result, context.computed, codes, places, disclosed)
         finally:
             CONTEXT.reset(token)
 

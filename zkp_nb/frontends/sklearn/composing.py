@@ -11,6 +11,7 @@ from typing import Any, ClassVar, Self
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
+from zkp_nb.frontends.sklearn.models import Regressor, published_output
 from zkp_nb.frontends.sklearn.scaling import FunctionTransformer
 from zkp_nb.frontends.symbolic import Unknown, ignore, refusal
 
@@ -98,7 +99,16 @@ class Pipeline(Estimator):
     def __getattr__(self, name: str) -> Any:
         if name not in ("predict", "predict_proba", "decision_function", "score"):
             return super().__getattr__(name)
-        return lambda frame, *args: getattr(self.steps_of()[-1], name)(self._prepared(features(frame)), *args)
+        return partial(self._of_last_step, name)
+
+    def _of_last_step(self, method: str, X: Any, *args: Any) -> Any:
+        last, frame = self.steps_of()[-1], features(X)
+        # A linear model is proven with its coefficients as a table, and its steps with their training table.
+        if method != "score" and not isinstance(last, Regressor):
+            published = published_output(self, method, frame)
+            if published is not None:
+                return published
+        return getattr(last, method)(self._prepared(frame), *args)
 
 
 class ColumnTransformer(Estimator):

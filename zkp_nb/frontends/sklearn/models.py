@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import numpy as np
 
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, columns_of, walk
 from zkp_nb.frontends.numpy.arrays import Array, as_array, matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -16,6 +16,8 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.sklearn.base import Estimator, features, holding
+from zkp_nb.frontends.sklearn.fitted import ModelUnclear, classes_of, parts_of
+from zkp_nb.frontends.sklearn.predictions import prediction
 from zkp_nb.frontends.symbolic import CONTEXT
 
 _NOT_LINEAR: Final = (
@@ -87,19 +89,42 @@ METRICS: Final[tuple[Callable[..., Any], ...]] = (
 )  # fmt: skip
 
 
+def published_output(model: Estimator, method: str, frame: DataFrame) -> Any:
+    """What a method gives, with the model as constants, if the user has disclosed that; otherwise None."""
+    context, real = CONTEXT.get(), model.real()
+    if not context.published:
+        return None
+    try:
+        expr = prediction(real, method)
+    except ModelUnclear:
+        return None
+    cols = dict(zip(frame.columns, frame.cols, strict=True))
+    if expr.model_dump_json() not in context.published or not columns_of(expr) <= cols.keys():
+        return None
+    context.disclosed.update(part for part in walk(expr) if isinstance(part, Literal))
+    classes = classes_of(parts_of(real)[0]) if method == "predict" else None
+    inputs = {name: c.once(cols[name]).expr for name in sorted(columns_of(expr))}
+    output = Col(prediction(real, method, inputs), constant(classes[0]).kind if classes else "float")
+    return _array(frame, [a.subtract(constant(1), output), output] if method == "predict_proba" else [output])
+
+
 class Model(Estimator):
-    """Any other estimator. Its predictions are opaque columns."""
+    """Any other estimator. Its predictions are opaque columns until the user publishes it."""
 
     harmless = None
 
-    def predict(self, X: Any) -> Any:
-        return _array(features(X), [c.opaque(_NOT_LINEAR, "float")])
+    def _predicted(self, method: str, frame: DataFrame, count: int = 1) -> Any:
+        published = published_output(self, method, frame)
+        return _array(frame, [c.opaque(_NOT_LINEAR, "float")] * count) if published is None else published
 
-    decision_function = predict
+    def predict(self, X: Any) -> Any:
+        return self._predicted("predict", features(X))
+
+    def decision_function(self, X: Any) -> Any:
+        return self._predicted("decision_function", features(X))
 
     def predict_proba(self, X: Any) -> Any:
-        count = len(getattr(self.real(), "__dict__", {}).get("classes_", "01"))
-        return _array(features(X), [c.opaque(_NOT_LINEAR, "float")] * count)
+        return self._predicted("predict_proba", features(X), len(classes_of(self.real()) or "01"))
 
     def fit_predict(self, X: Any, y: Any = None) -> Any:
         return self.fit(X, y).predict(X)
@@ -139,9 +164,8 @@ class Classifier(Regressor):
         return self._output_of(X, list)
 
     def predict(self, X: Any) -> Any:
-        real = self.real()
-        # Ridge classifiers keep their classes in a binarizer.
-        classes = getattr(real, "__dict__", {}).get("_label_binarizer", real).classes_.tolist()
+        self.learned("coef_")  # raises if the real estimator is not known
+        classes = classes_of(self.real()) or []
         CONTEXT.get().computed |= classes != list(range(len(classes)))
 
         def best(margins: list[Col]) -> list[Col]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from functools import cached_property
@@ -44,12 +44,14 @@ class Reading:
         computed: it may have constants that do not follow from the code's literals.
         codes: constants that are private even if the code has the same number as a literal.
         places: constants that are public where they only meet a rank; see `Context`.
+        disclosed: constants of published models.
     """
 
     result: Result | Plan
     computed: bool = True
     codes: frozenset[Expr] = frozenset()
     places: frozenset[Expr] = frozenset()
+    disclosed: frozenset[Expr] = frozenset()
 
 
 class _Private(Exception):
@@ -64,8 +66,11 @@ class Inputs:
         bound: Callable[[str], BoundTable],
         like: BoundTable,
         read: Callable[[object], Table] = from_frame,
+        published: Container[str] = (),
     ) -> None:
         self._bound, self._like, self._read = bound, like, read
+        self.published = published
+        """The models that claims have disclosed."""
         self.tables: dict[str, BoundTable] = {}
         self.new: dict[Table, object] = {}
         """The frames that are committed only if the plan that scans them is proven, by their tables."""
@@ -240,6 +245,9 @@ class Planning:
         private = self._gate.private_literals(
             planned, self._written, computed=computed, codes=reading.codes, places=reading.places
         )
+        private = [
+            literal for literal in private if literal not in reading.disclosed or literal in reading.codes
+        ]
         if computed:
             planned = replace(planned, plan=with_sorted_lists(planned.plan, self._written.__contains__))
         if not private:

@@ -244,7 +244,12 @@ class Step:
 
         if self._planned is None or self._planned[0] is not derivation:
             tables = self._tables
-            inputs = Inputs(tables.bound, tables.bound(like), lambda frame: tables.read(frame).table)
+            inputs = Inputs(
+                tables.bound,
+                tables.bound(like),
+                lambda frame: tables.read(frame).table,
+                self._workspace.published,
+            )
             self._planned = derivation, Planning(derivation, inputs, self._gate, self._written)
         return self._planned[1]
 
