@@ -49,7 +49,9 @@ def test_witness_tables_are_compact_and_not_shown(project):
     assert {type(it["record"]["columns"]) for it in witnesses} == {str}
     verdict = zkp.verify(receipt.to_bytes(), verifier="both")
     assert verdict.ok
-    assert [line.status for line in project.log(3)] == ["proven", "committed", "committed"]
+    assert [line.status for line in project.log()] == ["proven", "committed", "committed"]
+    since_people = project.log(project.ledger.size - people.index - 1)
+    assert [line.status for line in since_people] == ["proven", "committed"]
     shown = [verdict, receipt.disclosed, project.log(), receipt_facts(receipt)]
     assert "witness" not in str(shown)
 

@@ -24,7 +24,7 @@ from zkp_nb.receipt import Receipt
 from zkp_nb.verification.edges import MAX_NAMED, asserted_sentence
 from zkp_nb.verification.verdict import Check, verify, verify_entry
 
-MALFORMED = "It is malformed in a way that no check has words for."
+MALFORMED = "The receipt is malformed."
 PACKAGE = Path(zkp_nb.__file__).parent
 
 

@@ -49,7 +49,7 @@ class Notebook:
         assert receipt.verify()
         project = session.project()
         lines = reversed(project.log(project.ledger.size - before))
-        return [line.sentence for line in lines if line.status == "proven" and line.index >= before]
+        return [line.sentence for line in lines if line.status == "proven"]
 
     def assert_said(self, cell: str, said: Sequence[str]) -> None:
         """Each step by which a cell makes `out` is proven, with such a part in its sentence, the name aside."""

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 from decimal import Decimal
+from fractions import Fraction
+from itertools import count
 from typing import Annotated, Final
 
 from pydantic import Field
@@ -15,6 +17,9 @@ _DECIMAL: Final = re.compile(r"-?[0-9]{1,200}(\.[0-9]{1,100})?", re.ASCII)
 RESULT_LIMIT: Final = 2**252
 """Two integers of smaller magnitude differ by less than r, so at most one of them equals a given sum modulo r."""
 
+ROUNDING_REACH: Final = {1: Fraction(1), 2: Fraction(51, 100)}
+"""By version, how many units a rounded column may be from the result. Floating point moves the halves a little."""
+
 Digits = Annotated[str, Field(pattern=r"^-?[0-9]{1,200}(\.[0-9]{1,100})?( s)?$")]
 """An exact decimal number, or a number of seconds, as a string. No exponent: `1e999999999` is too slow to parse."""
 
@@ -24,6 +29,12 @@ def decimal_text(number: int, scale: int) -> str:
     return (
         f"{Decimal((int(number < 0), tuple(map(int, str(abs(number)))), -scale)):f}" if scale else str(number)
     )
+
+
+def reach_text(reach: Fraction, scale: int) -> str:
+    """A value of `ROUNDING_REACH`, in units of the last of that many decimal places."""
+    places = next(places for places in count() if 10**places % reach.denominator == 0)
+    return decimal_text(int(reach * 10**places), scale + places)
 
 
 def decimal_number(text: str, scale: int) -> int:

@@ -30,6 +30,7 @@ from zkp_nb.verification.outcome import VERSION_CHECK, Check, Status, Verdict
 from zkp_nb.verification.pins import pin_checks
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import Origin, origin_of, trust_in
+from zkp_nb.verification.verifiers import Verifier
 from zkp_nb.verification.wording import (
     AnyEntry,
     committed_sentence,
@@ -49,8 +50,6 @@ __all__ = [
     "committed_sentence", "made_by", "read_receipt", "sentence_of", "shape_of", "status_of", "verify", "verify_entry",
     "verify_together", "with_pins",
 ]  # fmt: skip
-
-Verifier = Literal["auto", "native", "reference", "both"]
 
 
 class HoldsReceipt(Protocol):
@@ -229,7 +228,7 @@ class _Findings:
             detail = (
                 "There is not enough memory to check it."
                 if isinstance(error, MemoryError)
-                else "It is malformed in a way that no check has words for."
+                else "The receipt is malformed."
             )
         self.checks.append(Check(self.step, False, detail))
         return self.verdict(ok=False)

@@ -15,7 +15,7 @@ from typing import Literal as OneOf
 
 from pydantic import Field, model_validator
 
-from zkp_nb.circuits.decimals import decimal_text
+from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
 from zkp_nb.circuits.expressions.columns import (
     Fact,
     Name,
@@ -126,7 +126,7 @@ class _Summed(Fact):
     def _rounding_notes(self) -> str:
         return "".join(
             f" The sum of {quoted(it.column)} is rounded, "
-            f"and proven to within {decimal_text(51, scale_of(it.sum) + 2)}."
+            f"and proven to within {reach_text(ROUNDING_REACH[2], scale_of(it.sum))}."
             for it in self._of_floats
         )
 

@@ -12,7 +12,7 @@ from pydantic import Field, JsonValue, model_validator
 from zkp_nb.circuits.partitions.checksums import Challenges, folded
 from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
 from zkp_nb.circuits.partitions.splitting import EXTREMES
-from zkp_nb.circuits.plans.circuit import NARROW, SMALL, WIDTHS, Circuit, Version
+from zkp_nb.circuits.plans.circuit import NARROW, SMALL, WIDTHS, Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.constraints import (
     Balance,
@@ -28,16 +28,16 @@ from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import Key, chain, key_ranks, look_up
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.statement import sized_tasks
+from zkp_nb.circuits.plans.statement import Lowered, sized_tasks
 from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, lift, too_large
 from zkp_nb.circuits.plans.values import of_column
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
-from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF, Program, elements_of
+from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, Program, elements_of
 from zkp_nb.circuits.programs.size_classes import SizedTask, by_size_class
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.statement import BigInt, DatasetId, FormatVersion, Records, Statement, register
+from zkp_nb.circuits.statement import BigInt, DatasetId, FormatVersion, Records, register
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
@@ -66,17 +66,16 @@ class Summed(NamedTuple):
     copied: Sequence[SourceColumn] = ()
 
 
-class Part(Statement):
+class Part(Lowered):
     """A cell of its first witness table is a checksum. It means something only within a `partitioned` statement.
 
     Attributes:
         seed: of the challenges.
         row: of that cell.
-        version, width, choices, max_proof, hides_magnitudes: as in a plan.
+        width, choices: as in a plan.
         narrow: in version 1, the range checks of all spaces of more than 256 rows have at most 32 bits.
     """
 
-    shape: ClassVar[tuple[int, int, int] | None] = None
     about_partitions = True
 
     seed: DatasetId
@@ -84,14 +83,6 @@ class Part(Statement):
     width: int = WIDTHS[0]
     narrow: bool = False
     choices: tuple[int, ...] = ()
-    version: Version = Field(default=1, exclude_if=lambda version: version == 1)
-    max_proof: int = Field(
-        default=MAX_LARGE_PROOF,
-        ge=MAX_PROOF,
-        le=MAX_LARGE_PROOF,
-        exclude_if=lambda most: most == MAX_LARGE_PROOF,
-    )
-    hides_magnitudes: bool = Field(default=False, exclude_if=lambda hides: not hides)
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -104,14 +95,6 @@ class Part(Statement):
     @property
     def format_version(self) -> FormatVersion:
         return 5 if self.version > 1 else 4
-
-    @property
-    def has_size_classes(self) -> bool:
-        return self.version > 1
-
-    @property
-    def proof_limit(self) -> int:
-        return self.max_proof if self.version > 1 else MAX_PROOF
 
     def sentence(self, names: Mapping[str, str]) -> str:
         return f"Row {self.row} of {name_of(names, self.witnesses[0])} is a checksum for a larger proof."

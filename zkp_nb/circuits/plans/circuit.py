@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from enum import Enum, auto
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypeVar, cast
 
@@ -47,6 +48,17 @@ _FIELD: Final = ColumnType.decimal(0, 128)
 _WORD: Final = ColumnType.integer()
 
 T = TypeVar("T")
+
+
+class Subject(Enum):
+    """What a choice decides. The prover of a partition treats each differently; no constraint depends on it."""
+
+    SIZE = auto()
+    """A size, or anything else for which a greater number also suits the data."""
+    JOIN = auto()
+    WINDOW = auto()
+    ASCII = auto()
+    FLOATS = auto()
 
 
 class TooNarrow(StatementError):
@@ -158,7 +170,9 @@ class Circuit:
         finally:
             self._column = outer
 
-    def choose(self, options: int, pick: Callable[[], int], reveals: Reveals) -> int:
+    def choose(
+        self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE
+    ) -> int:
         """A public number below `options`, which the prover picks. Every option must be sound."""
         at = len(self.choices)
         chosen = pick() if self._given is None else self._given[at] if at < len(self._given) else -1

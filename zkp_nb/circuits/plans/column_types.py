@@ -12,7 +12,7 @@ from fractions import Fraction
 from math import inf
 from typing import Final, NamedTuple
 
-from zkp_nb.circuits.plans.circuit import SMALL, Circuit
+from zkp_nb.circuits.plans.circuit import SMALL, Circuit, Subject
 from zkp_nb.circuits.plans.constraints import Zero, wires_of
 from zkp_nb.circuits.plans.floats.gadgets import ranged
 from zkp_nb.circuits.plans.integers import Integers
@@ -172,7 +172,7 @@ class ColumnTypes:
         def reveals(at: int) -> Leak | None:
             return None if self._circuit.hides_magnitudes else _leak(column, options, at)
 
-        return options[self._circuit.choose(len(options), first_that_fits, reveals)]
+        return options[self._circuit.choose(len(options), first_that_fits, reveals, Subject.WINDOW)]
 
 
 def _key(column: SourceColumn) -> tuple[str, int]:

@@ -14,7 +14,7 @@ from itertools import permutations
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.circuit import SMALL
+from zkp_nb.circuits.plans.circuit import SMALL, Subject
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import (
     Groups,
@@ -288,7 +288,7 @@ def _next_join(relations: Sequence[Relation], conditions: Sequence[Expr]) -> tup
     def reveals(chosen: int) -> Leak | None:
         return joins[chosen // len(Strategy)].leak(chosen % len(Strategy))
 
-    chosen = relations[0].rows.circuit.choose(len(Strategy) * len(joins), pick, reveals)
+    chosen = relations[0].rows.circuit.choose(len(Strategy) * len(joins), pick, reveals, Subject.JOIN)
     at, strategy = divmod(chosen, len(Strategy))
     return joins[at], Strategy(strategy)
 
@@ -314,7 +314,8 @@ def outer_join(
     def reveals(chosen: int) -> Leak | None:
         return (join if chosen <= len(Strategy) else converse).leak(chosen % len(Strategy))
 
-    is_converse, strategy = divmod(left.rows.circuit.choose(2 * len(Strategy), pick, reveals), len(Strategy))
+    chosen = left.rows.circuit.choose(2 * len(Strategy), pick, reveals, Subject.JOIN)
+    is_converse, strategy = divmod(chosen, len(Strategy))
     if strategy and not is_converse:
         wanted = {*needed, *columns_of(*join.rest)}
         joined = _filtered(join.look_up(Strategy(strategy), wanted), join.rest)[0]

@@ -11,7 +11,7 @@ from typing import Annotated, Any, ClassVar, Final, Self
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.compilation import Source as StatementSource
-from zkp_nb.circuits.decimals import decimal_text
+from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom
 from zkp_nb.circuits.plans.circuit import NARROW, WIDTHS, Circuit, Version
 from zkp_nb.circuits.plans.constraints import (
@@ -24,7 +24,6 @@ from zkp_nb.circuits.plans.constraints import (
     wires_of,
 )
 from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_of
-from zkp_nb.circuits.plans.floats.relative import ROUNDING_REACH
 from zkp_nb.circuits.plans.freedoms import margin_freedoms, tie_freedoms
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.terms import Wire
@@ -48,12 +47,40 @@ _MAX_PLAIN: Final = 128
 """Plain columns that one constraint reads as operands of their own. With many more it would fit no proof."""
 
 
-@register
-class PlanStatement(Statement):
-    """The output is the result of a plan over the inputs, which are in the order of `tables_of(plan)`.
+class Lowered(Statement):
+    """A statement whose constraints come from lowering a plan.
 
     Attributes:
         version: of the lowering.
+        max_proof: the most bytes of each proof, from version 2 on.
+        hides_magnitudes: windows and widths were turned off, so their absence leaks nothing. No constraint reads it.
+    """
+
+    shape: ClassVar[tuple[int, int, int] | None] = None
+
+    version: Version = Field(default=1, exclude_if=lambda version: version == 1)
+    max_proof: int = Field(
+        default=MAX_LARGE_PROOF,
+        ge=MAX_PROOF,
+        le=MAX_LARGE_PROOF,
+        exclude_if=lambda most: most == MAX_LARGE_PROOF,
+    )
+    hides_magnitudes: bool = Field(default=False, exclude_if=lambda hides: not hides)
+
+    @property
+    def has_size_classes(self) -> bool:
+        return self.version > 1
+
+    @property
+    def proof_limit(self) -> int:
+        return self.max_proof if self.version > 1 else MAX_PROOF
+
+
+@register
+class PlanStatement(Lowered):
+    """The output is the result of a plan over the inputs, which are in the order of `tables_of(plan)`.
+
+    Attributes:
         width: of the widest range check.
         narrow: the row counts of the tables whose range checks have at most 32 bits.
         choices: what the prover chose, such as the order and the strategies of joins.
@@ -64,14 +91,11 @@ class PlanStatement(Statement):
         floats: the tolerances of calculated floats; None if the result is exact.
         ties: the operators whose ties are proven not to matter, by their numbers in `plan.ties.numbered`.
         total_order: no two rows of the output are tied in the keys that it is ordered by.
-        max_proof: the most bytes of each proof, from version 2 on.
-        hides_magnitudes: windows and widths were turned off, so their absence leaks nothing. No constraint reads it.
     """
 
     kind: ClassVar[str] = "plan"
     is_plan: ClassVar[bool] = True
     strength: ClassVar[int] = 10
-    shape: ClassVar[tuple[int, int, int] | None] = None
     row_order = RowOrder.OPEN
 
     plan: Plan
@@ -83,16 +107,8 @@ class PlanStatement(Statement):
     renamed: tuple[str, ...]
     has_rowid: bool
     floats: FloatTerms | None = Field(default=None, exclude_if=lambda terms: terms is None)
-    version: Version = Field(default=1, exclude_if=lambda version: version == 1)
     ties: tuple[int, ...] = Field(default=(), exclude_if=lambda ties: not ties)
     total_order: bool = Field(default=False, exclude_if=lambda total: not total)
-    max_proof: int = Field(
-        default=MAX_LARGE_PROOF,
-        ge=MAX_PROOF,
-        le=MAX_LARGE_PROOF,
-        exclude_if=lambda most: most == MAX_LARGE_PROOF,
-    )
-    hides_magnitudes: bool = Field(default=False, exclude_if=lambda hides: not hides)
 
     @model_validator(mode="after")
     def _fits(self) -> Self:
@@ -110,14 +126,6 @@ class PlanStatement(Statement):
     @property
     def format_version(self) -> FormatVersion:
         return 5 if self.version > 1 else 4 if self.floats and self.floats.compact else 1
-
-    @property
-    def has_size_classes(self) -> bool:
-        return self.version > 1
-
-    @property
-    def proof_limit(self) -> int:
-        return self.max_proof if self.version > 1 else MAX_PROOF
 
     @property
     def rounds(self) -> frozenset[str]:
@@ -192,8 +200,7 @@ class PlanStatement(Statement):
 
     def _rounding_notes(self) -> Iterator[str]:
         for name, scale in self.rounded:
-            reach = decimal_text(1, scale) if self.version == 1 else decimal_text(51, scale + 2)
-            yield f"{quoted(name)} to within {reach}"
+            yield f"{quoted(name)} to within {reach_text(ROUNDING_REACH[self.version], scale)}"
 
     def _float_notes(self) -> list[str]:
         return [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]

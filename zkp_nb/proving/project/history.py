@@ -32,17 +32,14 @@ class LogLine:
 
 def latest_lines(ledger: Ledger | RemoteLedger, limit: int) -> list[LogLine]:
     """See `Project.log`."""
-    lines, end = list[LogLine](), ledger.size
-    while (count := min(limit - len(lines), end)) > 0:
-        end -= count
-        lines += [
-            LogLine(line.index, line.logged_at, "unreadable", line.reason)
-            if isinstance(line, Unreadable)
-            else line
-            for line in reversed(listing(ledger, end, count, partial(_line, ledger)))
-            if line is not None
-        ]
-    return lines
+    lines = listing(ledger, max(0, ledger.size - limit), limit, partial(_line, ledger))
+    return [
+        LogLine(line.index, line.logged_at, "unreadable", line.reason)
+        if isinstance(line, Unreadable)
+        else line
+        for line in reversed(lines)
+        if line is not None
+    ]
 
 
 def _line(ledger: Ledger | RemoteLedger, logged: LoggedEntry) -> LogLine | None:

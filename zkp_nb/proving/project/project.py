@@ -535,7 +535,7 @@ class Project:
         """Returns the latest entries of the ledger, newest first.
 
         An entry that this version cannot read has the status "unreadable". The witness tables of plans
-        are left out, and do not count towards `limit`.
+        count towards `limit`, but get no line.
 
         Examples:
             >>> project = zkp.Project("audit")

@@ -48,9 +48,9 @@ _FIELDS: Final = {
         Codes.unknown Concat.ordered Conjunction.claims Covariances.ddof Cut.right ExtremeInGroups.greatest
         FillAlong.forward Flagged.unknown Folds.count GroupTable.empty Join.reduced KeyFlagged.anti
         KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
-        Part.version Part.max_proof Part.hides_magnitudes
+        Lowered.version Lowered.max_proof Lowered.hides_magnitudes
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded
-        PlanStatement.version PlanStatement.max_proof PlanStatement.hides_magnitudes Parsing.packed
+        Parsing.packed
         Proof.checksums Proof.claim Proof.sides Proof.totals Quotient.digits Rank.descending
         Replace.keep_others Root.digits RowsChecksum.copied RowsChecksum.factors RowsChecksum.types Rule.nullable
         Rule.type RunningExtreme.greatest RunningSum.whole Sample.size Scaled.digits SemiJoin.anti Shift.difference

@@ -38,12 +38,6 @@ def _relative(tolerances: Sequence[tuple[str, int, int]]) -> Iterator[str]:
         )
 
 
-def _ties(operators: Sequence[int]) -> Iterator[str]:
-    if operators:
-        numbers = listed(map(str, operators))
-        yield f"the keys that order the rows of operator {numbers} of the plan are distinct where that matters"
-
-
 def _margins(margins: Sequence[tuple[str, int]]) -> Iterator[str]:
     for decision, exponent in margins:
         yield f"the margin of a float {decision} is 1e{exponent}, which follows from the largest operand"
@@ -73,8 +67,8 @@ DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
     "Part.width": _width,
     "PlanStatement.choices": None,
     "PlanStatement.narrow": None,
-    "PlanStatement.ties": _ties,
-    "PlanStatement.total_order": _if_set("the sort keys of the output are distinct"),
+    "PlanStatement.ties": None,  # follows from `choices`
+    "PlanStatement.total_order": None,  # follows from `choices`
     "PlanStatement.width": _width,
     "Quotient.narrow": _if_set("all divisors and quotients fit 32 bits"),
     "_Summed.floats": _float_sums,
@@ -128,18 +122,13 @@ def _statements(
     seen = set[str]()
     for part in entry.parts:
         # Partitions of one size with the same choices reveal the same.
-        parameters = {**part.statement["parameters"], "row": 0}  # type: ignore[dict-item]
-        own = parse(part.statement)
-        key = repr(
-            (parameters, [record.n_rows for record in (*map(known.__getitem__, own.inputs), *part.records)])
-        )
+        document: Mapping[str, Any] = part.statement
+        sizes = [record.n_rows for record in (*map(known.__getitem__, document["inputs"]), *part.records)]
+        key = repr(({**document["parameters"], "row": 0}, sizes))
         if key not in seen:
             seen.add(key)
-            yield (
-                (statement.outputs or statement.inputs)[0],
-                own,
-                known | {record.id: record for record in part.records},
-            )
+            witnesses = {record.id: record for record in part.records}
+            yield (statement.outputs or statement.inputs)[0], parse(part.statement), known | witnesses
 
 
 def _clauses(

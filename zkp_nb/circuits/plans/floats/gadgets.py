@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.circuit import Subject
 from zkp_nb.circuits.plans.constraints import Nonnegative
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.keys import constants, look_up
@@ -31,13 +32,14 @@ def pick(rows: Rows, low: int, high: int, wanted: Callable[[], int], reveals: Re
         options,
         lambda: min(max(-((low - wanted()) // step), 0), options - 1),
         lambda at: reveals(low + step * at),
+        Subject.FLOATS,
     )
     return low + step * chosen
 
 
 def flag(rows: Rows, wanted: Callable[[], object], reveals: Reveals) -> bool:
     """A public bit that the prover picks."""
-    return bool(rows.circuit.choose(2, lambda: int(bool(wanted())), reveals))
+    return bool(rows.circuit.choose(2, lambda: int(bool(wanted())), reveals, Subject.FLOATS))
 
 
 def big(rows: Rows, term: Term) -> Integers:

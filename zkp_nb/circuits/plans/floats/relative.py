@@ -8,7 +8,8 @@ from functools import cache
 from math import floor
 from typing import Final, NamedTuple
 
-from zkp_nb.circuits.plans.circuit import WIDTHS
+from zkp_nb.circuits.decimals import ROUNDING_REACH
+from zkp_nb.circuits.plans.circuit import WIDTHS, Subject
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, big, flag
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
@@ -32,9 +33,6 @@ _USUAL_ABSOLUTE: Final = -12
 
 _PRECISION: Final = 8
 """Bits of the factor that stands for a relative tolerance."""
-
-ROUNDING_REACH: Final = {1: Fraction(1), 2: Fraction(51, 100)}
-"""By version, how many units a rounded column may be from the result. Floating point moves the halves a little."""
 
 
 def rounding_reach(rows: Rows, unit: Fraction) -> Fraction:
@@ -101,7 +99,7 @@ def require_relative(
         usual = min(decade(reals.magnitude(deviation.shown)) + _USUAL_ABSOLUTE, _USUAL_ABSOLUTE)
         return max(decade(shortfall(at) + error) + 1, usual, EXPONENTS[0])
 
-    at = rows.circuit.choose(len(RELATIVE), best, _reveals)
+    at = rows.circuit.choose(len(RELATIVE), best, _reveals, Subject.FLOATS)
     reveals = either("{subject} has a value at or near 0", "no value of {subject} is at or near 0")
     # A looser relative tolerance is for cancellation alone, which the choice of the absolute one checks.
     is_needed = flag(rows, lambda: shortfall(0) + error > 0, reveals)

@@ -9,7 +9,7 @@ from math import ceil, floor
 from typing import Final
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.circuit import WIDTHS, TooNarrow
+from zkp_nb.circuits.plans.circuit import WIDTHS, Subject, TooNarrow
 from zkp_nb.circuits.plans.floats.decoding import BIAS, TOP_EXPONENT
 from zkp_nb.circuits.plans.floats.gadgets import at_least_zero, only, pick, ranged
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
@@ -106,7 +106,7 @@ def tolerance(
     exponent = pick(
         rows, *EXPONENTS, lambda: min(best()[0], at_most() if at_most else EXPONENTS[1]), magnitude
     )
-    at = rows.circuit.choose(len(references), lambda: best()[1], reference)
+    at = rows.circuit.choose(len(references), lambda: best()[1], reference, Subject.FLOATS)
     if TEN**exponent <= error and not at_most:
         raise Imprecise
     size = TEN ** (exponent + (LOOSEST if at < len(own) else CANCELLED))

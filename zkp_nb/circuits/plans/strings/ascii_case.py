@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Final
 
+from zkp_nb.circuits.plans.circuit import Subject
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.keys import constants
 from zkp_nb.circuits.plans.leaks import either
@@ -29,7 +30,9 @@ def case_of_ascii(rows: Rows, value: Value, *, upper: bool) -> Value | None:
             "the strings of {subject} are not all ASCII",
             value.number,
         )
-        if not rows.circuit.choose(2, lambda: int(symbols.cells().max() <= len(_ASCII)), reveals):
+        if not rows.circuit.choose(
+            2, lambda: int(symbols.cells().max() <= len(_ASCII)), reveals, Subject.ASCII
+        ):
             return None
         mapping = [0, *(byte + 1 for byte in (_ASCII.upper() if upper else _ASCII.lower()))]
         cells = cache(lambda: _mapped(mapping, symbols.cells()))

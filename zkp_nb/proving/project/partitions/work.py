@@ -17,12 +17,11 @@ from zkp_nb.circuits.partitions.checksums import Challenges
 from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
 from zkp_nb.circuits.partitions.parts import Part, check_exact, check_width
 from zkp_nb.circuits.partitions.splitting import EXTREMES
-from zkp_nb.circuits.plans import column_types, floats, integers
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow
+from zkp_nb.circuits.plans import column_types, integers
+from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, Subject, TooNarrow
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.joins import Strategy
 from zkp_nb.circuits.plans.leaks import Reveals
-from zkp_nb.circuits.plans.strings import ascii_case
 from zkp_nb.circuits.plans.terms import ZERO, Term, Wire, evaluate
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.circuits.programs.builder import Builder
@@ -88,11 +87,10 @@ class _Circuit(Circuit):
         super().__init__(least.width, tables=tables, version=LATEST)
         self.is_part = True
         self._ranges = {(large, number): (low, high) for number, low, high in least.ranges}
-        self._least, self._small, self._is_join = least, small, False
+        self._least, self._small = least, small
         self._sizes, self._all_matched = list[int](), least.all_matched
 
     def join_strategy(self, right_rows: int, cheapest: Callable[[], int]) -> int:
-        self._is_join = True
         if right_rows not in self._small:
             return Strategy.PAIRS  # It must not show whether the keys of a partition are distinct.
         strategy = cheapest()
@@ -102,29 +100,22 @@ class _Circuit(Circuit):
     def window_range(self, column: tuple[str, int], cells: Integers) -> tuple[int, int]:
         return self._ranges.get(column) or super().window_range(column, cells)
 
-    def choose(self, options: int, pick: Callable[[], int], reveals: Reveals) -> int:
-        if pick.__module__.startswith(
-            floats.__name__
-        ):  # Its choices have no value that suits all partitions.
+    def choose(
+        self, options: int, pick: Callable[[], int], reveals: Reveals, subject: Subject = Subject.SIZE
+    ) -> int:
+        if subject is Subject.FLOATS:  # No value suits all partitions.
             raise Unsupported(
                 "Arithmetic on floats cannot be proven on the rows of a partitioned dataset.",
                 todo=ROUND_FLOATS,
             )
-
-        if pick.__module__ == column_types.__name__:
-            return super().choose(options, pick, reveals)
-        if pick.__module__ == ascii_case.__name__:  # Other partitions may have other characters.
+        if subject is Subject.ASCII:  # Other partitions may have other characters.
             return super().choose(options, lambda: 0, reveals)
 
         def covering() -> int:
-            self._is_join = False
-            wanted = pick()
-            if self._is_join:
-                return wanted
-            self._sizes.append(max([wanted, *self._least.sizes[len(self._sizes) :][:1]]))
+            self._sizes.append(max([pick(), *self._least.sizes[len(self._sizes) :][:1]]))
             return min(self._sizes[-1], options - 1)
 
-        return super().choose(options, covering, reveals)
+        return super().choose(options, covering if subject is Subject.SIZE else pick, reveals)
 
     def needs(self, columns: Iterable[tuple[Value, SourceColumn]]) -> Choices:
         """The choices that its data need, given the scanned columns of the partition."""
