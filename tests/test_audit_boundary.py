@@ -48,6 +48,19 @@ def test_plan_receipts_import_at_most_28000_lines():
     assert sum(file.read_bytes().count(b"\n") for file in files) <= 28_000
 
 
+@pytest.mark.parametrize(
+    ("receipt", "module"),
+    [
+        ("v1/receipts/slice.zkp", "legacy/rows/slicing.py"),
+        ("v1/receipts/mean.zkp", "legacy/assumed_types.py"),
+        ("partitions/facts.zkp", "legacy/plans/version_1.py"),
+    ],
+)
+def test_a_released_receipt_loads_the_legacy_code_that_it_needs(receipt, module):
+    files = files_imported_by("import zkp_nb\nassert zkp_nb.verify(sys.argv[1])", STORED / receipt)
+    assert module in {inside_package(file) for file in files}
+
+
 def test_every_kind_of_statement_imports():
     files = files_imported_by("from zkp_nb.circuits.statement import kinds\nassert len(kinds()) > 80")
     assert not any(inside_package(file).startswith("proving/") for file in files)

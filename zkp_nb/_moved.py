@@ -123,7 +123,7 @@ SPLIT: Final = {
 
 _RENAMED: Final = {"Subject": "BoundTable"}
 
-_STATEMENTS: Final = ("circuits", "proving.statements")
+_STATEMENTS: Final = ("circuits", "legacy", "proving.statements")
 """The packages into which the modules of `statements` were divided."""
 
 

@@ -1,7 +1,7 @@
 """Claims that state the retired circuits of rows and joins."""
 
+from tests.legacy.rows.slicing import state_slice
 from zkp_nb.proving.claim import Claim, call, of_a_parent
-from zkp_nb.proving.statements.rows.slicing import state_slice
 
 
 def slice(start=None, end=None):

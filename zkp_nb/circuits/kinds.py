@@ -57,7 +57,6 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "rows.nulls": ("drop-nulls", "fill-nulls"),
     "rows.sampling": ("sample",),
     "rows.hconcat": ("side-by-side",),
-    "rows.slicing": ("slice",),
     "rows.stratified": ("stratified-split",),
     "rows.subsets": ("same-rows", "rows-of", "split"),
     "rows.anti_join_rows": ("rows-without",),
@@ -80,8 +79,18 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "models.t_test": ("t-test",),
 }
 
-MODULE_OF: Final = {kind: f"{__package__}.{module}" for module, kinds in _MODULES.items() for kind in kinds}
-"""The module of each kind that has a circuit of its own."""
+_RETIRED: Final[Mapping[str, tuple[str, ...]]] = {
+    "rows.slicing": ("slice",),
+}
+"""The circuits in `zkp_nb.legacy`. Each of these kinds is an operation too."""
+
+MODULE_OF: Final = {
+    kind: f"zkp_nb.{package}.{module}"
+    for package, modules in (("circuits", _MODULES), ("legacy", _RETIRED))
+    for module, kinds in modules.items()
+    for kind in kinds
+}
+"""The module of each kind's own circuit."""
 
 _OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
     # Columns

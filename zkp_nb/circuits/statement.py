@@ -194,6 +194,11 @@ class Statement(DocumentModel):
         return max((part.format_version for part in self.parts if part is not self), default=1)
 
     @property
+    def is_legacy(self) -> bool:
+        """Whether its own circuit is retired, so that compiling it needs `zkp_nb.legacy`."""
+        return self.kind in OPERATION_MODULE_OF
+
+    @property
     def has_size_classes(self) -> bool:
         """Whether it has one proof for each size class of tables, rather than proofs of at most 1,024 bytes."""
         return any(part is not self and part.has_size_classes for part in self.parts)

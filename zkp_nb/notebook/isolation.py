@@ -29,6 +29,7 @@ _PACKAGES: Final = (
     "zkp_nb.proving.project",
     "zkp_nb.verification.results",
     "zkp_nb.circuits",
+    "zkp_nb.legacy",  # for the entries of a project that an earlier release wrote
     "zkp_nb.formats.cells",
     "zkp_nb.proving.claims",
     "zkp_nb.proving.inference",

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping, Sequence, Sized
+from collections.abc import Iterator, Mapping, Sequence, Sized
 from typing import Final, Literal
 
 from zkp_nb.circuits.overflow import check_no_overflow
 from zkp_nb.circuits.programs.usage import Properties
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import Statement, parse
-from zkp_nb.circuits.type_safety import assumption_text, check_results, coverage, type_statement
+from zkp_nb.circuits.type_safety import assumption_text, coverage, type_statement
 from zkp_nb.circuits.wording import count_of, names_of
 from zkp_nb.errors import ProofRejected, SetupError, StatementError
 from zkp_nb.formats.receipt import ReceiptFile, Written
@@ -168,6 +168,8 @@ def _verify_typed(
             why=f"It would assume this: {assumption_text(next(iter(assumed)), records, names_of(records))}",
         )
     if assumed:
+        from zkp_nb.legacy.assumed_types import check_results
+
         check_results(statement, records)
     else:
         check_no_overflow(statement, records)
@@ -244,3 +246,21 @@ def assumes_types(file: ReceiptFile) -> bool:
     records = file.records()
     old = (each for each in file.entries if isinstance(each, ProofEntry) and each.version == 1)
     return any(coverage(each, parse(each.statement), records).assumed for each in old)
+
+
+def legacy_needs(file: ReceiptFile) -> Iterator[tuple[Statement, str]]:
+    """The steps of a valid receipt whose verdict rests on `zkp_nb.legacy`, each with the reason as a clause."""
+    records = file.records()
+    for entry in (entry for entry in file.entries if isinstance(entry, ProofEntry)):
+        whole = parse(entry.statement)
+        # These proofs serve all claims of the entry.
+        type_proofs = (proof for proven in (entry, *entry.parts) for proof in proven.type_proofs)
+        shared = [part for proven in (*entry.parts, *type_proofs) for part in parse(proven.statement).parts]
+        assumes = entry.version == 1 and coverage(entry, whole, records).assumed
+        for step in whole.parts:
+            # A plan over partitions always states version 1, but only its parts are compiled.
+            compiled = shared if whole.about_partitions and step.is_plan else [step, *shared]
+            if retired := next((statement for statement in compiled if statement.is_legacy), None):
+                yield step, f"uses the retired circuit of the kind {retired.kind}"
+            elif assumes:
+                yield step, "has format version 1 and no type proofs"

@@ -27,8 +27,9 @@ from tests.statements.plans.test_forgeries import cases, check, proven
 from zkp_nb.circuits.plans import lowering
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.circuits.plans.joins import Strategy
-from zkp_nb.errors import ProofRejected, StatementFalse
+from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
 from zkp_nb.formats.plan.expressions import NULL, Unsupported, call
+from zkp_nb.legacy.plans.version_1 import narrowable, packed_tasks
 from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.verification.verifiers import verify_all
 
@@ -114,11 +115,16 @@ def test_a_public_table_is_binding(monkeypatch):
         verify_all(*proven(MAPPED, forger, monkeypatch), verifier="native")
 
 
-@pytest.mark.parametrize(("largest", "narrow"), [(2**32 - 1, (300,)), (2**32, ())])
-def test_range_checks_are_narrow_where_the_numbers_allow_it(largest, narrow):
-    plan, rows = grouped(where(T, ">=", X, number(0)), [], measure("count")), table(x=[-1] * 299 + [largest])
+@pytest.mark.parametrize(("count", "narrow"), [(256, ()), (300, (300,))])
+def test_version_1_narrows_only_the_range_checks_of_large_tables(count, narrow):
+    plan, rows = (
+        grouped(where(T, ">=", X, number(0)), [], measure("count")),
+        table(x=[-1] * (count - 1) + [5]),
+    )
     circuit, _ = evaluated(plan, {"t": committed(rows)}, committed(table(m=[1]), "result"), 1)
-    assert circuit.narrowable() == narrow
+    assert narrowable(circuit) == narrow
+    with pytest.raises(StatementError, match="do not fit its plan"):
+        packed_tasks(circuit, {}, {}, (256,))
 
 
 def test_a_key_that_can_wrap_around_the_field_is_not_looked_up():

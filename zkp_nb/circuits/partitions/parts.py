@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence, Sized
-from dataclasses import replace
-from functools import cache, partial
+from functools import cache
 from typing import Annotated, ClassVar, Final, NamedTuple, Self
 
 from pydantic import Field, JsonValue, model_validator
@@ -12,15 +11,12 @@ from pydantic import Field, JsonValue, model_validator
 from zkp_nb.circuits.partitions.checksums import Challenges, folded
 from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, PartitionLowering, Slots, as_cells
 from zkp_nb.circuits.partitions.splitting import EXTREMES
-from zkp_nb.circuits.plans.circuit import NARROW, SMALL, WIDTHS, Circuit
+from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.constraints import (
     Balance,
     Compiler,
-    Constraint,
-    Nonnegative,
     Side,
-    packing_order,
     rows_of,
     wires_of,
 )
@@ -142,23 +138,21 @@ class Part(Lowered):
         named = (builder.table(each, may_be_empty=True) for each in self.inputs)
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
-        def task(constraint: Constraint, builder: Builder) -> None:
+        def checksum(builder: Builder) -> None:
             compiler = _Compiler(builder, witnesses, tables)
-            if constraint is summed:
-                with builder.copying(copied):
-                    compiler.checksum(summed.left[0], Challenges.of(self.seed), self.witnesses[0], self.row)
-            elif self.narrow and isinstance(constraint, Nonnegative) and constraint.rows > SMALL:
-                compiler.add(replace(constraint, width=min(constraint.width, NARROW)))
-            else:
-                compiler.add(constraint)
+            with builder.copying(copied):
+                compiler.checksum(summed.left[0], Challenges.of(self.seed), self.witnesses[0], self.row)
 
         del circuit.constraints[summed]
         if self.version == 1:
-            return [partial(task, each) for each in (*sorted(circuit.constraints, key=packing_order), summed)]
+            from zkp_nb.legacy.plans.version_1 import narrowable, packed_tasks
+
+            narrow = narrowable(circuit) if self.narrow else ()
+            return [*packed_tasks(circuit, witnesses, tables, narrow), checksum]
         for (dataset, number), proven in circuit.proven_types.items():
             builder.table(dataset).columns[number].proven(proven)
         others = sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
-        return [*others, SizedTask(rows_of(summed), partial(task, summed))]
+        return [*others, SizedTask(rows_of(summed), checksum)]
 
     def _is_apart(self, records: Records) -> bool:
         """Whether the checksum, which is the last task, needs a program of its own.

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypeVar, cast
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Nonnegative, Side, Zero, cells_of
+from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Side, Zero, cells_of
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.leaks import Choice, Reveals
 from zkp_nb.circuits.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift
@@ -34,9 +34,6 @@ LATEST: Final = 2
 
 WIDTHS: Final = (64, 128, 192)
 """The widths of range checks that a prover chooses from."""
-
-NARROW: Final = 32
-"""The width of all range checks of a space whose numbers allow it."""
 
 SMALL: Final = 256
 """Spaces of up to this many rows are so cheap that the prover discloses nothing to speed them up."""
@@ -145,21 +142,6 @@ class Circuit:
     def space(self, rows: int) -> Space:
         """The columns with that many rows."""
         return self._spaces.setdefault(rows, Space(self, rows))
-
-    def narrowable(self) -> tuple[int, ...]:
-        """Row counts of the spaces whose range checks fit `NARROW` bits. A verifier gets all candidates."""
-        wide = [
-            it
-            for it in (self.constraints if self.version == 1 else ())
-            if isinstance(it, Nonnegative) and it.width > NARROW and it.rows > SMALL
-        ]
-        found = {each.rows for each in wide}
-        for each in wide if self.proving else ():
-            if each.rows in found:
-                values = self.space(each.rows).values
-                if integers.largest(values(each.term)[values(each.weight) != 0]) >> NARROW:
-                    found.remove(each.rows)
-        return tuple(sorted(found))
 
     @contextmanager
     def computing(self, column: str) -> Iterator[None]:

@@ -196,15 +196,6 @@ def plain_wires(constraints: Iterable[Constraint]) -> frozenset[Wire]:
     return frozenset(plain)
 
 
-def packing_order(constraint: Constraint) -> tuple[int, int]:
-    """A sort key for the tasks of version 1, which were packed greedily."""
-    if isinstance(constraint, Balance):
-        return -max(each.rows for each in constraint.tallied), 0
-    if isinstance(constraint, Zero):
-        return -constraint.rows, 3 if len({*constraint.terms[0].wires()}) > 1 else 4
-    return -constraint.rows, 1 if isinstance(constraint, Nonnegative) else 2
-
-
 def cells_of(
     wire: Wire, table: Table | None, read: Callable[[Cells], Integers] = integers.of_cells
 ) -> Integers:

@@ -13,12 +13,10 @@ from pydantic import Field, model_validator
 from zkp_nb.circuits.compilation import Source as StatementSource
 from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom
-from zkp_nb.circuits.plans.circuit import NARROW, WIDTHS, Circuit, Version
+from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Version
 from zkp_nb.circuits.plans.constraints import (
     Compiler,
     Constraint,
-    Nonnegative,
-    packing_order,
     plain_wires,
     rows_of,
     wires_of,
@@ -68,6 +66,10 @@ class Lowered(Statement):
     hides_magnitudes: bool = Field(default=False, exclude_if=lambda hides: not hides)
 
     @property
+    def is_legacy(self) -> bool:
+        return self.version == 1
+
+    @property
     def has_size_classes(self) -> bool:
         return self.version > 1
 
@@ -82,7 +84,7 @@ class PlanStatement(Lowered):
 
     Attributes:
         width: of the widest range check.
-        narrow: the row counts of the tables whose range checks have at most 32 bits.
+        narrow: in version 1, the row counts of the tables whose range checks have at most 32 bits.
         choices: what the prover chose, such as the order and the strategies of joins.
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
         rounded: the output columns of a rounded type with their scales.
@@ -220,13 +222,9 @@ class PlanStatement(Lowered):
 
         if self.version > 1:
             return sized_tasks(circuit, witnesses, tables, is_capped=self.max_proof < MAX_LARGE_PROOF)
+        from zkp_nb.legacy.plans.version_1 import packed_tasks
 
-        def task(constraint: Constraint, builder: Builder) -> None:
-            if isinstance(constraint, Nonnegative) and constraint.rows in self.narrow:
-                constraint = replace(constraint, width=min(constraint.width, NARROW))
-            Compiler(builder, witnesses, tables).add(constraint)
-
-        return [partial(task, each) for each in sorted(circuit.constraints, key=packing_order)]
+        return packed_tasks(circuit, witnesses, tables, self.narrow)
 
     def _named_tables(self, builder: Builder) -> list[Source]:
         return [builder.table(dataset, may_be_empty=True) for dataset in (*self.inputs, *self.outputs)]
@@ -255,13 +253,9 @@ class PlanStatement(Lowered):
         found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
         if self.has_rowid != _has_rowid(sources.values()):
             raise StatementError("The parameters of the statement do not fit its tables.")
-        narrow = tuple(each for each in circuit.narrowable() if each in self.narrow)
-        derived = narrow, leeway_of(circuit).terms(), *found
-        stated = self.narrow, self.floats, self.ordered_by, self.rounded, self.renamed, self.choices
-        if derived != stated or (circuit.settled_ties, circuit.has_total_order) != (
-            self.ties,
-            self.total_order,
-        ):
+        derived = leeway_of(circuit).terms(), *found, circuit.settled_ties, circuit.has_total_order
+        stated = self.floats, self.ordered_by, self.rounded, self.renamed, self.choices
+        if derived != (*stated, self.ties, self.total_order) or (self.narrow and self.version > 1):
             raise StatementError("The parameters of the statement do not fit its plan.")
         return circuit
 

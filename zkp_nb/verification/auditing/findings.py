@@ -16,6 +16,7 @@ Rule: TypeAlias = Literal[
     "receipt",
     "setup",
     "types",
+    "legacy",
     "lineage",
     "log",
     "signer",

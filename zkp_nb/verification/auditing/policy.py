@@ -224,6 +224,7 @@ class Required(ErrorLimits):
     witnesses: Count | None = None
     timestamp: bool = False
     logged_before: Moment | None = None
+    no_legacy: bool = False
 
 
 class Allowed(_Section):

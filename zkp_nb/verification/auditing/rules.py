@@ -24,6 +24,7 @@ from zkp_nb.verification.auditing.policy import PUBLIC, AnyPolicy, AuditPolicy, 
 from zkp_nb.verification.auditing.precision import check_precision, columns_named, worst_bounds
 from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.entries import legacy_needs
 from zkp_nb.verification.provenance import Table, Trace, trace
 from zkp_nb.verification.provenance.words import complaint
 from zkp_nb.verification.trust import TRUSTED, trust_in
@@ -90,7 +91,14 @@ class _Auditor:
     def audit(self) -> Audit:
         findings = [*self._receipts()]
         if self._files:
-            for rule in (self._setups, self._types, self._lineage, self._who_and_when, self._sources):
+            for rule in (
+                self._setups,
+                self._types,
+                self._legacy,
+                self._lineage,
+                self._who_and_when,
+                self._sources,
+            ):
                 findings += rule()
         for name, table in self._policy.tables.items():
             findings += self._table(name, table)
@@ -185,6 +193,22 @@ class _Auditor:
             yield _waivable("types", False, detail, self._policy.allow.assumed_types)
         if not assuming:
             yield Finding("types", True, "No column type is assumed.")
+
+    def _legacy(self) -> Iterator[Finding]:
+        if not self._policy.require.no_legacy:
+            return
+        needs = {name: [*legacy_needs(file)] for name, file in self._files.items()}
+        for name in filter(needs.get, needs):
+            reasons = listed(dict.fromkeys(reason for _, reason in needs[name]))
+            yield Finding(
+                "legacy",
+                False,
+                f"{name} needs legacy code: it {reasons}. Ask the sender to prove these steps again "
+                "with the current zkp-nb in a new project, or remove require.no_legacy.",
+                steps=tuple(dict.fromkeys(step.sentence(self._trace.names) for step, _ in needs[name])),
+            )
+        if not any(needs.values()):
+            yield Finding("legacy", True, "No receipt needs legacy code.")
 
     def _lineage(self) -> Iterator[Finding]:
         results = self._trace.results

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from zkp_nb.circuits.naming import fenced
 from zkp_nb.circuits.partitions.parts import Part
-from zkp_nb.circuits.plans.circuit import NARROW, SMALL, Circuit
+from zkp_nb.circuits.plans.circuit import SMALL, Circuit
 from zkp_nb.circuits.plans.leaks import Leak
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.programs.builder import Builder
@@ -52,24 +52,19 @@ def circuit_clauses(
     try:
         if isinstance(statement, PlanStatement):
             circuit = statement.cached_circuit(Builder(records))
-            narrow = statement.narrow
         else:
             circuit = statement.empty_circuit()
             statement.lower(circuit, Builder(records))
-            narrow = circuit.narrowable() if statement.narrow else ()
     except ZkpError:
         return [f"the choices {[*statement.choices]} cannot be explained, as they do not fit the plan"]
-    return [*_choice_clauses(circuit, records, names), *_narrow_clauses(circuit, narrow)]
+    clauses = [*_choice_clauses(circuit, records, names)]
+    if statement.version > 1:
+        return clauses
+    from zkp_nb.legacy.plans.version_1 import narrow_clauses, narrowable
 
-
-def _narrow_clauses(circuit: Circuit, narrow: Sequence[int]) -> Iterator[str]:
-    wide = [rows for rows in circuit.narrowable() if rows not in narrow]
-    for counts, clause in (
-        (narrow, f"all compared differences and gaps between keys are below 2^{NARROW}"),
-        (wide, f"some compared difference or gap between keys reaches 2^{NARROW}"),
-    ):
-        if counts:
-            yield f"in tables of {listed(f'{rows:,}' for rows in counts)} rows, {clause}"
+    # A part makes all spaces narrow, or none.
+    narrow = statement.narrow or ()
+    return [*clauses, *narrow_clauses(circuit, narrow if isinstance(narrow, tuple) else narrowable(circuit))]
 
 
 def _choice_clauses(

@@ -99,7 +99,7 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
         circuit, ordered_by = evaluated(plan, tables, output)
         fields = {
             "max_proof": settings.max_proof() if circuit.version > 1 else MAX_LARGE_PROOF,
-            "version": circuit.version, "width": circuit.width, "narrow": circuit.narrowable(),
+            "version": circuit.version, "width": circuit.width, "narrow": (),
             "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
             "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
             "hides_magnitudes": circuit.hides_magnitudes,

@@ -6,9 +6,9 @@ import numpy as np
 
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.rows.concat import columns_as, reduced
-from zkp_nb.circuits.rows.slicing import Slice
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementFalse
+from zkp_nb.legacy.rows.slicing import Slice
 from zkp_nb.proving.bound_table import BoundTable, source_of
 
 

@@ -1,0 +1,1 @@
+"""Retired circuits that select or combine rows."""
