@@ -33,24 +33,36 @@ class RowWise(Operation):
 
     def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
         (source,) = inputs
-        if source.extent.rows != output.extent.rows:
-            raise StatementError(
-                f"`{output.record.name}` has {count_of(output.extent.rows, 'row')} and `{source.record.name}` "
-                f"has {count_of(source.extent.rows, 'row')}, so that they cannot be compared row by row."
-            )
+        check_rows(source, output)
         computed = self.computed(source, output)
-        for name in computed:
-            output.column(name)
         for name in sorted(columns_of(*computed.values())):
             source.column(name)
-        if {*output.names} != {*source.names, *computed} - {*self.dropped(source, output)}:
-            raise StatementError(
-                f"`{output.record.name}` does not have the columns of `{source.record.name}` and those "
-                "that are calculated.",
-                todo="Prove selected and renamed columns in a step of their own.",
-            )
+        check_columns(source, output, computed, self.dropped(source, output))
         columns = {name: computed.get(name) or Column(name=name) for name in output.names}
         return row_by_row(columns, source.names)
 
     def sentence(self, inputs: Sequence[str], output: str) -> str:
         return f"{output} has the rows of {inputs[0]} in the same order, with {self.changes()}."
+
+
+def check_rows(source: Source, output: Source) -> None:
+    """Raises `StatementError` unless both tables have the same number of rows."""
+    if source.extent.rows != output.extent.rows:
+        raise StatementError(
+            f"`{output.record.name}` has {count_of(output.extent.rows, 'row')} and `{source.record.name}` "
+            f"has {count_of(source.extent.rows, 'row')}, so that they cannot be compared row by row."
+        )
+
+
+def check_columns(
+    source: Source, output: Source, computed: Collection[str], dropped: Collection[str] = ()
+) -> None:
+    """Raises `StatementError` unless the output has the computed columns, and those of the input but the dropped."""
+    for name in computed:
+        output.column(name)
+    if {*output.names} != {*source.names, *computed} - {*dropped}:
+        raise StatementError(
+            f"`{output.record.name}` does not have the columns of `{source.record.name}` and those "
+            "that are calculated.",
+            todo="Prove selected and renamed columns in a step of their own.",
+        )
