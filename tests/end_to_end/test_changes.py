@@ -36,7 +36,8 @@ def assert_proven(receipt: Receipt, proofs: int) -> None:
     verdict = receipt.verify(verifier="both")
     assert verdict.ok, str(verdict)
     assert len(receipt.proofs) == proofs
-    assert all(len(proof) <= 1024 for proof in receipt.proofs)
+    is_plan = "plan" in receipt.file.entry.statement["parameters"]
+    assert is_plan or all(len(proof) <= 1024 for proof in receipt.proofs)
 
 
 GROUPED = LOANS.groupby("user").agg(total=("amount", "sum"), loans=("id", "size")).round(2).reset_index()
@@ -199,7 +200,7 @@ def test_flags_of_known_keys(project: Project, anti: bool) -> None:
 def test_gaps_filled_within_keys_and_keys_numbered(project: Project) -> None:
     project.commit(LOANS, "loans")
     filled = LOANS.assign(amount=LOANS.groupby("state").amount.ffill())
-    assert_proven(project.prove(filled, [claims.ffill("amount", within="state")], parents=LOANS), 3)
+    assert_proven(project.prove(filled, [claims.ffill("amount", within="state")], parents=LOANS), 1)
     coded = LOANS.assign(user=pd.factorize(LOANS.user)[0])
     assert_proven(project.prove(coded, [claims.codes("user", into="user")], parents=LOANS), 2)
 

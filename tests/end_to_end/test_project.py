@@ -13,6 +13,7 @@ import pandas as pd
 import polars as pl
 import pytest
 
+from tests.legacy import claims as retired
 from zkp_nb.circuits import compilation
 from zkp_nb.circuits.programs import packing
 from zkp_nb.circuits.programs.packing import Pack
@@ -337,7 +338,7 @@ def test_what_was_tried_is_not_put_together_again(
     monkeypatch.setattr(compilation, "packed", packed)
     project.commit(people, "people")
     ranked = people.assign(place=people.age.rank(method="first"))
-    receipt = project.prove(ranked, [claims.rank("age", method="first", into="place")], name="ranked")
+    receipt = project.prove(ranked, [retired.rank("age", method="first", into="place")], name="ranked")
     assert len(receipt.file.entry.statement["witnesses"]) == 2
     assert len(put_together) == 1 + len(receipt.file.entry.type_proofs)
 

@@ -98,6 +98,9 @@ _OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
     # Conversions
 
     # Windows and reshaping
+    "windows": (
+        "shift", "running-sum", "fill-along", "rank", "running-extreme", "in-groups", "extreme-in-groups", "place-lag",
+    ),
 
     # Joins and rows
     "rows": ("slice",),

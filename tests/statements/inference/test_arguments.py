@@ -9,7 +9,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.statements.frames import committed
+from tests.statements.frames import Case, committed
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.paths import path
@@ -56,7 +56,7 @@ def test_what_numpy_and_pandas_hold_is_an_argument() -> None:
     zkp.opening(FRAME.index[:2], "price")
     zkp.opening(np.int64(1)).state(committed(FRAME[["price"]]))  # type: ignore[arg-type]
     child = committed(FRAME[["price"]].shift(1), "later", [committed(FRAME[["price"]])])
-    zkp.lag("price", np.int64(1)).state(child)  # type: ignore[arg-type]
+    Case(zkp.lag("price", np.int64(1)), child)  # type: ignore[arg-type]
     zkp.group_by(FRAME.columns[:1], known={"shop": FRAME.shop.unique()})
     zkp.group_by("shop", known=FRAME)  # type: ignore[arg-type]
     zkp.group_rates("shop", "price > 2", known=FRAME)  # type: ignore[arg-type]

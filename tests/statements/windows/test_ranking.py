@@ -14,12 +14,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.ranges import Ranges
 from zkp_nb.circuits.windows.rank_order import Method
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 
 from .. import model

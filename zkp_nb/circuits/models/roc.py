@@ -18,15 +18,15 @@ from zkp_nb.circuits.expressions.formula import Predicate, columns_of, predicate
 from zkp_nb.circuits.expressions.number_format import MEASURE_DIGITS, shown
 from zkp_nb.circuits.expressions.polynomials import apart
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.resolved import check_size, resolve
+from zkp_nb.circuits.expressions.resolved import check_size, interval, resolve
 from zkp_nb.circuits.facts.distribution import Several
 from zkp_nb.circuits.gadgets.bits import Bits
 from zkp_nb.circuits.gadgets.equations import aligned
+from zkp_nb.circuits.models.ranks import require_ranked_rows, require_ranks
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.windows.ranking import Rank
 from zkp_nb.circuits.wording import count_of, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -84,16 +84,21 @@ class Auc(Fact):
         return {None: apart([self.outcome], tables[self.inputs[0]])}
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
-        rank = Rank(
-            inputs=self.inputs,
-            outputs=self.witnesses,
-            by=(),
-            column=self.score,
-            into=RANK,
-            method="average",
-            descending=False,
-        )
-        return [*rank.ordered, rank.placed, self._told, self._summed]
+        return [self._ordered, self._placed, self._told, self._summed]
+
+    def _ordered(self, builder: Builder) -> None:
+        require_ranks(builder, *self._ranked_columns(builder))
+
+    def _placed(self, builder: Builder) -> None:
+        require_ranked_rows(builder, *self._ranked_columns(builder))
+
+    def _ranked_columns(self, builder: Builder) -> tuple[SourceColumn, SourceColumn]:
+        source, ranks, _ = self._held(builder)
+        scores = source.column(self.score)
+        interval(scores)
+        if ranks.type.kind not in ("int", "decimal"):
+            raise StatementError(f"Column {ranks.name!r} is {ranks.type.describe()}, and ranks are numbers.")
+        return scores, ranks
 
     def _held(self, builder: Builder) -> tuple[Source, SourceColumn, SourceColumn]:
         """The table, and the columns of ranks and of positive rows."""

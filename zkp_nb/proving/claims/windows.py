@@ -3,22 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.circuits.windows.partitioned import Function
 from zkp_nb.circuits.windows.rank_order import Method
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.columns import Column
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
-from zkp_nb.proving.inference import making
-from zkp_nb.proving.statements.windows.cummax import state_running_extreme
-from zkp_nb.proving.statements.windows.partitioned import state_in_groups
-from zkp_nb.proving.statements.windows.partitioned_cummax import state_extreme_in_groups
-from zkp_nb.proving.statements.windows.partitioned_lag import state_place_lag
-from zkp_nb.proving.statements.windows.rank_order import ranked
-from zkp_nb.proving.statements.windows.ranking import state_rank
-from zkp_nb.proving.statements.windows.shifting import state_fill_along, state_running_sum, state_shift
+
+if TYPE_CHECKING:
+    from zkp_nb.circuits.operations.windows import Function
 
 
 def lag(column: str, periods: int = 1, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
@@ -80,15 +74,8 @@ def place_lag(
         'proven'
     """
     keys, target = column_names(within), into or column
-    state = of_a_parent(
-        lambda parent, child: state_place_lag(parent, child, keys, place, column, target, periods)
-    )
-    return Claim(
-        call("place_lag", column, periods, within=list(keys), place=place, into=target),
-        state,
-        changes=(target,),
-        makes=lambda table: making.some_places_before(table, keys, place, column, target, periods),
-    )
+    text = call("place_lag", column, periods, within=list(keys), place=place, into=target)
+    return _windowed(text, "place-lag", target, by=keys, column=column, place=place, periods=periods)
 
 
 def running_count(within: str | Sequence[str], *, into: str) -> Claim:
@@ -111,7 +98,7 @@ def running_max(column: str, *, within: str | Sequence[str] = (), into: str | No
     """Claims that a column is the cumulative maximum of another: `cummax`. Nulls stay null.
 
     Args:
-        within: key columns to group by. `column` must then have no nulls.
+        within: key columns to group by.
         into: the output column; by default `column` is replaced. Other columns must be unchanged.
 
     Examples:
@@ -139,17 +126,11 @@ def _running_extreme(
     name: str, column: str, within: str | Sequence[str], into: str | None, *, greatest: bool
 ) -> Claim:
     target, keys = into or column, column_names(within)
-
-    def state(parent: BoundTable, child: BoundTable) -> Statement:
-        if keys:
-            return state_extreme_in_groups(parent, child, keys, column, target, greatest=greatest)
-        return state_running_extreme(parent, child, column, target, greatest=greatest)
-
-    return Claim(
-        call(name, column, **({"within": list(keys)} if keys else {}), into=target),
-        of_a_parent(state),
-        changes=(target,),
-        makes=lambda table: making.extreme_so_far(table, column, target, greatest=greatest, by=keys),
+    if keys:
+        text = call(name, column, within=list(keys), into=target)
+        return _windowed(text, "extreme-in-groups", target, by=keys, column=column, greatest=greatest)
+    return _windowed(
+        call(name, column, into=target), "running-extreme", target, column=column, greatest=greatest
     )
 
 
@@ -175,18 +156,9 @@ def rank(
         >>> out.zkp.prove(zkp.rank("score", into="place", method="min"), parents=df).status
         'proven'
     """
-    keys = column_names(within)
-    target = into or column
-    state = of_a_parent(
-        lambda parent, child: state_rank(parent, child, keys, column, target, method, descending=descending)
-    )
-    words = {"into": target, "method": method, "descending": descending, "within": list(keys)}
-    return Claim(
-        call("rank", column, **words),
-        state,
-        changes=(target,),
-        makes=lambda table: ranked(table, keys, column, target, method, descending=descending),
-    )
+    keys, target = column_names(within), into or column
+    text = call("rank", column, into=target, method=method, descending=descending, within=list(keys))
+    return _windowed(text, "rank", target, by=keys, column=column, method=method, descending=descending)
 
 
 def _in_groups(
@@ -197,46 +169,25 @@ def _in_groups(
     function: Function,
     *periods: int,
 ) -> Claim:
-    keys = column_names(within)
-    target = into or column or ""
+    keys, target = column_names(within), into or column or ""
+    text = call(name, *([] if column is None else [column]), *periods, within=list(keys), into=target)
+    if {1, -1}.issuperset(periods):
+        return _windowed(text, "in-groups", target, by=keys, column=column, function=function)
 
-    def state(parent: BoundTable, child: BoundTable) -> Statement:
-        # Checked here and not when the claim is made, so that tracking can report the reason.
-        if not {1, -1}.issuperset(periods):
-            raise StatementError(
-                f"Within groups, only a shift by one row can be proven, and {target!r} is shifted by "
-                f"{abs(periods[0])}.",
-                todo="Count the rows of each key, and name that column: place_lag(..., place=...).",
-            )
-        return state_in_groups(parent, child, keys, column, target, function)
+    # Raised when the claim is stated and not when it is made, so that tracking can report the reason.
+    def refuse(_: BoundTable) -> Statement:
+        raise StatementError(
+            f"Within groups, only a shift by one row can be proven, and {target!r} is shifted by {abs(periods[0])}.",
+            todo="Count the rows of each key, and name that column: place_lag(..., place=...).",
+        )
 
-    given = [] if column is None else [column]
-    text = call(name, *given, *periods, within=list(keys), into=target)
-
-    def makes(table: BoundTable) -> Column:
-        if column is None:
-            return making.numbered(table, keys, target)
-        if function == "running-sum":
-            return making.summed_within(table, keys, column, target)
-        if function in ("fill", "fill-back"):
-            return making.filled_along(table, column, target, forward=function == "fill", by=keys)
-        other = making.shifted_within(table, keys, column, target, forward=function != "lead")
-        return making.less(table, column, other) if function == "difference" else other
-
-    return Claim(text, of_a_parent(state), changes=(target,), makes=makes)
+    return Claim(text, refuse, changes=(target,))
 
 
 def _shift(name: str, column: str, periods: int, into: str | None, *, difference: bool) -> Claim:
     target = into or column
-    state = of_a_parent(
-        lambda parent, child: state_shift(parent, child, column, target, periods, difference=difference)
-    )
-
-    def makes(table: BoundTable) -> Column:
-        other = making.shifted(table, column, target, periods)
-        return making.less(table, column, other) if difference else other
-
-    return Claim(call(name, column, periods, into=target), state, changes=(target,), makes=makes)
+    text = call(name, column, periods, into=target)
+    return _windowed(text, "shift", target, column=column, periods=periods, difference=difference)
 
 
 def ffill(column: str, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
@@ -277,15 +228,7 @@ def _filled_along(
     if within:
         return _in_groups(name, within, column, into, "fill" if forward else "fill-back")
     target = into or column
-    state = of_a_parent(
-        lambda parent, child: state_fill_along(parent, child, column, target, forward=forward)
-    )
-    return Claim(
-        call(name, column, into=target),
-        state,
-        changes=(target,),
-        makes=lambda table: making.filled_along(table, column, target, forward=forward),
-    )
+    return _windowed(call(name, column, into=target), "fill-along", target, column=column, forward=forward)
 
 
 def running_sum(column: str, *, within: str | Sequence[str] = (), into: str | None = None) -> Claim:
@@ -304,15 +247,8 @@ def running_sum(column: str, *, within: str | Sequence[str] = (), into: str | No
     if within:
         return _in_groups("running_sum", within, column, into, "running-sum")
     target = into or column
-    state = of_a_parent(
-        lambda parent, child: state_running_sum(parent, child, column, target, None, whole=False)
-    )
-    return Claim(
-        call("running_sum", column, into=target),
-        state,
-        changes=(target,),
-        makes=lambda table: making.summed(table, column, target, None, whole=False),
-    )
+    text = call("running_sum", column, into=target)
+    return _windowed(text, "running-sum", target, column=column, window=None, whole=False)
 
 
 def rolling_sum(column: str, window: int, *, partial: bool = False, into: str | None = None) -> Claim:
@@ -330,12 +266,19 @@ def rolling_sum(column: str, window: int, *, partial: bool = False, into: str | 
         'proven'
     """
     target = into or column
-    state = of_a_parent(
-        lambda parent, child: state_running_sum(parent, child, column, target, window, whole=not partial)
-    )
-    return Claim(
-        call("rolling_sum", column, window, partial=partial, into=target),
-        state,
-        changes=(target,),
-        makes=lambda table: making.summed(table, column, target, window, whole=not partial),
-    )
+    text = call("rolling_sum", column, window, partial=partial, into=target)
+    whole = not partial and window not in (None, 1)
+    return _windowed(text, "running-sum", target, column=column, window=window, whole=whole)
+
+
+def _windowed(text: str, kind: str, into: str, **parameters: object) -> Claim:
+    """The claim of an operation that sets one column."""
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        # Imported on first use: the classes of plans are slow to build.
+        from zkp_nb.circuits.operations.operation import operation_class
+        from zkp_nb.proving.statements.operations import state_operation
+
+        return state_operation(operation_class(kind)(**parameters, into=into), [parent], child)
+
+    return Claim(text, of_a_parent(state), changes=(into,))

@@ -93,8 +93,8 @@ class Screen:
             inputs: its first input, and then its others and the intermediate tables that lead to them.
         """
         found = [(use, self._basis(use, statement, inputs, outputs)) for use in constants_of(statement)]
-        if statement.kind in _COUNTING or getattr(statement, "function", "") == "running-count":
-            self._counted.add(getattr(statement, "into", ""))
+        if statement.kind in _COUNTING or getattr(statement.claimed, "function", "") == "running-count":
+            self._counted.add(getattr(statement.claimed, "into", ""))
         if isinstance(statement, Replace) and self._numbers_by_appearance(statement, inputs[0]):
             found = [(use, None if use.role is Role.OUTPUT else basis) for use, basis in found]
         if "values" in self.policy.publish:
