@@ -72,7 +72,7 @@ MOVED: Final = {
     "statements.claims.estimators": "frontends.sklearn.fitted",
     **{
         f"statements.claims.{name}": "statements.claims.predicting"
-        for name in ("bytable", "data_dependent", "modelsteps", "model_steps")
+        for name in ("bytable", "data_dependent", "float_columns", "modelsteps", "model_steps")
     },
     "statements.programs.inplace": "statements.programs.positional",
     **{

@@ -13,6 +13,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.legacy import claims as retired
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.columns.derive import Derive, Derived
 from zkp_nb.circuits.expressions.polynomials import constants_as_literals
@@ -161,7 +162,9 @@ def products(project: Project) -> tuple[list[Receipt], Dataset]:
     middle = source
     for step in range(1, 6):
         frame = frame.assign(a=frame.a * frame.b)
-        receipts.append(project.prove(frame, [zkp.derive("a", "a * b")], name=f"step {step}", parents=source))
+        receipts.append(
+            project.prove(frame, [retired.derive("a", "a * b")], name=f"step {step}", parents=source)
+        )
         source = project.commit(frame)
         middle = source if step == 2 else middle
     return receipts, middle

@@ -94,6 +94,7 @@ MODULE_OF: Final = {
 
 _OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
     # Columns
+    "columns": ("derive", "choice", "flagged", "magnitude", "clip", "replace", "cast", "cut", "fill-nulls"),
 
     # Conversions
 

@@ -40,7 +40,6 @@ class Claim:
         publishes: a model that it discloses, as text.
         model: what that model predicts, which may be proven of other tables from then on.
         others: frames other than the parents that supply columns; those columns keep their types.
-        of_floats: its statement as a plan, for an explicit claim that calculates with a float64 column.
         sql: the text of a query, and the names that it gives to `others`.
     """
 
@@ -58,7 +57,6 @@ class Claim:
     publishes: str = ""
     model: Expr | None = None
     others: tuple[object, ...] = ()
-    of_floats: State | None = None
     sql: tuple[str, tuple[str, ...]] | None = None
 
     def state(self, subject: BoundTable) -> Statement:

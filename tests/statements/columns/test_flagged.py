@@ -5,9 +5,9 @@ from __future__ import annotations
 import pandas as pd
 import pytest
 
+from tests.legacy import claims
 from zkp_nb.circuits.arguments import col
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 
 from ..frames import Case, committed, edited
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pandas as pd
 import pytest
 
+from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.circuits.arguments import col
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 
 from ..frames import Case, committed, edited
 

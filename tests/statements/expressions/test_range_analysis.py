@@ -10,12 +10,12 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.legacy import claims
 from zkp_nb.circuits.conjunctions import Conjunction
 from zkp_nb.circuits.expressions.range_analysis import TableBounds, ValueBound, follow, of_cells
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.cli.benchmark.cases import CASES
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
-from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.srs import table_depth

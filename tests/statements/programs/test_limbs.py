@@ -8,10 +8,10 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.legacy import claims
 from tests.statements.forging import proves
 from tests.statements.frames import Case, committed, edited
 from zkp_nb.circuits.programs.ranges import limb_widths
-from zkp_nb.proving import claims
 
 FRAME = pd.DataFrame({"age": [17, 31, 65, 40], "wide": [1, 2**62, -(2**63), 2**63 - 1]})
 

@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.circuits.conjunctions import Conjunction
 from zkp_nb.circuits.facts.extremes import Extreme, Minimum
 from zkp_nb.circuits.facts.sums import Sums, Total
@@ -22,7 +23,6 @@ from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.records import Layout
-from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.statements.conjunctions import conjunction

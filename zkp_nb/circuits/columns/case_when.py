@@ -12,7 +12,7 @@ from pydantic import Field
 
 from zkp_nb.circuits.columns.derive import equations_of, written
 from zkp_nb.circuits.expressions.columns import Name
-from zkp_nb.circuits.expressions.formula import Constant, Formula, Predicate, formula_text, predicate_text
+from zkp_nb.circuits.expressions.formula import Constant, Formula, Predicate, predicate_text, value_text
 from zkp_nb.circuits.expressions.polynomials import apart, reached
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, of_any
 from zkp_nb.circuits.expressions.resolved import Tree, parts_of
@@ -20,7 +20,6 @@ from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.gadgets.bits import Bits
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.gadgets.predicate_witness import answered
-from zkp_nb.circuits.naming import spelled
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
@@ -121,10 +120,3 @@ def _only_where(builder: Builder, source: Source, ours: SourceColumn, weight: Ex
             terms, products = written(builder, source, equation)
             equations.add(terms, sum(products, builder.constant(0)))
     equations.close(weight)
-
-
-def value_text(value: Formula) -> str:
-    """A value as one would write it."""
-    if not isinstance(value, Constant):
-        return formula_text(value)
-    return "null" if value.value is None else spelled(value.value)

@@ -423,3 +423,10 @@ def formula_text(formula: Formula) -> str:
             if isinstance(right, Arithmetic) and (op == "*" or right.op != "*"):
                 sides[1] = f"({sides[1]})"
             return f" {op} ".join(sides)
+
+
+def value_text(value: Formula) -> str:
+    """Like `formula_text`, where a bare constant may be of any type, or null."""
+    if not isinstance(value, Constant):
+        return formula_text(value)
+    return "null" if value.value is None else spelled(value.value)

@@ -29,6 +29,8 @@ def constant(value: object) -> Expr:
             return _number(value)
         case str():
             return Literal(type="string", value=value)
+        case bytes():
+            return Literal(type="bytes", value=value.hex())
         case date():
             return Literal(
                 type="timestamp" if isinstance(value, datetime) else "date", value=value.isoformat()
@@ -46,6 +48,14 @@ def constant_of(document: object, column: SourceColumn) -> Expr:
     if column.type.kind == "duration":  # which may be finer than `timedelta`
         return call("to_seconds", _number(str(document).removesuffix(" s")))
     return constant(value)
+
+
+def result_of(document: object, column: SourceColumn) -> Expr:
+    """Like `constant_of`, for a constant that stands alone and must have the type of the column."""
+    expr = constant_of(document, column)
+    # A number is an exact decimal, which a float is only near to. Beside a float it becomes the nearest float.
+    is_float = column.type.kind == "float64" and document is not None
+    return call("coalesce", expr, _number("inf")) if is_float else expr
 
 
 def of_formula(term: formula.Formula) -> Expr:

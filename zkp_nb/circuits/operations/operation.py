@@ -12,7 +12,7 @@ from typing import ClassVar, TypeVar
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.statement import DocumentModel, KeysOf
-from zkp_nb.circuits.traits import Nulls
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.formats.plan.operators import Plan
 
 
@@ -22,6 +22,7 @@ class Operation(DocumentModel):
     kind: ClassVar[str]
     input_counts: ClassVar[Container[int]] = (1,)
     strength: ClassVar[int] = 10
+    row_order: ClassVar[RowOrder] = RowOrder.OPEN
     null_rule: ClassVar[Nulls | None] = None
     reads_only_nulls: ClassVar[bool] = False
     commutes_with_rounding: ClassVar[bool] = False

@@ -7,7 +7,8 @@ from typing import ClassVar
 
 from zkp_nb.circuits.operations.operation import Operation
 from zkp_nb.circuits.plans.fixed_point import row_by_row
-from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.programs.sources import Source, common_units
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
@@ -18,6 +19,7 @@ class RowWise(Operation):
     """The rows of the input in the same order, with some columns set or dropped and all others copied."""
 
     strength: ClassVar[int] = 12
+    row_order = RowOrder.KEPT
 
     def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
         """The columns that it sets, as expressions of the input's. Raises as `plan`."""
@@ -38,6 +40,9 @@ class RowWise(Operation):
         for name in sorted(columns_of(*computed.values())):
             source.column(name)
         check_columns(source, output, computed, self.dropped(source, output))
+        for name in output.names:
+            if name not in computed:  # A copy in another kind of type would hold only within a tolerance.
+                common_units([output.column(name), source.column(name)])
         columns = {name: computed.get(name) or Column(name=name) for name in output.names}
         return row_by_row(columns, source.names)
 

@@ -13,7 +13,7 @@ from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.statement import ROLES, KeysOf
-from zkp_nb.circuits.traits import Nulls
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.plan.operators import tables_of
@@ -69,6 +69,10 @@ class OperationStatement(PlanStatement):
     @property
     def strength(self) -> int:  # type: ignore[override]
         return self.operation.strength
+
+    @property
+    def row_order(self) -> RowOrder:  # type: ignore[override]
+        return self.operation.row_order
 
     @property
     def null_rule(self) -> Nulls | None:  # type: ignore[override]

@@ -86,6 +86,8 @@ class Circuit:
         """What its constraints prove of the types of committed columns, by dataset id and column number."""
         self.untyped: set[tuple[str, int]] = set()
         """Committed columns whose cells it only moves or fixes, so that it does not rely on their types."""
+        self.copied: frozenset[int] = frozenset()
+        """The numbers of the output columns whose cells equal those of an input column, from version 2 on."""
         self.grounded: dict[Wire, tuple[int, int]] = {}
         """Intervals that hold on all rows without relying on the window of a large table."""
         self.bounded: dict[Wire, tuple[int, int]] = {}

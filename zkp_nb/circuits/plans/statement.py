@@ -87,7 +87,7 @@ class PlanStatement(Lowered):
         narrow: in version 1, the row counts of the tables whose range checks have at most 32 bits.
         choices: what the prover chose, such as the order and the strategies of joins.
         ordered_by: how many keys of the top sort the output is proven to be ordered by.
-        rounded: the output columns of a rounded type with their scales.
+        rounded: the output columns of a rounded type with their scales; from version 2 on, without exact copies.
         renamed: the names of all output columns if they are not those of the plan; otherwise empty.
         has_rowid: an input has a column called `rowid`, which is otherwise the name of row numbers in the sentence.
         floats: the tolerances of calculated floats; None if the result is exact.
@@ -250,7 +250,12 @@ class PlanStatement(Lowered):
         leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
         leeway_of(circuit).allows_compact = bool(self.floats and self.floats.compact)
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
-        found = ordered_by, _rounded(output), _renamed(self.plan, sources, output), tuple(circuit.choices)
+        found = (
+            ordered_by,
+            rounded_columns(output, circuit.copied),
+            _renamed(self.plan, sources, output),
+            tuple(circuit.choices),
+        )
         if self.has_rowid != _has_rowid(sources.values()):
             raise StatementError("The parameters of the statement do not fit its tables.")
         derived = leeway_of(circuit).terms(), *found, circuit.settled_ties, circuit.has_total_order
@@ -292,13 +297,15 @@ def stated_of_tables(plan: Plan, sources: Mapping[str, Source], output: Source) 
     """The fields of a statement that follow from the records of the tables that the plan reads, and of its output."""
     return {
         "has_rowid": _has_rowid(sources.values()),
-        "rounded": _rounded(output),
+        "rounded": rounded_columns(output),
         "renamed": _renamed(plan, sources, output),
     }
 
 
-def _rounded(output: Source) -> tuple[tuple[str, int], ...]:
-    return tuple((each.name, each.type.scale or 0) for each in output.columns if each.type.rounded)
+def rounded_columns(output: Source, copied: Collection[int] = ()) -> tuple[tuple[str, int], ...]:
+    """The names and scales of the columns of a rounded type, except those with the numbers `copied`."""
+    rounded = (column for column in output.columns if column.type.rounded and column.number not in copied)
+    return tuple((column.name, column.type.scale or 0) for column in rounded)
 
 
 def _has_rowid(sources: Iterable[Source]) -> bool:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import date, datetime, timedelta
+from decimal import Decimal
 from fractions import Fraction
 from math import gcd, lcm
 from typing import Final, NamedTuple, TypeVar
@@ -27,6 +28,8 @@ NOMINAL: Final = 2**184
 """Stands for the bound of a tail or a packed word. They are only tested for equality, so nothing relies on it."""
 
 _NUMBER: Final = re.compile(r"-?[0-9]{1,60}(\.[0-9]{1,60})?", re.ASCII)
+_LONG_NUMBER: Final = re.compile(r"-?[0-9]{1,309}(\.[0-9]{1,340})?", re.ASCII)
+_BYTES: Final = re.compile("(?:[0-9a-f]{2})*")
 _TIME: Final = re.compile(
     r"[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9]{2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,6})?)?(Z|[+-][0-9]{2}:[0-9]{2})?)?"
 )
@@ -185,6 +188,11 @@ def of_literal(literal: Literal) -> Value:
             )
         case "number" if text in ("inf", "-inf"):
             return Value("float64", lift(code_of(float(text))))
+        case "number" if _LONG_NUMBER.fullmatch(text) and Decimal(repr(float(text))) == Decimal(text):
+            return Value("float64", lift(code_of(float(text))))
+        case "bytes" if _BYTES.fullmatch(text):
+            head, tail = hash_scalar("bytes", bytes.fromhex(text))
+            return Value("bytes", lift(head), tail=lift(tail))
         case "string" if not _SURROGATE.search(text):
             head, tail = hash_scalar("text", text.encode())
             return Value("text", lift(head), tail=lift(tail), literal=literal)
@@ -283,6 +291,8 @@ def _converted(value: Value, kinds: set[str]) -> Value:
     literal = value.literal
     if value.kind == "bool" and "number" in kinds:
         return replace(value, kind="number")
+    if value.kind == "text" and value.tail and "mixed" in kinds:  # A string has the same hash in both.
+        return replace(value, kind="mixed", literal=None)
     if literal and literal.type == "string" and "time" in kinds:
         return of_literal(Literal(type="timestamp", value=literal.value))
     if literal and literal.type == "number" and "float64" in kinds:

@@ -35,11 +35,12 @@ class Literal(Node):
     """A constant as it was written.
 
     Attributes:
-        value: a number in plain decimal digits, a date or timestamp in ISO 8601, "true" or "false"; "" for null.
+        value: a number in plain decimal digits, a date or timestamp in ISO 8601, "true" or "false", bytes in
+            hexadecimal; "" for null.
     """
 
     op: typing.Literal["literal"] = "literal"
-    type: typing.Literal["number", "string", "bool", "date", "timestamp", "null"]
+    type: typing.Literal["number", "string", "bool", "date", "timestamp", "bytes", "null"]
     value: str = ""
 
     def as_python(self) -> object:
@@ -47,6 +48,8 @@ class Literal(Node):
         match self.type:
             case "number":
                 return int(self.value) if self.value.lstrip("-").isdigit() else Decimal(self.value)
+            case "bytes":
+                return bytes.fromhex(self.value)
             case "date" | "timestamp":
                 return (date if self.type == "date" else datetime).fromisoformat(self.value)
         return {"bool": self.value == "true", "null": None}.get(self.type, self.value)

@@ -13,7 +13,6 @@ from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
 from zkp_nb.proving.claims.auditing import of_parts
 from zkp_nb.proving.claims.pandera_schemas import PanderaSchema, state_schema
-from zkp_nb.proving.statements.columns.derive import state_derive
 from zkp_nb.proving.statements.expressions.parser import read_predicate
 from zkp_nb.proving.statements.facts.association import state_correlations, state_covariances
 from zkp_nb.proving.statements.facts.bounds import state_between
@@ -454,6 +453,8 @@ def select() -> Claim:
         >>> out.zkp.prove(zkp.select(), parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements.computing import state_derive
+
     return Claim("select()", of_a_parent(lambda parent, child: state_derive(parent, child, {})))
 
 

@@ -1,11 +1,13 @@
-"""Claims that a frame is its parent, row by row, with values changed or added by a public rule."""
+"""Claims that a frame is its parent, row by row, with values changed or added by a public rule.
+
+Each imports `computing` on first use, because building the classes of plans takes time.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from zkp_nb.circuits.columns.case_when import value_text
 from zkp_nb.circuits.expressions.formula import (
     Col,
     Formula,
@@ -13,20 +15,11 @@ from zkp_nb.circuits.expressions.formula import (
     formula_of,
     formula_text,
     predicate_text,
+    value_text,
 )
-from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
-from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim, call, of_a_parent
-from zkp_nb.proving.inference import making
-from zkp_nb.proving.statements.columns.abs import state_magnitude
-from zkp_nb.proving.statements.columns.binning import state_cut
-from zkp_nb.proving.statements.columns.case_when import state_choice
-from zkp_nb.proving.statements.columns.clip_replace_cast import state_cast, state_clip, state_replace
-from zkp_nb.proving.statements.columns.derive import calculate, state_derive
-from zkp_nb.proving.statements.columns.flagged import state_flagged
 from zkp_nb.proving.statements.expressions.parser import read_formula, read_predicate
-from zkp_nb.proving.statements.rows.nulls import state_fill_nulls
 
 
 def fill_nulls(values: Mapping[str, object] | None = None, /, **named: object) -> Claim:
@@ -41,13 +34,13 @@ def fill_nulls(values: Mapping[str, object] | None = None, /, **named: object) -
         >>> out.zkp.prove(zkp.fill_nulls(price=0), parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements import computing
+
     given = {**(values or {}), **named}
     if not given:
         raise StatementError("No constant to fill the nulls with is given.", todo="Write fill_nulls(age=0).")
-    state = of_a_parent(lambda parent, child: state_fill_nulls(parent, child, given))
-    (first, constant), *others = given.items()
-    makes = None if others else lambda table: making.filled(table, first, constant)
-    return Claim(call("fill_nulls", given), state, changes=tuple(given), makes=makes)
+    state = of_a_parent(lambda parent, child: computing.state_fill_nulls(parent, child, given))
+    return Claim(call("fill_nulls", given), state, changes=tuple(given), sets=lambda: computing.filled(given))
 
 
 def flag(into: str, predicate: str | Predicate) -> Claim:
@@ -63,13 +56,12 @@ def flag(into: str, predicate: str | Predicate) -> Claim:
         >>> out.zkp.prove(zkp.flag("adult", "age >= 18"), parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements import computing
+
     asked = read_predicate(predicate) if isinstance(predicate, str) else predicate
-    return Claim(
-        call("flag", into, predicate_text(asked)),
-        of_a_parent(lambda parent, child: state_flagged(parent, child, into, asked)),
-        changes=(into,),
-        makes=lambda table: making.flagged(table, into, asked),
-    )
+    state = of_a_parent(lambda parent, child: computing.state_flagged(parent, child, into, asked))
+    text = call("flag", into, predicate_text(asked))
+    return Claim(text, state, changes=(into,), sets=lambda: {into: computing.flagged(asked)})
 
 
 def choose(into: str, *cases: tuple[str | Predicate, object], otherwise: object = None) -> Claim:
@@ -88,6 +80,8 @@ def choose(into: str, *cases: tuple[str | Predicate, object], otherwise: object 
         >>> out.zkp.prove(claim, parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements import computing
+
     given = [
         (read_predicate(test) if isinstance(test, str) else test, formula_of(value)) for test, value in cases
     ]
@@ -95,9 +89,9 @@ def choose(into: str, *cases: tuple[str | Predicate, object], otherwise: object 
     texts = [f"({predicate_text(test)!r}, {value_text(value)})" for test, value in given]
     return Claim(
         f"choose({', '.join([repr(into), *texts, f'otherwise={value_text(last)}'])})",
-        of_a_parent(lambda parent, child: state_choice(parent, child, into, given, last)),
+        of_a_parent(lambda parent, child: computing.state_choice(parent, child, into, given, last)),
         changes=(into,),
-        makes=lambda table: making.chosen(table, into, given, last),
+        sets=lambda: {into: computing.chosen(given, last)},
     )
 
 
@@ -110,12 +104,13 @@ def clip(column: str, low: object = None, high: object = None) -> Claim:
         >>> out.zkp.prove(zkp.clip("age", 18, 65), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: state_clip(parent, child, {column: (low, high)}))
+    from zkp_nb.proving.statements import computing
+
     return Claim(
         call("clip", column, low, high),
-        state,
+        of_a_parent(lambda parent, child: computing.state_clip(parent, child, column, low, high)),
         changes=(column,),
-        makes=lambda table: making.clipped(table, column, low, high),
+        sets=lambda: {column: computing.clipped(column, low, high)},
     )
 
 
@@ -132,17 +127,18 @@ def replace(column: str, values: Mapping[Any, object], *, others: str = "keep") 
         >>> out.zkp.prove(zkp.replace("code", {99: 0}), parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements import computing
+
     if others not in ("keep", "null"):
         raise StatementError(
             "`others` must be 'keep' or 'null'.", todo='Write others="keep" or others="null".'
         )
-    given = dict(values)
-    state = of_a_parent(lambda parent, child: state_replace(parent, child, column, given, others == "keep"))
+    given, keep = dict(values), others == "keep"
     return Claim(
         call("replace", column, given, others=others),
-        state,
+        of_a_parent(lambda parent, child: computing.state_replace(parent, child, column, given, keep)),
         changes=(column,),
-        makes=lambda table: making.replaced(table, column, given, keep=others == "keep"),
+        sets=lambda: {column: computing.replaced(column, given, keep)},
     )
 
 
@@ -158,7 +154,9 @@ def cast(*columns: str) -> Claim:
         >>> out.zkp.prove(zkp.cast("paid"), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: state_cast(parent, child, columns))
+    from zkp_nb.proving.statements import computing
+
+    state = of_a_parent(lambda parent, child: computing.state_cast(parent, child, columns))
     return Claim(call("cast", *columns), state)
 
 
@@ -174,10 +172,15 @@ def absolute(column: str, *, into: str | None = None) -> Claim:
         >>> out.zkp.prove(zkp.absolute("error", into="size"), parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements import computing
+
     target = into or column
-    state = of_a_parent(lambda parent, child: state_magnitude(parent, child, column, target))
-    makes = lambda table: making.without_sign(table, column, target)  # noqa: E731
-    return Claim(call("absolute", column, into=target), state, changes=(target,), makes=makes)
+    return Claim(
+        call("absolute", column, into=target),
+        of_a_parent(lambda parent, child: computing.state_magnitude(parent, child, column, target)),
+        changes=(target,),
+        sets=lambda: {target: computing.magnitude(column)},
+    )
 
 
 def cut(
@@ -203,15 +206,16 @@ def cut(
         >>> out.zkp.prove(zkp.cut("age", edges, labels, into="group"), parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements import computing
+
     bins, words, target = tuple(edges), tuple(labels), into or column
-    state = of_a_parent(
-        lambda parent, child: state_cut(parent, child, column, target, bins, words, right=right)
-    )
     return Claim(
         call("cut", column, list(bins), list(words), into=target, right=right),
-        state,
+        of_a_parent(
+            lambda parent, child: computing.state_cut(parent, child, column, target, bins, words, right)
+        ),
         changes=(target,),
-        makes=lambda table: making.binned(table, column, target, bins, words, right=right),
+        sets=lambda: {target: computing.binned(column, bins, words, right)},
     )
 
 
@@ -230,6 +234,8 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
         >>> out.zkp.prove(zkp.derive(total="price * units"), parents=df).status
         'proven'
     """
+    from zkp_nb.proving.statements import computing
+
     if (column is None) != (formula is None):
         raise StatementError(
             "A calculated column needs a name and a formula.", todo='Write derive(total="a + b").'
@@ -238,23 +244,13 @@ def derive(column: str | None = None, formula: str | Col | None = None, /, **for
     read = {name: _formula(each) for name, each in (given | formulas).items()}
     texts = {name: formula_text(each) for name, each in read.items()}
     text = call("derive", **texts) if all(map(str.isidentifier, texts)) else f"derive(**{texts!r})"
-    state = of_a_parent(lambda parent, child: state_derive(parent, child, read))
-    makes = None
-    if len(read) == 1:
-        ((name, only),) = read.items()
-        makes = lambda table: calculate(source_of(table), name, only)  # noqa: E731
-
-    def as_plan(parent: BoundTable, child: BoundTable) -> Statement:
-        # Imported on first use: most claims need no plan.
-        from zkp_nb.circuits.expressions.polynomials import constants_as_literals
-        from zkp_nb.circuits.operations.formulas import of_formula
-        from zkp_nb.proving.claims.float_columns import state_columns
-
-        return state_columns(
-            parent, child, {name: of_formula(constants_as_literals(each)) for name, each in read.items()}
-        )
-
-    return Claim(text, state, formulas=read, changes=tuple(read), makes=makes, of_floats=of_a_parent(as_plan))
+    return Claim(
+        text,
+        of_a_parent(lambda parent, child: computing.state_derive(parent, child, read)),
+        formulas=read,
+        changes=tuple(read),
+        sets=lambda: {name: computing.calculated(formula) for name, formula in read.items()},
+    )
 
 
 def _formula(given: str | Col) -> Formula:

@@ -15,7 +15,6 @@ from itertools import chain
 from string import punctuation
 from typing import Final
 
-from zkp_nb.circuits.columns.clip_replace_cast import Replace
 from zkp_nb.circuits.expressions.literals import literal
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError, ZkpError
@@ -95,7 +94,7 @@ class Screen:
         found = [(use, self._basis(use, statement, inputs, outputs)) for use in constants_of(statement)]
         if statement.kind in _COUNTING or getattr(statement.claimed, "function", "") == "running-count":
             self._counted.add(getattr(statement.claimed, "into", ""))
-        if isinstance(statement, Replace) and self._numbers_by_appearance(statement, inputs[0]):
+        if statement.kind == "replace" and self._numbers_by_appearance(statement, inputs[0]):
             found = [(use, None if use.role is Role.OUTPUT else basis) for use, basis in found]
         if "values" in self.policy.publish:
             return [(use, basis or "setting") for use, basis in found]
@@ -234,12 +233,13 @@ class Screen:
             else "aggregate"
         )
 
-    def _numbers_by_appearance(self, statement: Replace, table: Table) -> bool:
+    def _numbers_by_appearance(self, statement: Statement, table: Table) -> bool:
         """Whether a computed dictionary numbers labels in the order of the rows, which would tell the first row's."""
-        pairs = [each for each in statement.pairs if type(each.new) is int]
+        replacing = dict(statement.claimed)
+        pairs = [each for each in replacing["pairs"] if type(each.new) is int]
         if len(pairs) < 2 or self.written.closed or all(each.old in self.written for each in pairs):
             return False
-        column = table.column(statement.column)
+        column = table.column(replacing["column"])
         numbered = sorted(pairs, key=lambda each: each.new)
         first_rows = [int(counting.holding(column, each.old).argmax()) for each in numbered]
         consecutive = [each.new - numbered[0].new for each in numbered] == [*range(len(pairs))]
@@ -375,7 +375,7 @@ def _only_strings(value: object, outputs: Sequence[Table]) -> bool:
 
 def _is_code(value: object, statement: Statement) -> bool:
     """Whether it only numbers the bins or the labels of a statement."""
-    numbered = getattr(statement, "pairs", None) or getattr(statement, "labels", ())
+    numbered = getattr(statement.claimed, "pairs", None) or getattr(statement.claimed, "labels", ())
     return type(value) is int and bool(numbered) and -1 <= value <= len(numbered)
 
 

@@ -8,8 +8,6 @@ from typing import Any, Final
 
 from pydantic import BaseModel
 
-from zkp_nb.circuits.columns.binning import Cut
-from zkp_nb.circuits.columns.case_when import Choice
 from zkp_nb.circuits.expressions.formula import And
 from zkp_nb.circuits.rows.filters import Filter
 from zkp_nb.circuits.statement import Statement
@@ -123,15 +121,23 @@ class Search:
 
     def _in_order(self, statement: Statement) -> Statement:
         """The statement with its lists of values sorted."""
-        ordered: Statement = _sorted(statement, self._screen)
-        if ordered is statement or not statement.witnesses:
+        claimed = _sorted(statement.claimed, self._screen)
+        if claimed is statement.claimed:
+            return statement
+        if statement.claimed is not statement:
+            return self._restated(statement, claimed)
+        ordered: Statement = claimed
+        if not statement.witnesses:
             return ordered
         # A long predicate has a witness table of bits, one for each stretch of its lists.
-        if isinstance(ordered, Choice):
-            tests = [each.where for each in ordered.cases]
-        else:
-            tests = [dict(ordered)["predicate"]]
+        tests = [dict(ordered)["predicate"]]
         return with_bits(ordered.model_copy(update={"witnesses": ()}), tests, *self._sides(statement))
+
+    def _restated(self, statement: Statement, operation: Any) -> Statement:
+        """The statement of another operation about the same tables. Its plan repeats the constants."""
+        from zkp_nb.proving.statements.operations import state_operation
+
+        return state_operation(operation, [*map(self._tables, statement.inputs)], self._sides(statement)[1])
 
     def _sides(self, statement: Statement) -> tuple[BoundTable, BoundTable]:
         """The first input of a step, and its output, which can commit witness tables."""
@@ -164,13 +170,13 @@ class Search:
         return steps
 
     def _substitute(self, statement: Statement, private: Sequence[Use]) -> tuple[Sequence[Statement], str]:
-        if isinstance(statement, Cut):
+        if statement.kind == "cut":
+            cut = dict(statement.claimed)
             # Open outer bins say the same without the minimum and the maximum, unless the labels repeat them.
-            plain = all(
-                not isinstance(each, str) or each in self._screen.written for each in statement.labels
-            )
-            opened = statement.model_copy(update={"edges": (None, *statement.edges[1:-1], None)})
-            return [opened] if plain else [], "The outer bins are stated without their edges."
+            plain = all(not isinstance(each, str) or each in self._screen.written for each in cut["labels"])
+            opened = statement.claimed.model_copy(update={"edges": (None, *cut["edges"][1:-1], None)})
+            steps: Sequence[Statement] = [self._restated(statement, opened)] if plain else []
+            return steps, "The outer bins are stated without their edges."
         if not statement.outputs:
             return [], ""
         terms = (

@@ -13,8 +13,6 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.circuits.columns.clip_replace_cast import Replace
-from zkp_nb.circuits.columns.flagged import Flagged
 from zkp_nb.circuits.expressions.formula import And, Compare, Predicate, col, columns_of
 from zkp_nb.circuits.expressions.resolved import holds, resolve
 from zkp_nb.circuits.expressions.values import present_of
@@ -28,8 +26,6 @@ from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.columnsteps import with_columns
 from zkp_nb.proving.inference.direct import infer
-from zkp_nb.proving.statements.columns.derive import state_derive
-from zkp_nb.proving.statements.columns.flagged import state_flagged
 from zkp_nb.proving.statements.expressions.values import value_at
 from zkp_nb.proving.statements.gadgets.matching import different
 from zkp_nb.proving.statements.joins.flags import state_key_flagged
@@ -59,8 +55,11 @@ def with_witness(
         parents: the tables that a computed dictionary may have been read from.
         public: the terms of a filter that have no private constant.
     """
+    # Imported on first use, here and below: building the classes of plans takes time.
+    from zkp_nb.circuits.operations.columns import Flagged, Replace
+
     try:
-        match statement:
+        match statement.claimed:
             case Filter(predicate=predicate):
                 return _filtered(before, after, predicate, public)
             case Flagged(predicate=predicate, into=into):
@@ -123,6 +122,8 @@ def _flagged(before: BoundTable, after: BoundTable, into: str, keys: Sequence[st
 
 def _looked_up(before: BoundTable, after: BoundTable, column: str, tables: Sequence[BoundTable]) -> Steps:
     """A left join with rows of a table that has, in two of its columns, every pair of an old and a new value."""
+    from zkp_nb.proving.statements.computing import state_derive
+
     old, new = before.source.column(column), after.source.column(column)
     pairs = (
         (table, key, value)
@@ -154,6 +155,8 @@ def hidden_flags(
 
     A flag of a label is stated with it; the caller still has to judge that label.
     """
+    from zkp_nb.proving.statements.computing import state_flagged
+
     new = [each for each in child.table.columns if each.name not in parent.table.names]
     keys = {each.name: _flag_of(parent, each) for each in new}
     flags = {name: key for name, key in keys.items() if key is not None}

@@ -16,8 +16,6 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.circuits.columns.clip_replace_cast import Cast, Rewriting
-from zkp_nb.circuits.columns.derive import Derive
 from zkp_nb.circuits.columns.one_hot import OneHot
 from zkp_nb.circuits.expressions.formula import Reference
 from zkp_nb.circuits.groups.aggregates import Aggregate
@@ -91,7 +89,7 @@ def origin(
             )
         if not _is_choice(last):
             return ""
-        if isinstance(last, (Derive, Cast)) and (chosen is None or _are_telling(subject, subject)):
+        if last.kind in ("derive", "cast") and (chosen is None or _are_telling(subject, subject)):
             return ""
         if made_from and not (isinstance(last, (RowsOf, SameRows)) or all(map(_is_choice, found))):
             return ""  # they are all rows of some kind of what the code calculates
@@ -129,11 +127,9 @@ def _deciding(found: Sequence[Statement]) -> Statement:
         match each:
             case OneHot(flags=flags):
                 made |= {flag.into for flag in flags}
-            case Rewriting(rewritten=names):
-                made.update(names)
             case _:
-                made.add(getattr(each, "into", ""))
-    if isinstance(last, Derive) and {each.name for each in last.columns} <= made:
+                made.add(getattr(each.claimed, "into", ""))
+    if last.kind == "derive" and {each.name for each in dict(last.claimed)["columns"]} <= made:
         return before[-1]
     if isinstance(last, SameRows) and made and (last.columns is None or not made.isdisjoint(last.columns)):
         return before[-1]  # the rows hold what was made of them
@@ -179,9 +175,11 @@ def _unchanged(parent: BoundTable, child: BoundTable) -> BoundTable:
 
 def _is_choice(statement: Statement) -> bool:
     """Whether a statement says only that rows or columns of one table were chosen for another."""
-    if isinstance(statement, Derive):
-        return all(isinstance(each.formula, Reference) for each in statement.columns)
-    return isinstance(statement, (RowsStatement, DropDuplicates, RowsWithout, SemiJoin, Cast))
+    if statement.kind == "derive":
+        return all(isinstance(each.formula, Reference) for each in dict(statement.claimed)["columns"])
+    return statement.kind == "cast" or isinstance(
+        statement, (RowsStatement, DropDuplicates, RowsWithout, SemiJoin)
+    )
 
 
 def _is_told(statement: Statement, parents: Sequence[BoundTable], child: BoundTable) -> bool:

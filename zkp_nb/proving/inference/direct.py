@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import partial
+from itertools import islice, product
 
 from zkp_nb.circuits.expressions.formula import (
     And,
@@ -24,13 +25,10 @@ from zkp_nb.circuits.expressions.formula import (
     Reference,
     columns_of,
 )
-from zkp_nb.circuits.expressions.polynomials import constants_as_literals
-from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
-from zkp_nb.proving.statements.columns.derive import differing, state_derive
 from zkp_nb.proving.statements.rows.filters import state_filter
 from zkp_nb.proving.statements.rows.subsets import state_rows_of, state_same_rows
 
@@ -44,9 +42,10 @@ def infer(parent: BoundTable, child: BoundTable, hints: Sequence[Claim] = ()) ->
     if child.table.n_rows > parent.table.n_rows:
         return None
     if child.table.n_rows == parent.table.n_rows:
-        formulas = _formulas(parent, child, hints)
-        if formulas is not None:
-            statement = tried(lambda: state_derive(parent, child, formulas))
+        for formulas in _formulas(parent, child, hints):
+            from zkp_nb.proving.statements.computing import state_derive
+
+            statement = tried(partial(state_derive, parent, child, formulas))
             if statement is not None:
                 return statement
         return tried(lambda: state_same_rows(parent, child))
@@ -63,25 +62,17 @@ def infer(parent: BoundTable, child: BoundTable, hints: Sequence[Claim] = ()) ->
     return selection
 
 
-def _formulas(parent: BoundTable, child: BoundTable, hints: Sequence[Claim]) -> Mapping[str, Formula] | None:
-    """A formula for each column of the child: a column of the parent with its values, or a hinted one."""
+def _formulas(
+    parent: BoundTable, child: BoundTable, hints: Sequence[Claim]
+) -> Iterator[Mapping[str, Formula]]:
+    """A few choices of formulas for the child's columns: the parent's columns with their values, or hinted ones."""
     digests = dict(zip(parent.table.names, parent.table.column_digests, strict=True))
-    source, output = source_of(parent), source_of(child)
-    formulas: dict[str, Formula] = {}
+    options: list[Sequence[Formula]] = []
     for name, digest in zip(child.table.names, child.table.column_digests, strict=True):
-        same = [each for each, theirs in digests.items() if theirs == digest]
-        if same:
-            formulas[name] = _meant(name, [Reference(op="column", name=each) for each in same], hints)
-            continue
-        for hint in hints:
-            if name in hint.formulas:
-                formula = constants_as_literals(hint.formulas[name])
-                if _holds(partial(differing, source, output.column(name), formula)):
-                    formulas[name] = formula
-                    break
-        else:
-            return None
-    return formulas
+        same = [Reference(op="column", name=each) for each, theirs in digests.items() if theirs == digest]
+        hinted = [hint.formulas[name] for hint in hints if name in hint.formulas]
+        options.append([_meant(name, same, hints)] if same else hinted)
+    return (dict(zip(child.table.names, choice, strict=True)) for choice in islice(product(*options), 8))
 
 
 def _meant(name: str, same: Sequence[Reference], hints: Sequence[Claim]) -> Reference:
@@ -110,13 +101,6 @@ def _with_missing(predicate: Predicate) -> Predicate:
         case Not(term=term):
             return predicate.model_copy(update={"term": _with_missing(term)})
     return predicate
-
-
-def _holds(wrong: Callable[[], Mask]) -> bool:
-    try:
-        return not wrong().any()
-    except (StatementError, TableError):
-        return False
 
 
 _veto: ContextVar[Callable[[Statement], bool]] = ContextVar("veto", default=lambda statement: False)

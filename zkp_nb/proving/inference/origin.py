@@ -11,7 +11,6 @@ from dataclasses import replace
 from functools import cache, partial
 from itertools import combinations, islice
 
-from zkp_nb.circuits.columns.derive import Derive
 from zkp_nb.circuits.joins.left import InnerJoin, LeftJoin
 from zkp_nb.circuits.joins.outer import OuterJoin, RightJoin
 from zkp_nb.circuits.rows.concat import MAX_TABLES, Concat
@@ -24,7 +23,6 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.direct import infer, tried
 from zkp_nb.proving.inference.readtexts import PARSED
 from zkp_nb.proving.inference.totals import state_totals
-from zkp_nb.proving.statements.columns.clip_replace_cast import state_cast
 from zkp_nb.proving.statements.columns.flags import FLAGS
 from zkp_nb.proving.statements.joins.left import state_join, taken_from
 from zkp_nb.proving.statements.joins.many_to_many import repeats, state_many_join
@@ -54,7 +52,7 @@ def strongest(subject: BoundTable, hints: Sequence[Claim] = ()) -> Statement | N
     best: Statement | None = None
     for parent in subject.parents:
         best = _best([best, infer(parent, subject, hints)])
-        if best is not None and best.strength <= Derive.strength:
+        if best is not None and best.kind == "derive":
             return best
     best = _best([best, *(_hinted(subject, hint) for hint in hints)])
     # Rows that the code chose may happen to be one of each key, with the least values of its group.
@@ -101,6 +99,8 @@ def _changed(parent: BoundTable, child: BoundTable, *, totals: bool) -> Statemen
         alone = replace(child, parents=(parent,))
         # Of totals nothing is looked for: in groups of one row each there is nothing to add up.
         if ours <= theirs:
+            from zkp_nb.proving.statements.computing import state_cast
+
             return tried(lambda: state_cast(parent, child, ())) or tried(partial(PARSED.state, alone))
         return tried(partial(FLAGS.state, alone))
     changed = tried(lambda: state_drop_duplicates(parent, child, ())) if ours == theirs else None

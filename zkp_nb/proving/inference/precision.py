@@ -10,16 +10,10 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from typing import Final
 
-import numpy as np
-
-from zkp_nb.circuits.columns.case_when import Choice
-from zkp_nb.circuits.columns.derive import Derive
-from zkp_nb.circuits.expressions.formula import references
 from zkp_nb.circuits.groups.pivoting import Pivot
 from zkp_nb.circuits.groups.unstacking import Unstack
 from zkp_nb.circuits.joins.left import Join
 from zkp_nb.circuits.programs.compare import Mask
-from zkp_nb.circuits.rows.nulls import FillNulls
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.cells import vectors
@@ -96,13 +90,7 @@ def _said(
         said |= statement.rounds | _made_of(statement, said)
     for column in table.select(names).columns:
         rows = lost(column)
-        if (
-            rows.any()
-            and column.name not in said
-            and not _of_a_parent(column, rows, parents)
-            and not _filled(statements, column.name, rows, parents)
-            and not _chosen(statements, column, rows, parents, said)
-        ):
+        if rows.any() and column.name not in said and not _of_a_parent(column, rows, parents):
             return False
     return True
 
@@ -123,53 +111,4 @@ def _made_of(statement: Statement, said: Collection[str]) -> set[str]:
             return {each.into for each in cells}
         case Unstack(value=value, cells=cells) if value in said:
             return {each.into for each in cells}
-        case Derive(columns=columns):
-            return {each.name for each in columns if not {*said}.isdisjoint(references(each.formula))}
     return set()
-
-
-def _chosen(
-    statements: Sequence[Statement],
-    column: Column,
-    rows: Mask,
-    parents: Sequence[BoundTable],
-    said: Collection[str],
-) -> bool:
-    """Whether these rows have values of a rounded column, chosen beside others that have a last digit: none of these is
-    rounded.
-    """
-    for statement in statements:
-        match statement:
-            case Choice(into=into, cases=cases, otherwise=last) if into == column.name:
-                named = {
-                    name for value in (*(each.value for each in cases), last) for name in references(value)
-                }
-                return not named.isdisjoint(said) and not any(
-                    np.any(rows & _near(column, each.table.column(name)))
-                    for each in parents
-                    for name in named - {*said}
-                    if name in each.table.names and each.table.n_rows == len(rows)
-                )
-    return False
-
-
-def _near(column: Column, other: Column) -> Mask:
-    """In which rows a rounded column has the value of another one."""
-    if other.type.kind not in ("int", "decimal"):
-        return np.zeros(len(column.data[0]), np.bool_)
-    ours, theirs = (each.data[0] / 10.0 ** (each.type.scale or 0) for each in (column, other))
-    near: Mask = np.abs(ours - theirs) < 10.0 ** -(column.type.scale or 0)
-    return near if other.null is None else near & ~other.null
-
-
-def _filled(statements: Sequence[Statement], name: str, rows: Mask, parents: Sequence[BoundTable]) -> bool:
-    """Whether these rows are where nulls were replaced by a constant, which the statement names as it was rounded."""
-    for statement in statements:
-        match statement:
-            case FillNulls(filled=filled) if name in {each.column for each in filled}:
-                columns = [each.table.column(name) for each in parents if name in each.table.names]
-                nulls = [
-                    each.null for each in columns if each.null is not None and len(each.null) == len(rows)
-                ]
-                return any(not np.any(rows & ~null) for null in nulls)
-    return False

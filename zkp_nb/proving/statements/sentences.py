@@ -1,14 +1,13 @@
-"""Turns a claim into its statement, with fallbacks and error notes for floats and rounded columns."""
+"""Turns a claim into its statement, with decimal copies of floats and error notes for rounded columns."""
 
 from __future__ import annotations
 
 import re
 from typing import TYPE_CHECKING
 
-from zkp_nb.circuits.programs.sources import FloatColumn
 from zkp_nb.circuits.sentences import rounded_digits, rounding_text
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.errors import StatementFalse
 
 if TYPE_CHECKING:
     from zkp_nb.proving.bound_table import BoundTable
@@ -33,10 +32,4 @@ def stated(claim: Claim, subject: BoundTable) -> Statement:
                 note = f"`{each.name}` was committed with {rounding_text(columns)}, and claims are about those numbers."
                 error.why = f"{error.why} {note}".strip()
                 break
-        raise
-    except StatementError as error:
-        changed = (each for each in subject.table.columns if each.name in claim.changes)
-        has_floats = isinstance(error, FloatColumn) or any(each.type.kind == "float64" for each in changed)
-        if claim.of_floats and has_floats:
-            return claim.of_floats(subject)
         raise

@@ -10,7 +10,7 @@ from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit, TooNarrow, Ve
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.lowering import Lowering
-from zkp_nb.circuits.plans.statement import PlanStatement, stated_of_tables
+from zkp_nb.circuits.plans.statement import PlanStatement, rounded_columns, stated_of_tables
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.errors import StatementError, StatementFalse
@@ -102,7 +102,7 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
             "version": circuit.version, "width": circuit.width, "narrow": (),
             "choices": tuple(circuit.choices), "ordered_by": ordered_by, "floats": leeway_of(circuit).terms(),
             "ties": circuit.settled_ties, "total_order": circuit.has_total_order,
-            "hides_magnitudes": circuit.hides_magnitudes,
+            "hides_magnitudes": circuit.hides_magnitudes, "rounded": rounded_columns(output.source, circuit.copied),
         }  # fmt: skip
         found = Evaluation(witness_tables_of(circuit), fields)
         known = _EVALUATED[output.table] = asked, found
@@ -119,7 +119,7 @@ def state_plan(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable)
         outputs=(output.dataset_id,),
         witnesses=witnesses.ids,
         plan=plan,
-        **found.fields,
-        **stated_of_tables(plan, {name: tables[name].source for name in tables_of(plan)}, output.source),
+        **stated_of_tables(plan, {name: tables[name].source for name in tables_of(plan)}, output.source)
+        | found.fields,
     )
     return witnesses.committed(statement, *tables.values())

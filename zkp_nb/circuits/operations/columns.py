@@ -1,0 +1,468 @@
+"""Operations that compute columns from formulas, conditions and constants."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Container, Mapping, Sequence
+from contextlib import suppress
+from itertools import chain, pairwise
+from typing import Annotated, Any, ClassVar, Final
+
+from pydantic import Field
+
+from zkp_nb.circuits.expressions import formula
+from zkp_nb.circuits.expressions.columns import Name, Names, distinct
+from zkp_nb.circuits.expressions.formula import Constant, Formula, Predicate, Reference
+from zkp_nb.circuits.expressions.literals import value_of
+from zkp_nb.circuits.expressions.resolved import check_size
+from zkp_nb.circuits.expressions.values import member_of
+from zkp_nb.circuits.naming import spelled
+from zkp_nb.circuits.operations.formulas import constant_of, of_formula, of_predicate, result_of, truth_of
+from zkp_nb.circuits.operations.operation import register
+from zkp_nb.circuits.operations.row_wise import RowWise
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.statement import DocumentModel
+from zkp_nb.circuits.traits import Nulls
+from zkp_nb.circuits.wording import listed, quoted, value_text
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan.expressions import NULL, Column, Expr, Literal, call
+from zkp_nb.formats.plan.operators import Filter, Plan, Project, Sort
+
+MAX_CASES: Final = 12
+"""The most conditions of a choice, pairs of a mapping, or bins."""
+
+
+def first_case(cases: Sequence[tuple[Expr, Expr]], otherwise: Expr) -> Expr:
+    """The value of the first true condition."""
+    return call("case", *chain(*cases), otherwise) if cases else otherwise
+
+
+def clipped(column: Expr, low: Expr, high: Expr) -> Expr:
+    """A column within bounds, of which null is none. Unlike `least` and `greatest`, it keeps nulls."""
+    bounds = ((sign, bound) for sign, bound in (("<", low), (">", high)) if bound != NULL)
+    return first_case([(call(sign, column, bound), bound) for sign, bound in bounds], column)
+
+
+def binned(column: Expr, edges: Sequence[Expr], labels: Sequence[Expr], *, right: bool) -> Expr:
+    """The label of each value's bin, and null outside of all bins. An outermost edge that is null is no bound."""
+    (low, *inner, high), below = edges, "<=" if right else "<"
+    cases: list[tuple[Expr, Expr]] = [(call("is_null", column), NULL)]
+    cases += [(call(sign, column, edge), NULL) for sign, edge in (("<", low), (">", high)) if edge != NULL]
+    cases += [(call(below, column, edge), label) for edge, label in zip(inner, labels, strict=False)]
+    return first_case(cases, labels[-1])
+
+
+def _halved(
+    column: Expr, edges: Sequence[Expr], labels: Sequence[Expr], *, right: bool
+) -> tuple[list[Expr], list[Expr]]:
+    """A step of binary search: for each row, the edges and labels of the half of the bins that its value lies in."""
+    (low, *inner, high), half = edges, (len(labels) + 1) // 2
+    is_lower = call("<=" if right else "<", column, inner[half - 1])
+
+    def either(items: Sequence[Expr], count: int) -> list[Expr]:
+        upper = [*items[half:], items[-1]]  # An odd number of bins repeats the last one.
+        return [call("case", is_lower, *pair) for pair in zip(items[:count], upper, strict=False)]
+
+    return [low, *either(inner, half - 1), high], either(labels, half)
+
+
+def _is_ascending(documents: Sequence[object], columns: Sequence[SourceColumn]) -> bool:
+    """Whether constants of these columns never decrease, None apart."""
+    pairs = zip(documents, columns, strict=True)
+    values: list[Any] = [
+        value_of(document, column.type) for document, column in pairs if document is not None
+    ]
+    with suppress(TypeError):
+        return all(one <= other for one, other in pairwise(values))
+    return False
+
+
+class Derived(DocumentModel):
+    """A column of the output: its name, and the formula that gives it."""
+
+    name: str
+    formula: Formula
+
+    @property
+    def is_unchanged(self) -> bool:
+        return isinstance(self.formula, Reference) and self.formula.name == self.name
+
+    def __str__(self) -> str:
+        text = formula.formula_text(self.formula)
+        return text if self.is_unchanged else f"{quoted(self.name)} = {text}"
+
+
+@register
+class Derive(RowWise):
+    """Columns selected, renamed and calculated. A calculated value is null where one of the columns in its formula is.
+
+    Attributes:
+        columns: every column of the output, in its order.
+    """
+
+    kind: ClassVar[str] = "derive"
+    strength: ClassVar[int] = 10
+
+    columns: Annotated[tuple[Derived, ...], Field(min_length=1)]
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        if output.names != tuple(column.name for column in self.columns):
+            raise StatementError("The statement names other columns than its output has.")
+        for column in self.columns:
+            if column.is_unchanged:
+                source.column(column.name)
+        return {column.name: of_formula(column.formula) for column in self.columns if not column.is_unchanged}
+
+    def dropped(self, source: Source, output: Source) -> Collection[str]:
+        return {*source.names} - {*output.names}
+
+    def changes(self) -> str:
+        return f"the columns {listed(map(str, self.columns))}"
+
+    def compares(self, exact: Container[str]) -> Collection[str]:
+        made = (
+            it.formula for it in self.columns if it.name in exact or not isinstance(it.formula, Reference)
+        )
+        return {name for term in made for name in formula.references(term)}
+
+
+class Chosen(DocumentModel):
+    """A value, and the condition under which it is chosen.
+
+    Attributes:
+        where: its constants in the form of their columns' types.
+        value: a column, a formula, or a constant of the type of the column that gets it, None for null.
+    """
+
+    where: Predicate
+    value: Formula
+
+
+@register
+class Choice(RowWise):
+    """A column that has the value of the first predicate that holds.
+
+    Attributes:
+        otherwise: the value where none of them holds.
+    """
+
+    kind: ClassVar[str] = "choice"
+    null_rule = Nulls.FALSE
+
+    into: Name
+    cases: Annotated[tuple[Chosen, ...], Field(max_length=MAX_CASES)]
+    otherwise: Formula
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        def result(value: Formula) -> Expr:
+            return (
+                result_of(value.value, output.column(self.into))
+                if isinstance(value, Constant)
+                else of_formula(value)
+            )
+
+        check_size([case.where for case in self.cases])
+        cases = [(of_predicate(case.where, source), result(case.value)) for case in self.cases]
+        return {self.into: first_case(cases, result(self.otherwise))}
+
+    def changes(self) -> str:
+        cases = (
+            f"{formula.value_text(it.value)} where {formula.predicate_text(it.where)}" for it in self.cases
+        )
+        return f"{quoted(self.into)} = {', else '.join([*cases, formula.value_text(self.otherwise)])}"
+
+
+@register
+class Flagged(RowWise):
+    """A column that is true, or 1, where a predicate holds.
+
+    Attributes:
+        predicate: its constants in the form of their columns' types.
+        unknown: it is null where one of the predicate's columns is.
+    """
+
+    kind: ClassVar[str] = "flagged"
+    null_rule = Nulls.FALSE
+
+    into: Name
+    predicate: Predicate
+    unknown: bool
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        if (type_ := output.column(self.into).type).kind not in ("bool", "int"):
+            raise StatementError(
+                f"Column {self.into!r} is {type_.describe()}, and not true or false.",
+                todo=f"Make it one: df[{self.into!r}].astype(bool).",
+            )
+        check_size([self.predicate])
+        names = dict.fromkeys(formula.columns_of(self.predicate) if self.unknown else ())
+        nulls = [(call("is_null", Column(name=name)), NULL) for name in names]
+        return {self.into: first_case(nulls, truth_of(self.predicate, source))}
+
+    def changes(self) -> str:
+        unknown = ", null where one of these is" if self.unknown else ""
+        return f"{quoted(self.into)} = whether {formula.predicate_text(self.predicate)}{unknown}"
+
+
+@register
+class Abs(RowWise):
+    """The absolute value of a number or a duration."""
+
+    kind: ClassVar[str] = "magnitude"
+
+    column: Name
+    into: Name
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        for column in (source.column(self.column), output.column(self.into)):
+            if column.type.kind not in ("int", "decimal", "float64", "duration"):
+                raise StatementError(
+                    f"Column {column.name!r} is {column.type.describe()}, and has no sign.",
+                    todo="Name a column of numbers.",
+                )
+        return {self.into: call("abs", Column(name=self.column))}
+
+    def changes(self) -> str:
+        return f"{quoted(self.into)} = {quoted(self.column)} without its sign"
+
+
+class Clipped(DocumentModel):
+    """A column and its bounds, None for none. A bound is a literal of the input's column, or else of the output's."""
+
+    column: Name
+    low: Any
+    high: Any
+
+    def expr(self, *columns: SourceColumn) -> Expr:
+        """The clipped values, given the column of the input and that of the output."""
+
+        def owner(bound: object) -> SourceColumn:
+            with suppress(StatementError):
+                constant_of(bound, columns[0])
+                return columns[0]
+            return columns[1]
+
+        bounds = self.low, self.high
+        if bounds == (None, None):
+            raise StatementError("Neither a lower nor an upper bound to clip at is given.")
+        owners = [*map(owner, bounds)]
+        if not _is_ascending(bounds, owners):
+            raise StatementError("The bounds of a column are in the wrong order.")
+        return clipped(Column(name=self.column), *map(constant_of, bounds, owners))
+
+    def __str__(self) -> str:
+        sides = (
+            f"at {side} {bound}"
+            for side, bound in (("least", self.low), ("most", self.high))
+            if bound is not None
+        )
+        return f"{quoted(self.column)} cut off to {listed(sides)}"
+
+
+@register
+class Clip(RowWise):
+    """Values beyond a bound are replaced by the bound; nulls stay null."""
+
+    kind: ClassVar[str] = "clip"
+    commutes_with_rounding = True
+
+    columns: Annotated[tuple[Clipped, ...], Field(min_length=1)]
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        pairs = zip(self.columns, distinct(source, [bounds.column for bounds in self.columns]), strict=True)
+        return {column.name: bounds.expr(column, output.column(column.name)) for bounds, column in pairs}
+
+    def changes(self) -> str:
+        return listed(map(str, self.columns))
+
+
+class Replacement(DocumentModel):
+    """A value and its replacement, as literals; None is null."""
+
+    old: Any
+    new: Any
+
+
+@register
+class Replace(RowWise):
+    """Values are replaced according to a public mapping.
+
+    Attributes:
+        keep_others: values that are not in it stay; otherwise they become null.
+    """
+
+    kind: ClassVar[str] = "replace"
+
+    column: Name
+    pairs: Annotated[tuple[Replacement, ...], Field(min_length=1, max_length=MAX_CASES)]
+    keep_others: bool
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        before, after, value = (
+            source.column(self.column),
+            output.column(self.column),
+            Column(name=self.column),
+        )
+        if len({member_of(pair.old, before) for pair in self.pairs}) != len(self.pairs):
+            raise StatementError("The mapping names a value twice.")
+        pairs = ((constant_of(pair.old, before), result_of(pair.new, after)) for pair in self.pairs)
+        return {self.column: call("map", value, *chain(*pairs), value if self.keep_others else NULL)}
+
+    def changes(self) -> str:
+        pairs = (f"{spelled(it.old)} by {'null' if it.new is None else spelled(it.new)}" for it in self.pairs)
+        others = "other values kept" if self.keep_others else "other values by null"
+        return f"{quoted(self.column)} replaced: {listed(pairs)}, {others}"
+
+
+_CASTS: Final = {
+    **dict.fromkeys(("bool", "int", "decimal"), ("int", "decimal")),
+    **dict.fromkeys(("date", "timestamp"), ("timestamp",)),
+    "duration": ("duration",),
+}
+"""The kinds of type to which each can be cast exactly."""
+
+
+@register
+class Cast(RowWise):
+    """Columns hold the same values in other types.
+
+    Attributes:
+        types: the old and the new type of each column, as the records describe them.
+    """
+
+    kind: ClassVar[str] = "cast"
+    strength: ClassVar[int] = 11
+    commutes_with_rounding = True
+
+    columns: Names
+    types: Annotated[tuple[tuple[str, str], ...], Field(min_length=1)]
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        pairs = [(column, output.column(column.name)) for column in distinct(source, self.columns)]
+        if self.types != tuple((old.type.describe(), new.type.describe()) for old, new in pairs):
+            raise StatementError("The statement names other types than its tables have.")
+        return {old.name: _cast(old, new) for old, new in pairs}
+
+    def changes(self) -> str:
+        types = zip(self.columns, self.types, strict=False)
+        return listed(f"{quoted(name)} as {new} instead of {old}" for name, (old, new) in types)
+
+    def sentence(self, inputs: Sequence[str], output: str) -> str:
+        return f"{output} has the rows of {inputs[0]} in the same order and the same values, with {self.changes()}."
+
+
+def _cast(before: SourceColumn, after: SourceColumn) -> Expr:
+    old, new, value = before.type, after.type, Column(name=before.name)
+    if new.kind not in _CASTS.get(old.kind, ()):
+        raise StatementError(
+            f"Column {before.name!r} is {old.describe()}, which as {new.describe()} is not the same number.",
+            todo="Cast between numbers, flags, and times; for text use a dictionary: replace.",
+        )
+    if (old.zone is None) == (new.zone is None):
+        return value
+    if old.kind == "date" or "UTC" not in (old.zone, new.zone):
+        raise StatementError(
+            f"Column {before.name!r} {'got a' if new.zone else 'lost its'} time zone.",
+            why="A time of day is another moment in each zone, so the values are not the same.",
+            todo="Convert between zones (tz_convert), which leaves moments as they are.",
+        )
+    return call("timezone", Literal(type="string", value="UTC"), value)
+
+
+@register
+class Cut(RowWise):
+    """A column holds the label of each value's bin. Every value lies within the outermost edges; a null stays null.
+
+    Attributes:
+        edges: literals, ascending; the first and the last may be None, which is no bound.
+        labels: one for each bin.
+        right: a bin holds its upper edge and not its lower one, as by default in pandas; else the other way round. The
+            outermost edges belong to their bins in both cases.
+    """
+
+    kind: ClassVar[str] = "cut"
+
+    column: Name
+    into: Name
+    edges: Annotated[tuple[Any, ...], Field(min_length=2, max_length=MAX_CASES + 1)]
+    labels: Annotated[tuple[Any, ...], Field(min_length=1, max_length=MAX_CASES)]
+    right: bool
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        column = source.column(self.column)
+        if len(self.labels) != len(self.edges) - 1 or None in self.labels:
+            raise StatementError("There is not exactly one label per bin.")
+        if None in self.edges[1:-1]:
+            raise StatementError("Only the first and the last bin may lack a bound.")
+        if not _is_ascending(self.edges, [column] * len(self.edges)):
+            raise StatementError("The bin edges are not in ascending order.")
+        edges = [result_of(edge, column) for edge in self.edges]
+        labels = [result_of(label, output.column(self.into)) for label in self.labels]
+        while len(labels) > 3:  # Each comparison costs a range check.
+            edges, labels = _halved(Column(name=self.column), edges, labels, right=self.right)
+        return {self.into: binned(Column(name=self.column), edges, labels, right=self.right)}
+
+    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
+        plan = super().plan(inputs, output)
+        if not output.column(self.into).nullable or self.edges[0] is self.edges[-1] is None:
+            return plan
+        # The output could hold the null of a value outside of all bins. It has all rows, so this filter drops none.
+        assert isinstance(plan, Project)
+        assert isinstance(plan.input, Sort)
+        label = next(column.expr for column in plan.columns if column.name == self.into)
+        is_inside = call("=", call("is_null", label), call("is_null", Column(name=self.column)))
+        rows = Sort(input=Filter(input=plan.input.input, predicate=is_inside), keys=plan.input.keys)
+        return Project(input=rows, columns=plan.columns)
+
+    def changes(self) -> str:
+        last, bins = len(self.labels) - 1, []
+        for at, (label, (low, high)) in enumerate(zip(self.labels, pairwise(self.edges), strict=False)):
+            opened = "(" if self.right and at else "["
+            closed = "]" if self.right or at == last else ")"
+            # "From a day on" means its midnight, but "up to a day" would be taken for its end.
+            low = str(low).removesuffix("T00:00:00") if low is not None and opened == "[" else low
+            high = str(high).removesuffix("T00:00:00") if high is not None and closed == ")" else high
+            match low, high:
+                case None, None:
+                    text = "for every value"
+                case None, _:
+                    text = f"{'up to' if closed == ']' else 'below'} {high}"
+                case _, None:
+                    text = f"above {low}" if opened == "(" else f"from {low} on"
+                case _:
+                    text = f"for {opened}{low}, {high}{closed}"
+            bins.append(f"{value_text(label)} {text}")
+        outside = "" if self.edges[0] is self.edges[-1] is None else "; no value lies outside"
+        return f"{quoted(self.into)} the bin of {quoted(self.column)}: {listed(bins)}{outside}"
+
+
+class Filled(DocumentModel):
+    """A column, and the constant that replaces its nulls, in the form of the output's type."""
+
+    column: Name
+    value: Any
+
+
+@register
+class FillNulls(RowWise):
+    """Constants take the place of the nulls of some columns."""
+
+    kind: ClassVar[str] = "fill-nulls"
+    commutes_with_rounding = True
+
+    filled: Annotated[tuple[Filled, ...], Field(min_length=1)]
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        distinct(source, [fill.column for fill in self.filled])
+        if any(fill.value is None for fill in self.filled):
+            raise StatementError("The constant to fill the nulls with is null.")
+        return {
+            fill.column: call(
+                "coalesce", Column(name=fill.column), constant_of(fill.value, output.column(fill.column))
+            )
+            for fill in self.filled
+        }
+
+    def changes(self) -> str:
+        return (
+            f"nulls replaced by {listed(f'{spelled(it.value)} in {quoted(it.column)}' for it in self.filled)}"
+        )
