@@ -61,11 +61,12 @@ _MODULES: Final[Mapping[str, tuple[str, ...]]] = {
     "rows.subsets": ("same-rows", "rows-of", "split"),
     "rows.anti_join_rows": ("rows-without",),
     "joins.asof": ("asof-join",),
+    "joins.disjoint": ("disjoint-keys",),
     "joins.flags": ("key-flagged",),
     "joins.left": ("left-join", "inner-join"),
     "joins.many_to_many": ("many-to-many-join",),
     "joins.outer": ("right-join", "outer-join"),
-    "joins.semi": ("semi-join", "disjoint-keys"),
+    "joins.semi": ("semi-join",),
     "windows.partitioned_cummax": ("extreme-in-groups",),
     "windows.partitioned": ("in-groups",),
     "windows.partitioned_lag": ("place-lag",),
@@ -104,7 +105,8 @@ _OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
     ),
 
     # Joins and rows
-    "rows": ("slice",),
+    "joins": ("key-flagged", "many-to-many-join", "semi-join"),
+    "rows": ("drop-duplicates", "slice"),
 }  # fmt: skip
 
 OPERATION_MODULE_OF: Final = {

@@ -74,7 +74,6 @@ KEY = ["c0", "c1", "c2", "c3", "c4"]
         (zkp.quantile("c0", *(at / 16 for at in range(17))), WIDE, "at most 16 entries as `points`, and not 17"),
         (zkp.unique(*KEY), WIDE, "at most 4 entries as `columns`, and not 5"),
         (zkp.determines(KEY, "c5"), WIDE, "at most 4 entries as `columns`, and not 5"),
-        (zkp.drop_duplicates(*KEY), WIDE, "at most 4 entries as `key`, and not 5"),
         (zkp.contains(dict.fromkeys(WIDE, 1.23)), WIDE, "at most 64 entries as `columns`, and not 70"),
         (zkp.rounded(digits=1), WIDE.round(1), "at most 64 entries as `columns`, and not 70"),
         (zkp.difference(""), WIDE, "takes no empty text as `column`"),

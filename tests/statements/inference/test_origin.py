@@ -126,9 +126,9 @@ def test_what_an_earlier_part_leaves() -> None:
     part = frame.iloc[[0, 3]]
     assert kind(frame.drop(part.index), frame, part) == "rows-without"
     assert kind(frame.iloc[[1, 2]], frame, part) == "rows-of"
-    # No columns tell these rows apart, and no table shows that some are not there.
+    # No two columns tell these rows apart, so it takes an anti join on all three.
     same = pd.DataFrame({"a": [1, 2] * 4, "b": [1, 1, 2, 2] * 2, "c": [0] * 4 + [1] * 4})
-    assert kind(same.drop([7]), same, same.tail(1)) == "rows-of"
+    assert kind(same.drop([7]), same, same.tail(1)) == "semi-join"
 
 
 def test_extremes_of_groups() -> None:

@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.legacy import claims
 from zkp_nb.circuits.gadgets.matching import known_in
 from zkp_nb.circuits.joins.left import LeftJoin, Taken
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.statements.joins.left import state_looked_up

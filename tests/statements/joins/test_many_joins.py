@@ -9,8 +9,8 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.inference.paths import path
 

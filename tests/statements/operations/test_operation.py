@@ -39,6 +39,8 @@ def test_an_operation_states_what_its_retired_circuit_did(name, variant):
         for key, value in old.statement.parameters().items()
         if key not in old.statement.circuit_fields
     }
+    if statement.kind == "drop-duplicates" and stated["subset"] is None:
+        del stated["key"]  # By it the retired circuit proved whole rows distinct.
     assert stated.items() <= statement.parameters().items()
     tables = {dataset: subject.table for dataset, subject in new.subjects.items()}
     for program, aux in zip(

@@ -22,7 +22,6 @@ from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.gadgets.matching import absent, active, marked_keys, present
 from zkp_nb.circuits.joins.asof_breakpoints import Moments, moments_of
 from zkp_nb.circuits.joins.left import Join, JoinTables, Taken, extended, same_rows
-from zkp_nb.circuits.joins.many_to_many import NUMBER
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import ProgramTooLarge
@@ -37,6 +36,8 @@ from zkp_nb.formats.cells.vectors import argsort
 from zkp_nb.util.arrays import np
 
 BIT: Final = ColumnType("bool")
+NUMBER: Final = ColumnType.integer(32, signed=False)
+"""The type of row numbers."""
 _MOMENT: Final = ColumnType.integer(64)
 BEFORE: Final = {"last": _MOMENT, "size": NUMBER, "some": BIT, "same": BIT, "until": _MOMENT}
 """What each turn says of the one before it, besides its key and what it brought. The last is for a tolerance."""

@@ -10,7 +10,7 @@ from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.gadgets.matching import present
 from zkp_nb.circuits.joins.left import has_match
-from zkp_nb.circuits.joins.semi import Keyed
+from zkp_nb.circuits.joins.semi import Marked
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.statement import register
@@ -19,7 +19,7 @@ from zkp_nb.circuits.wording import name_of, quoted
 
 
 @register
-class KeyFlagged(Keyed):
+class KeyFlagged(Marked):
     """The rows of the first input in the same order, with a column that is true, or 1, where the second has their key.
 
     Attributes:

@@ -51,9 +51,7 @@ class JoinTables:
     def __init__(self, join: Join, builder: Builder) -> None:
         left, right = (builder.table(each) for each in join.inputs)
         self.output = builder.table(join.outputs[0])
-        taken = [*join.left, *join.right]
-        if sorted(each.name for each in taken) != sorted(self.output.names):
-            raise StatementError("The statement does not give the source of each output column.")
+        join.check_columns(left, self.output)
         from_left = {each.column: each.name for each in join.left}
         if len(join.on) != len(join.right_on) or not set(join.on) <= set(from_left):
             raise StatementError("The output of the join lacks the key columns of its left table.")
@@ -63,10 +61,6 @@ class JoinTables:
         self.output_left = [self.output.column(each.name) for each in join.left]
         self.right = [right.column(each.column) for each in join.right]
         self.output_right = [self.output.column(each.name) for each in join.right]
-        if join.reduced != lacks_columns(left, join.left):
-            raise StatementError(
-                "The statement does not say whether its output has all columns of the left table."
-            )
         from_right = {each.column: self.output.column(each.name) for each in join.right}
         self.own_keys = [from_right.get(name) for name in join.right_on]
         """For each key column, the output column that holds the right table's copy of it, if there is one."""
@@ -77,8 +71,8 @@ def lacks_columns(left: Source, taken: Sequence[Taken]) -> bool:
     return {each.column for each in taken} != set(left.names)
 
 
-class Join(Statement):
-    """Base class of left and inner joins.
+class JoinColumns(DocumentModel):
+    """The parameters that all joins have.
 
     Attributes:
         on: key columns of the left table.
@@ -87,8 +81,6 @@ class Join(Statement):
         right: those that it has from the right one.
         reduced: whether the output lacks a column of the left table, so that the sentence names those that it has.
     """
-
-    shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
 
     on: Names
     right_on: Names
@@ -102,23 +94,18 @@ class Join(Statement):
             raise StatementError("The two tables of the join have different numbers of key columns.")
         return self
 
-    @model_validator(mode="after")
-    def _one_witness(self) -> Self:
-        if len(self.witnesses) > 1:
-            raise StatementError("The join has more than one witness table of keys.")
-        return self
-
     def compares(self, exact: Container[str]) -> Collection[str]:
         return {*self.on, *self.right_on}
 
-    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
-        left, right = (tables[each] for each in self.inputs)
-        keys = dict(zip(self.on, self.right_on, strict=True))
-        found: dict[str | None, ValueBound] = {each.name: right[each.column] for each in self.right}
-        for each in self.left:  # a row without a left match takes its key from the right table
-            others = [right[keys[each.column]]] if each.column in keys else []
-            found[each.name] = of_any(left[each.column], *others)
-        return found | {None: distance(left, self.on, right, self.right_on)}
+    def check_columns(self, left: Source, output: Source) -> None:
+        """Raises `StatementError` unless `left`, `right` and `reduced` describe these tables."""
+        taken = [*self.left, *self.right]
+        if sorted(each.name for each in taken) != sorted(output.names):
+            raise StatementError("The statement does not give the source of each output column.")
+        if self.reduced != lacks_columns(left, self.left):
+            raise StatementError(
+                "The statement does not say whether its output has all columns of the left table."
+            )
 
     def _taken(self) -> str:
         """For sentences: the columns from the right table."""
@@ -135,6 +122,27 @@ class Join(Statement):
 
     def _key(self) -> str:
         return listed(str(Taken(name=a, column=b)) for a, b in zip(self.on, self.right_on, strict=True))
+
+
+class Join(JoinColumns, Statement):
+    """Base class of the joins that have a circuit."""
+
+    shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
+
+    @model_validator(mode="after")
+    def _one_witness(self) -> Self:
+        if len(self.witnesses) > 1:
+            raise StatementError("The join has more than one witness table of keys.")
+        return self
+
+    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
+        left, right = (tables[each] for each in self.inputs)
+        keys = dict(zip(self.on, self.right_on, strict=True))
+        found: dict[str | None, ValueBound] = {each.name: right[each.column] for each in self.right}
+        for each in self.left:  # a row without a left match takes its key from the right table
+            others = [right[keys[each.column]]] if each.column in keys else []
+            found[each.name] = of_any(left[each.column], *others)
+        return found | {None: distance(left, self.on, right, self.right_on)}
 
     def _matched(self, builder: Builder) -> None:
         """Every left row has a match: the output is the left table, and its rows are among those of the right one."""

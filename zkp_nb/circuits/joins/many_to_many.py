@@ -8,12 +8,13 @@ a successor with the next number. So no pair is missing, and none occurs twice.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import ClassVar, Final, Self
+from typing import ClassVar, Self
 
 from pydantic import model_validator
 
 from zkp_nb.circuits.gadgets.distinct import compile_distinct
 from zkp_nb.circuits.gadgets.matching import absent, marked_keys, present
+from zkp_nb.circuits.joins.asof import NUMBER
 from zkp_nb.circuits.joins.left import Join, JoinTables, has_match
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
@@ -28,9 +29,6 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import occurrences
-
-NUMBER: Final = ColumnType.integer(32, signed=False)
-"""Of the numbers of rows."""
 
 
 @register

@@ -1,22 +1,19 @@
-"""Rows chosen by whether another table has their key, and tables that have no key in common."""
+"""Rows chosen by whether another table has their key."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Annotated, ClassVar, Self
+from typing import Annotated, ClassVar
 
-from pydantic import Field, model_validator
+from pydantic import Field
 
-from zkp_nb.circuits.expressions.columns import Names, distinct
-from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, distance
-from zkp_nb.circuits.gadgets.distinct import compile_distinct
 from zkp_nb.circuits.gadgets.matching import (
-    found_among,
     keyed,
     marked_keys,
     occurrences,
     present,
 )
+from zkp_nb.circuits.joins.disjoint import Keyed
 from zkp_nb.circuits.joins.left import has_match
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import hash_rows
@@ -25,53 +22,15 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.programs.witness import inverses, words
 from zkp_nb.circuits.rows.subsets import compared
-from zkp_nb.circuits.statement import Statement, register
+from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
 
 
-class Keyed(Statement):
-    """A statement about the keys of two tables.
-
-    Attributes:
-        on: key columns of the first.
-        other_on: those of the second, in the same order.
-        witnesses: the table of keys.
-    """
-
-    on: Names
-    other_on: Names
-
-    @model_validator(mode="after")
-    def _complete(self) -> Self:
-        if len(self.on) != len(self.other_on) or len(self.witnesses) != 1:
-            raise StatementError(
-                "The two keys have different numbers of columns, or there is not exactly one witness table of keys."
-            )
-        return self
-
-    def reaches(self, tables: Mapping[str, TableBounds]) -> Found:
-        first, second = (tables[each] for each in self.inputs)
-        return {None: distance(first, self.on, second, self.other_on)}
-
-    def key_columns(self, builder: Builder) -> tuple[list[SourceColumn], list[SourceColumn]]:
-        """The key columns of both tables."""
-        first, second = (builder.table(each) for each in self.inputs)
-        return distinct(first, self.on), distinct(second, self.other_on)
-
-    def key_text(self) -> str:
-        """For sentences."""
-        return listed(
-            quoted(a) if a == b else f"{quoted(a)} = {quoted(b)}"
-            for a, b in zip(self.on, self.other_on, strict=True)
-        )
-
-    def distinct_keys(self, builder: Builder) -> None:
-        """No key occurs twice in the table of keys."""
-        keys, _, side = marked_keys(builder, self.witnesses[0], self.key_columns(builder)[0])
-        compile_distinct(builder, side.source, keys)
+class Marked(Keyed):
+    """A statement whose table of keys marks exactly those of the second input."""
 
     def marked(self, builder: Builder) -> None:
         """A key is marked where it occurs in the second input, however often."""
@@ -86,7 +45,7 @@ class Keyed(Statement):
 
 
 @register
-class SemiJoin(Keyed):
+class SemiJoin(Marked):
     """The rows of the first input whose key is in the second; for an anti join, those whose key is not.
 
     Attributes:
@@ -143,24 +102,3 @@ def marked_number(builder: Builder, side: SourceColumn, numbers: Callable[[], Ce
 def _numbers(key: Sequence[SourceColumn], keys: Sequence[SourceColumn]) -> Cells:
     looked_up, known = hash_rows([key, keys])
     return occurrences(known, keyed(looked_up, key))
-
-
-@register
-class DisjointKeys(Keyed):
-    """No key of the first input occurs in the second; keys with nulls are ignored."""
-
-    kind: ClassVar[str] = "disjoint-keys"
-    shape: ClassVar[tuple[int, int, int] | None] = (2, 0, 0)
-
-    def sentence(self, names: Mapping[str, str]) -> str:
-        first, second = (name_of(names, each) for each in self.inputs)
-        return f"No {self.key_text()} of {first} occurs in {second}, nulls aside."
-
-    def tasks(self, builder: Builder) -> Sequence[Task]:
-        return [self.distinct_keys, self._apart]
-
-    def _apart(self, builder: Builder) -> None:
-        """The keys of the first input are in the table of keys unmarked, and those of the second marked."""
-        first, second = self.key_columns(builder)
-        keys, _, side = marked_keys(builder, self.witnesses[0], first)
-        found_among(builder, [(first, 0), (second, 1)], keys, side)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 
 from zkp_nb.circuits.operations.operation import table_name
-from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.programs.sources import Source, common_units
 from zkp_nb.formats.plan.expressions import Column, Expr
 from zkp_nb.formats.plan.operators import Named, Plan, Project, Scan, Sort, SortKey
 
@@ -32,3 +32,19 @@ def selected(rows: Plan, names: Iterable[str], computed: Mapping[str, Expr] | No
     """These columns of the rows: each is computed, or else copied."""
     columns = (Named(name=name, expr=(computed or {}).get(name, Column(name=name))) for name in names)
     return Project(input=rows, columns=tuple(columns))
+
+
+def renamed(rows: Plan, names: Iterable[str], taken: Collection[str]) -> tuple[Project, dict[str, Column]]:
+    """These columns of the rows under names that are not taken, and what each has become."""
+    used, columns = {*taken}, dict[str, Column]()
+    for name in dict.fromkeys(names):
+        columns[name] = Column(name=unused(name, used))
+        used.add(columns[name].name)
+    copies = {column.name: Column(name=name) for name, column in columns.items()}
+    return selected(rows, copies, copies), columns
+
+
+def check_copies(source: Source, output: Source, names: Iterable[tuple[str, str]]) -> None:
+    """Refuses an output column whose type cannot hold its input column exactly. `names` has pairs of those two."""
+    for into, name in names:
+        common_units([source.column(name), output.column(into)])

@@ -41,6 +41,10 @@ class Operation(DocumentModel):
         """What the plan proves in plain English, given the tables' names as they are printed."""
         raise NotImplementedError
 
+    def tie_sentence(self, inputs: Sequence[str]) -> str | None:
+        """What the prover can pick where the plan leaves ties open; None for the plan's own wording."""
+        return None
+
     def compares(self, exact: Container[str]) -> Collection[str] | None:
         """The columns that it compares or calculates with; None means all that its parameters name."""
         return None

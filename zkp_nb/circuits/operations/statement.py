@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Iterable, Mapping
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping
 from typing import Any
 
 from pydantic import BaseModel, Field
 from pydantic_core import to_json
 
+from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.operations.operation import Operation, operation_class, table_name
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.statement import ROLES, KeysOf
+from zkp_nb.circuits.statement import ROLES, KeysOf, Records
 from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError
@@ -96,6 +97,11 @@ class OperationStatement(PlanStatement):
     def document(self) -> dict[str, Any]:
         document = super().document()
         return document | {"parameters": self.parameters() | {"plan": document["parameters"]}}
+
+    def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
+        text = self.operation.tie_sentence([name_of(names, table) for table in self.inputs])
+        for freedom in super().freedoms(records, names):
+            yield Freedom(Cause.TIES, text) if text and freedom.cause is Cause.TIES else freedom
 
     def compares(self, exact: Container[str]) -> Collection[str] | None:
         return self.operation.compares(exact)

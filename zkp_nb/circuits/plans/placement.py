@@ -63,11 +63,26 @@ class Placement:
                 circuit.add(Zero(rows.count, ONE, linear, copies))
             self.site.is_open = not (rows.count == 1 or self.order.is_position(rows))
             return [*sent]
+        if (start := self._range_start(target.count)) is not None:
+            moved = copied(sent, rows.space, target.space, places)
+            left = rows.side([*ours, *sent, rows.space.index])
+            circuit.balance([left], [target.side([*theirs, *moved, target.space.index + start])], copies)
+            self.site.is_open = False
+            return moved
         carried = [*sent, *self.order.terms()]
         moved = copied(carried, rows.space, target.space, places)
         circuit.balance([rows.side([*ours, *carried])], [target.side([*theirs, *moved])], copies)
         require_ascending(target, self.order.of_terms(moved[len(sent) :]), self.site)
         return moved[: len(sent)]
+
+    def _range_start(self, count: int) -> int | None:
+        """The first live row, if exactly `count` consecutive rows are live and the output keeps their order."""
+        rows, first = self.rows, self.rows.space.first
+        if rows.circuit.version == 1 or not self.order.is_position(rows):
+            return None
+        starts = [0, *(wire.column for wire in rows.live.wires() if wire.part == "first")]
+        fitting = (start for start in starts if start + count <= rows.count)
+        return next((start for start in fitting if rows.live == first(start + count) - first(start)), None)
 
     def _only_copied(self, others: Sequence[Term]) -> tuple[Copy, ...]:
         """The copies of columns that none of the other terms reads. They need no type proof."""

@@ -13,9 +13,8 @@ from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, Keys, call, column_names, first_that_holds, of_a_parent, resolved
 from zkp_nb.proving.statements.joins.asof import state_asof_join
-from zkp_nb.proving.statements.joins.flags import state_key_flagged
+from zkp_nb.proving.statements.joins.disjoint import state_disjoint_keys
 from zkp_nb.proving.statements.joins.outer import state_any_join
-from zkp_nb.proving.statements.joins.semi import state_disjoint_keys, state_semi_join
 
 
 def left_join(right: object, on: Keys, right_on: Keys | None = None) -> Claim:
@@ -170,6 +169,8 @@ def flag_known(
     ours, theirs = _keys(on, other_on)
 
     def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.joining import state_key_flagged
+
         second = resolved(child, other)
         return state_key_flagged(parent, second, child, into, ours, theirs, anti=anti)
 
@@ -216,11 +217,13 @@ def _join(
 
 def _semi_join(name: str, right: object, on: Keys, right_on: Keys | None, *, anti: bool) -> Claim:
     ours, theirs = _keys(on, right_on)
-    return _with_parent(
-        f"{name}(<frame>, {on!r})",
-        right,
-        lambda left, other, child: state_semi_join(left, other, child, ours, theirs, anti),
-    )
+
+    def state(left: BoundTable, other: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.joining import state_semi_join
+
+        return state_semi_join(left, other, child, ours, theirs, anti)
+
+    return _with_parent(f"{name}(<frame>, {on!r})", right, state)
 
 
 def _with_parent(

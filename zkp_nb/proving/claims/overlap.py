@@ -15,7 +15,7 @@ from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells import vectors
 from zkp_nb.proving.bound_table import BoundTable
-from zkp_nb.proving.statements.joins.semi import state_disjoint_keys
+from zkp_nb.proving.statements.joins.disjoint import state_disjoint_keys
 
 _CANDIDATES: Final = 8
 """Columns whose combinations are tried: those with the most distinct values."""

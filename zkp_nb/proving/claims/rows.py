@@ -10,7 +10,6 @@ from zkp_nb.proving.claim import Claim, call, first_that_holds, of_a_parent, res
 from zkp_nb.proving.statements.rows.anti_join_rows import state_without
 from zkp_nb.proving.statements.rows.balance import state_balance
 from zkp_nb.proving.statements.rows.concat import state_append, state_concat
-from zkp_nb.proving.statements.rows.duplicates import state_drop_duplicates
 from zkp_nb.proving.statements.rows.hconcat import state_side_by_side
 from zkp_nb.proving.statements.rows.labelled_concat import state_labelled
 from zkp_nb.proving.statements.rows.nulls import state_drop_nulls
@@ -153,8 +152,13 @@ def drop_duplicates(*subset: str) -> Claim:
         >>> out.zkp.prove(zkp.drop_duplicates(), parents=df).status
         'proven'
     """
-    state = of_a_parent(lambda parent, child: state_drop_duplicates(parent, child, subset))
-    return Claim(call("drop_duplicates", *subset), state)
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.selecting import state_drop_duplicates
+
+        return state_drop_duplicates(parent, child, subset)
+
+    return Claim(call("drop_duplicates", *subset), of_a_parent(state))
 
 
 def class_balance(label: str, *others: object, values: Iterable[object] | None = None) -> Claim:

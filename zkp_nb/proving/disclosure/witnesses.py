@@ -28,9 +28,7 @@ from zkp_nb.proving.inference.columnsteps import with_columns
 from zkp_nb.proving.inference.direct import infer
 from zkp_nb.proving.statements.expressions.values import value_at
 from zkp_nb.proving.statements.gadgets.matching import different
-from zkp_nb.proving.statements.joins.flags import state_key_flagged
 from zkp_nb.proving.statements.joins.left import state_looked_up
-from zkp_nb.proving.statements.joins.semi import state_semi_join
 from zkp_nb.proving.statements.rows.filters import state_filter
 from zkp_nb.proving.statements.rows.subsets import state_rows_of
 from zkp_nb.table import Table
@@ -92,6 +90,8 @@ def _filtered(
     before: BoundTable, after: BoundTable, predicate: Predicate, public: Sequence[Predicate]
 ) -> Steps:
     """The terms without private constants as a filter, and the others as a semi-join."""
+    from zkp_nb.proving.statements.joining import state_semi_join
+
     steps: list[Statement] = []
     if public and isinstance(predicate, And):
         shown = _all(public)
@@ -114,6 +114,8 @@ def _where(table: BoundTable, predicate: Predicate) -> Mask:
 
 
 def _flagged(before: BoundTable, after: BoundTable, into: str, keys: Sequence[str]) -> Steps:
+    from zkp_nb.proving.statements.joining import state_key_flagged
+
     flags = after.table.column(into).data[0].astype(np.bool_)
     anti = bool((flags & ~active([before.source.column(name) for name in keys])).any())
     witness, chosen = _witness(before, keys, flags != anti, after)

@@ -22,12 +22,10 @@ from zkp_nb.circuits.groups.aggregates import Aggregate
 from zkp_nb.circuits.groups.pivoting import Pivot
 from zkp_nb.circuits.groups.tables import GroupTable
 from zkp_nb.circuits.groups.unstacking import Unstack
-from zkp_nb.circuits.joins.left import Join
-from zkp_nb.circuits.joins.semi import SemiJoin
+from zkp_nb.circuits.joins.left import JoinColumns
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.rows.anti_join_rows import RowsWithout
 from zkp_nb.circuits.rows.concat import Together
-from zkp_nb.circuits.rows.duplicates import DropDuplicates
 from zkp_nb.circuits.rows.hconcat import SideBySide
 from zkp_nb.circuits.rows.melting import Melt
 from zkp_nb.circuits.rows.subsets import RowsOf, RowsStatement, SameRows
@@ -77,7 +75,7 @@ def origin(
         if any(isinstance(each, (GroupTable, Pivot, Unstack)) for each in found):
             telling = _are_telling_totals(found, parents[0], subject, named=made_from)
             return "" if telling else _totals_of(parents, subject)
-        if isinstance(last, (Together, SideBySide, Join, Melt, OneHot)):
+        if isinstance(last.claimed, (Together, SideBySide, JoinColumns, Melt, OneHot)):
             return "" if made_from or _is_told(last, parents, subject) else _made_of(parents)
         if len(found) > 1 and isinstance(found[0], RowsOf):
             # Of columns that were changed then, their rows say nothing.
@@ -96,7 +94,7 @@ def origin(
         # The first steps may have made a table whose keys chose the rows.
         first = (
             last
-            if isinstance(last, SemiJoin) and last.inputs[0] in {each.dataset_id for each in parents}
+            if last.kind == "semi-join" and last.inputs[0] in {each.dataset_id for each in parents}
             else found[0]
         )
         parent = next(each for each in subject.parents if each.dataset_id == first.inputs[0])
@@ -119,7 +117,7 @@ def _deciding(found: Sequence[Statement]) -> Statement:
     before.
     """
     *before, last = found
-    joins = [each for each in before if isinstance(each, Join)]
+    joins = [each for each in before if isinstance(each.claimed, JoinColumns)]
     if isinstance(last, SameRows) and joins:
         return joins[-1]
     made = set[str]()
@@ -177,8 +175,8 @@ def _is_choice(statement: Statement) -> bool:
     """Whether a statement says only that rows or columns of one table were chosen for another."""
     if statement.kind == "derive":
         return all(isinstance(each.formula, Reference) for each in dict(statement.claimed)["columns"])
-    return statement.kind == "cast" or isinstance(
-        statement, (RowsStatement, DropDuplicates, RowsWithout, SemiJoin)
+    return statement.kind in ("cast", "drop-duplicates", "semi-join") or isinstance(
+        statement, (RowsStatement, RowsWithout)
     )
 
 
@@ -187,7 +185,7 @@ def _is_told(statement: Statement, parents: Sequence[BoundTable], child: BoundTa
     telling = (_are_telling(each, child) for each in parents)
     if isinstance(statement, (Together, SideBySide)):
         return all(telling)
-    if isinstance(statement, Join):
+    if isinstance(statement.claimed, JoinColumns):
         return any(telling)
     # Names of columns are in it, too, or the other way round.
     output = source_of(child)

@@ -24,13 +24,10 @@ from zkp_nb.proving.inference.direct import infer, tried
 from zkp_nb.proving.inference.readtexts import PARSED
 from zkp_nb.proving.inference.totals import state_totals
 from zkp_nb.proving.statements.columns.flags import FLAGS
-from zkp_nb.proving.statements.joins.left import state_join, taken_from
-from zkp_nb.proving.statements.joins.many_to_many import repeats, state_many_join
+from zkp_nb.proving.statements.joins.left import repeats, state_join, taken_from
 from zkp_nb.proving.statements.joins.outer import state_keeping_join
-from zkp_nb.proving.statements.joins.semi import state_semi_join
 from zkp_nb.proving.statements.rows.anti_join_rows import state_without
 from zkp_nb.proving.statements.rows.concat import state_append, state_concat
-from zkp_nb.proving.statements.rows.duplicates import state_drop_duplicates
 from zkp_nb.proving.statements.rows.hconcat import state_side_by_side
 from zkp_nb.proving.statements.rows.labelled_concat import state_labelled
 from zkp_nb.proving.statements.rows.melting import state_long
@@ -103,6 +100,8 @@ def _changed(parent: BoundTable, child: BoundTable, *, totals: bool) -> Statemen
 
             return tried(lambda: state_cast(parent, child, ())) or tried(partial(PARSED.state, alone))
         return tried(partial(FLAGS.state, alone))
+    from zkp_nb.proving.statements.selecting import state_drop_duplicates
+
     changed = tried(lambda: state_drop_duplicates(parent, child, ())) if ours == theirs else None
     changed = changed or _without_nulls(parent, child)
     if changed or not totals:
@@ -135,6 +134,8 @@ def _joined(child: BoundTable, best: Statement | None) -> Iterator[Statement | N
         return
     selected = best.inputs if best is not None and best.kind == "rows-of" else ()
     for left, right, on in islice(_pairs(child, selected), MAX_JOINED):
+        from zkp_nb.proving.statements.joining import state_many_join, state_semi_join
+
         if set(child.table.names) <= set(left.table.names):
             # A selection by another table's keys says more than that it is one.
             without = _without(left, right, child)

@@ -12,7 +12,7 @@ from typing import Final
 
 from zkp_nb.circuits.groups.pivoting import Pivot
 from zkp_nb.circuits.groups.unstacking import Unstack
-from zkp_nb.circuits.joins.left import Join
+from zkp_nb.circuits.joins.left import JoinColumns
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError
@@ -104,8 +104,8 @@ def _of_a_parent(column: Column, rows: Mask, parents: Sequence[BoundTable]) -> b
 
 def _made_of(statement: Statement, said: Collection[str]) -> set[str]:
     """The columns that a statement makes of rounded ones, or gives another name."""
-    match statement:
-        case Join(right=taken):
+    match statement.claimed:
+        case JoinColumns(right=taken):
             return {each.name for each in taken if each.column in said}
         case Pivot(column=column, cells=cells) if column in said:
             return {each.into for each in cells}

@@ -46,7 +46,7 @@ CONSTANTS: Final = frozenset({Role.LABEL, Role.NUMBER, Role.OUTPUT, Role.ARGUMEN
 _FIELDS: Final = {
     Role.STRUCTURE: """Aggregate.digits AsofJoin.exact AsofJoin.forward AsofJoin.ordered Call.function Cast.types
         Codes.unknown Concat.ordered Conjunction.claims Covariances.ddof Cut.right ExtremeInGroups.greatest
-        FillAlong.forward Flagged.unknown Folds.count GroupTable.empty Join.reduced KeyFlagged.anti
+        FillAlong.forward Flagged.unknown Folds.count GroupTable.empty JoinColumns.reduced KeyFlagged.anti
         KeyFlagged.unknown ManyJoin.keeps_left Measure.distinct Melt.ordered Opaque.reason Part.row Part.seed
         Lowered.version Lowered.max_proof Lowered.hides_magnitudes
         PartOfTime.first PlanStatement.has_rowid PlanStatement.ordered_by PlanStatement.rounded

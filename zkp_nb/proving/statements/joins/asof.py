@@ -10,10 +10,9 @@ from typing import Any
 import numpy as np
 
 from zkp_nb.circuits.expressions.values import document_of, present_of
-from zkp_nb.circuits.joins.asof import BEFORE, BIT, AsofJoin, lengths, reach_of
+from zkp_nb.circuits.joins.asof import BEFORE, BIT, NUMBER, AsofJoin, lengths, reach_of
 from zkp_nb.circuits.joins.asof_breakpoints import moments_of
 from zkp_nb.circuits.joins.left import Join, JoinTables, Taken
-from zkp_nb.circuits.joins.many_to_many import NUMBER
 from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.wording import count_of

@@ -15,7 +15,7 @@ from zkp_nb.circuits.joins.flags import KeyFlagged
 from zkp_nb.circuits.programs.compare import Mask
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.statements.gadgets.equations import check_follows
-from zkp_nb.proving.statements.joins.semi import keys_of_both
+from zkp_nb.proving.statements.joins.disjoint import keys_of_both
 from zkp_nb.proving.statements.witness_tables import WitnessTables
 
 

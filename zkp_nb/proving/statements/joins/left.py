@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Final
+from typing import Final, TypeVar
 
 import numpy as np
 
+from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.values import present_of
 from zkp_nb.circuits.gadgets.matching import (
     Places,
@@ -27,6 +28,8 @@ from zkp_nb.proving.bound_table import BoundTable, builder_of, source_of
 from zkp_nb.proving.statements.gadgets.matching import different, key_table
 from zkp_nb.proving.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
+
+S = TypeVar("S")
 
 _LEFT, _RIGHT = ("_x",), ("_y", "_right")
 """The default suffixes of pandas and polars for column names that both tables have."""
@@ -96,9 +99,17 @@ def state_by_names(
     Args:
         needed: the witness tables of the statement, by name; it raises where the output is no such join.
     """
-    tables = source_of(left), source_of(right), source_of(child)
-
     state = partial(_state_columns, cls, left, right, child, on, right_on, needed)
+    return with_origins(state, (left.source, right.source, child.source), on, right_on)
+
+
+def with_origins(
+    state: Callable[[tuple[Taken, ...], tuple[Taken, ...]], S],
+    tables: tuple[Source, Source, Source],
+    on: Sequence[str],
+    right_on: Sequence[str],
+) -> S:
+    """Calls `state` with the `origins` of the columns, or else with those of the join the other way round."""
     named, turned = (origins(*tables, on, right_on, turned=each) for each in (False, True))
     try:
         return state(*named)
@@ -238,6 +249,12 @@ def _side(name: str, column: str) -> int:
     """The table that a column's suffix indicates: 0 for left, 2 for right, 1 if unknown."""
     suffix = name.removeprefix(column)
     return 0 if suffix in _LEFT else 2 if suffix in _RIGHT else 1
+
+
+def repeats(table: BoundTable, names: Sequence[str]) -> bool:
+    """Whether two rows of a table have the same key."""
+    key = distinct(table.source, names)
+    return bool(vectors.repeated(keyed(hash_rows([key])[0], key)))
 
 
 def check_distinct(key: Sequence[SourceColumn]) -> None:

@@ -7,21 +7,21 @@ from functools import partial
 
 import numpy as np
 
-from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.expressions.values import present_of
-from zkp_nb.circuits.gadgets.matching import active, keyed, known_in
+from zkp_nb.circuits.gadgets.matching import active, known_in
+from zkp_nb.circuits.joins.asof import NUMBER
 from zkp_nb.circuits.joins.left import Join, JoinTables
-from zkp_nb.circuits.joins.many_to_many import NUMBER, ManyJoin
+from zkp_nb.circuits.joins.many_to_many import ManyJoin
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.formats.cells.vectors import Places, argsort, groups, repeated
-from zkp_nb.proving.bound_table import BoundTable, source_of
+from zkp_nb.formats.cells.vectors import Places, argsort, groups
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.statements.joins.disjoint import keys_of_both
 from zkp_nb.proving.statements.joins.left import state_by_names
-from zkp_nb.proving.statements.joins.semi import keys_of_both
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table import Table
 
@@ -100,12 +100,6 @@ def _table(numbers: Places, *marks: Mask) -> Table:
     for name, mark in zip(("last", "alone"), marks, strict=False):
         columns.append(Column.of(name, ColumnType("bool"), (mark,), None))
     return Table(len(numbers), tuple(columns))
-
-
-def repeats(table: BoundTable, names: Sequence[str]) -> bool:
-    """Whether two rows of a table have the same key."""
-    key = distinct(source_of(table), names)
-    return bool(repeated(keyed(hash_rows([key])[0], key)))
 
 
 def pairs_of(

@@ -15,6 +15,7 @@ from zkp_nb.circuits.gadgets.matching import (
 from zkp_nb.circuits.joins.left import InnerJoin, Join, JoinTables, LeftJoin
 from zkp_nb.circuits.joins.outer import OuterJoin, RightJoin, right_keys, unmatched_right
 from zkp_nb.circuits.programs.compare import Mask, hash_rows, surplus
+from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.columns import Column
@@ -25,13 +26,11 @@ from zkp_nb.proving.statements.joins.left import (
     check_left,
     check_right,
     keys_of,
+    repeats,
     state_by_names,
     state_join,
 )
-from zkp_nb.proving.statements.joins.many_to_many import repeats, state_many_join
 from zkp_nb.table import Table
-
-# -- from the data ----------------------------------------------------------------------------------
 
 
 def state_any_join(
@@ -41,9 +40,11 @@ def state_any_join(
     child: BoundTable,
     on: Sequence[str],
     right_on: Sequence[str],
-) -> Join:
+) -> Statement:
     """States that the child is a join of two tables. Raises as `state_join`."""
     if not issubclass(cls, OuterJoin) and repeats(left, on) and repeats(right, right_on):
+        from zkp_nb.proving.statements.joining import state_many_join
+
         if issubclass(cls, RightJoin):
             return state_many_join(right, left, child, right_on, on, keeps_left=True)
         return state_many_join(left, right, child, on, right_on, keeps_left=issubclass(cls, LeftJoin))

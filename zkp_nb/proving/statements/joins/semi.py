@@ -1,26 +1,21 @@
-"""States semi joins, and that tables have no key in common."""
+"""States semi joins."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-import numpy as np
-
 from zkp_nb.circuits.expressions.columns import distinct
 from zkp_nb.circuits.gadgets.matching import (
-    active,
     known_in,
 )
-from zkp_nb.circuits.joins.semi import DisjointKeys, SemiJoin
+from zkp_nb.circuits.joins.semi import SemiJoin
 from zkp_nb.circuits.programs.compare import hash_rows, surplus
-from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.rows.subsets import compared
 from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.errors import StatementFalse
 from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.gadgets.matching import different, key_table
+from zkp_nb.proving.statements.joins.disjoint import keys_of_both
 from zkp_nb.proving.statements.witness_tables import WitnessTables
-from zkp_nb.table import Table
 
 
 def state_semi_join(
@@ -61,44 +56,3 @@ def state_semi_join(
         columns=columns,
     )
     return hidden.committed(statement, left, right)
-
-
-def state_disjoint_keys(
-    subject: BoundTable, other: BoundTable, on: Sequence[str], other_on: Sequence[str]
-) -> DisjointKeys:
-    """States that two tables have no key in common.
-
-    Raises:
-        StatementFalse: they have.
-        StatementError: the keys cannot be compared, or nothing can commit the table of keys.
-    """
-    first, second = distinct(source_of(subject), on), distinct(source_of(other), other_on)
-    shared = int(np.count_nonzero(known_in(first, second)))
-    if shared:
-        raise StatementFalse(
-            f"{count_of(shared, 'row')} of `{subject.name}` {'has' if shared == 1 else 'have'} a {listed(on)} that "
-            f"occurs in `{other.name}`.",
-            why="The tables were to have no key in common.",
-        )
-    hidden = WitnessTables(subject)
-    hidden.add(keys_of_both(first, second), f"{subject.name}: keys")
-    statement = DisjointKeys(
-        inputs=(subject.dataset_id, other.dataset_id),
-        witnesses=hidden.ids,
-        on=tuple(on),
-        other_on=tuple(other_on),
-    )
-    return hidden.committed(statement, other)
-
-
-def keys_of_both(first: Sequence[SourceColumn], second: Sequence[SourceColumn]) -> Table:
-    """Every key of two tables once, with a mark where the second has it.
-
-    Raises:
-        StatementError: neither has any, or one cannot be taken in the type of the other.
-    """
-    alone = ~known_in(first, second) & active(first)
-    rows = [different(first, alone), different(second, active(second))]
-    if not sum(map(len, rows)):
-        raise StatementError("Every key of both tables is null.")
-    return key_table([first, second], rows)

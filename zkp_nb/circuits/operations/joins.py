@@ -1,0 +1,172 @@
+"""Operations that match the rows of two tables by their keys. A key with a null matches nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable, Sequence
+from typing import ClassVar, Self
+
+from pydantic import model_validator
+
+from zkp_nb.circuits.expressions.columns import Name, Names, distinct
+from zkp_nb.circuits.joins.left import JoinColumns
+from zkp_nb.circuits.operations.building import check_copies, numbered, ordered, renamed, selected
+from zkp_nb.circuits.operations.operation import Operation, register, table_name
+from zkp_nb.circuits.operations.rows import Together
+from zkp_nb.circuits.programs.sources import Source, common_units
+from zkp_nb.circuits.traits import Nulls, RowOrder
+from zkp_nb.circuits.wording import listed, quoted, taken_text
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan.expressions import NULL, Column, Expr, all_of, call
+from zkp_nb.formats.plan.operators import Aggregate, Join, Named, Plan, Scan
+
+
+def _matching(
+    inputs: Sequence[Source], on: Sequence[str], other_on: Sequence[str], taken: Iterable[str] = ()
+) -> tuple[Plan, dict[str, Column], Expr]:
+    """The second input's key and `taken` columns, under names that the numbered first input lacks; what each has
+    become; and the condition of the join.
+    """
+    left, right = inputs
+    for pair in zip(distinct(left, on), distinct(right, other_on), strict=True):
+        common_units(pair)  # A plan would compare a float with an integer only approximately.
+    names = (*other_on, *taken)
+    rows, columns = renamed(Scan(table=table_name(1)), names, [*left.names, numbered(left)[1].name])
+    keys = zip(on, other_on, strict=True)
+    return rows, columns, all_of(call("=", Column(name=name), columns[other]) for name, other in keys)
+
+
+class Keyed(Operation):
+    """An operation that looks for the keys of the first input in the second.
+
+    Attributes:
+        on: key columns of the first.
+        other_on: those of the second, in the same order.
+    """
+
+    input_counts: ClassVar[Container[int]] = (2,)
+
+    on: Names
+    other_on: Names
+
+    @model_validator(mode="after")
+    def _pairs(self) -> Self:
+        if len(self.on) != len(self.other_on):
+            raise StatementError("The two keys have different numbers of columns.")
+        return self
+
+    def _occurs(self, other: str, *, anti: bool) -> str:
+        """For sentences: `id occurs in other`."""
+        key = listed(map(taken_text, self.on, self.other_on))
+        return f"{key} {'does not occur' if anti else 'occurs'} in {other}"
+
+
+@register
+class SemiJoin(Keyed, Together):
+    """The rows of the first input whose key occurs in the second.
+
+    Attributes:
+        anti: all other rows instead.
+    """
+
+    kind: ClassVar[str] = "semi-join"
+    strength: ClassVar[int] = 29
+    null_rule = Nulls.UNMATCHED
+
+    anti: bool
+
+    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
+        keys, _, on = _matching(inputs, self.on, self.other_on)
+        rows = Join(how="anti" if self.anti else "semi", left=Scan(table=table_name(0)), right=keys, on=on)
+        return selected(rows, self.kept(inputs[:1], output))
+
+    def sentence(self, inputs: Sequence[str], output: str) -> str:
+        which = self._occurs(inputs[1], anti=self.anti)
+        return f"{output} is exactly the rows of {inputs[0]} whose {which}{self.of_columns()}, in any order."
+
+
+@register
+class KeyFlagged(Keyed):
+    """The rows of the first input in the same order, with a column that is true, or 1, where the second has their key.
+
+    Attributes:
+        into: that column.
+        anti: it is true on all other rows instead.
+        unknown: it is null where the key has a null.
+    """
+
+    kind: ClassVar[str] = "key-flagged"
+    strength: ClassVar[int] = 12
+    row_order = RowOrder.KEPT
+
+    into: Name
+    anti: bool
+    unknown: bool
+
+    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
+        source, type_ = inputs[0], output.column(self.into).type
+        if type_.kind not in ("bool", "int"):
+            raise StatementError(
+                f"Column {self.into!r} is {type_.describe()}, and not true or false.",
+                todo=f"Make it one: df[{self.into!r}].astype(bool).",
+            )
+        if {*output.names} != {*source.names, self.into}:
+            raise StatementError(
+                f"`{output.record.name}` does not have the columns of `{source.record.name}` and {self.into!r}.",
+                todo="Prove selected and renamed columns in a step of their own.",
+            )
+        check_copies(source, output, ((name, name) for name in source.names if name != self.into))
+        other, columns, on = _matching(inputs, self.on, self.other_on)
+        keys = Aggregate(input=other, keys=tuple(Named(name=key.name, expr=key) for key in columns.values()))
+        is_missing = call("is_null", columns[self.other_on[0]])
+        flag = is_missing if self.anti else call("not", is_missing)
+        if self.unknown:
+            has_key = all_of(call("not", call("is_null", Column(name=name))) for name in self.on)
+            flag = call("case", has_key, flag, NULL)
+        rows, position = numbered(source)
+        matched = Join(how="left", left=rows, right=keys, on=on)
+        return selected(ordered(matched, position), output.names, {self.into: flag})
+
+    def sentence(self, inputs: Sequence[str], output: str) -> str:
+        nulls = "null where a key is" if self.unknown else "a null occurs nowhere"
+        return (
+            f"{output} has the rows of {inputs[0]} in the same order, with {quoted(self.into)} = "
+            f"whether {self._occurs(inputs[1], anti=self.anti)}; {nulls}."
+        )
+
+
+@register
+class ManyJoin(JoinColumns, Operation):
+    """Every pair of a left and a right row with the same key.
+
+    Attributes:
+        keeps_left: the left rows without a match are there too, with nulls.
+    """
+
+    kind: ClassVar[str] = "many-to-many-join"
+    input_counts: ClassVar[Container[int]] = (2,)
+    strength: ClassVar[int] = 14
+    null_rule = Nulls.UNMATCHED
+
+    keeps_left: bool
+
+    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
+        self.check_columns(inputs[0], output)
+        for source, side in zip(inputs, (self.left, self.right), strict=True):
+            check_copies(source, output, ((taken.name, taken.column) for taken in side))
+        right, columns, on = _matching(inputs, self.on, self.right_on, (taken.column for taken in self.right))
+        copies = {taken.name: Column(name=taken.column) for taken in self.left}
+        copies |= {taken.name: columns[taken.column] for taken in self.right}
+        rows = Join(
+            how="left" if self.keeps_left else "inner", left=Scan(table=table_name(0)), right=right, on=on
+        )
+        return selected(rows, output.names, copies)
+
+    def sentence(self, inputs: Sequence[str], output: str) -> str:
+        left, right = inputs
+        how, rest = "inner", "and no other rows"
+        if self.keeps_left:
+            how, rest = "left", f"and each other row of {left} once, with nulls"
+        return (
+            f"{output} is the {how} join of {left} with {right} on {self._key()}: each row of {left}{self._renamed()} "
+            f"with {self._taken()} of every row that has its key{self._kept()}, in any order, {rest}."
+        )
