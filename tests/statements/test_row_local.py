@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 
 from tests.compatibility.examples import EXAMPLES, VARIANTS
+from tests.legacy.examples import RETIRED_EXAMPLES
 from tests.soundness.search.target import Target
 from zkp_nb.circuits.programs.ranges import has_multiplicities
 from zkp_nb.circuits.statement import kinds
@@ -25,7 +26,7 @@ one_hot absolute root time_floor time_part time_part-month""".split()  # noqa: S
 
 @cache
 def target_of(name, variant):
-    return Target(EXAMPLES[name].frames(variant))
+    return Target((EXAMPLES | RETIRED_EXAMPLES)[name].frames(variant))
 
 
 def some_rows(table, rows):

@@ -6,8 +6,8 @@ import pandas as pd
 import polars as pl
 import pytest
 
+from tests.legacy import claims
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.proving import claims
 
 from ..forging import claimed, forged
 from ..frames import Case, committed

@@ -1,25 +1,28 @@
-"""Claims that a column is rounded, divided, parsed, encoded or cut to a unit of time."""
+"""Claims that a column is rounded, divided, parsed, encoded or cut to a unit of time.
+
+Whatever needs a plan is imported on first use, since building its classes takes time.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
+from typing import TYPE_CHECKING, Literal
 
 from zkp_nb.circuits.columns import scaling
-from zkp_nb.circuits.columns.time_floor import Month, TimeUnit
-from zkp_nb.circuits.columns.time_part import TimePart
+from zkp_nb.circuits.expressions.time_units import TimePart, TimeUnit
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim, call, column_names, of_a_parent
-from zkp_nb.proving.inference import making, makingtotals
 from zkp_nb.proving.statements.columns.codes import state_codes
 from zkp_nb.proving.statements.columns.parsing import Asked, became_values, state_parsed
 from zkp_nb.proving.statements.columns.quotients import state_quotient
 from zkp_nb.proving.statements.columns.roots import state_root
 from zkp_nb.proving.statements.columns.scaling import scaled_column, state_rounded, state_scaled
-from zkp_nb.proving.statements.columns.time_floor import state_time_floor
-from zkp_nb.proving.statements.columns.time_part import state_time_part
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.plan.expressions import Expr
 
 
 def parsed(
@@ -90,7 +93,12 @@ def rounded(*columns: str, digits: int = 0, rule: scaling.Rule = "nearest") -> C
         'proven'
     """
     state = of_a_parent(lambda parent, child: state_rounded(parent, child, columns, digits, rule))
-    return Claim(call("rounded", *columns, digits=digits, rule=rule), state, changes=columns)
+
+    def sets() -> Mapping[str, Expr]:
+        return _scaled(*(scaled_column(column, None, digits=digits, rule=rule) for column in columns))
+
+    text = call("rounded", *columns, digits=digits, rule=rule)
+    return Claim(text, state, changes=columns, sets=sets if columns else None)
 
 
 def scaled(
@@ -125,7 +133,7 @@ def scaled(
         call("scaled", column, **words, into=part.into),
         state,
         changes=(part.into,),
-        makes=lambda table: making.divided(table, part),
+        sets=partial(_scaled, part),
     )
 
 
@@ -147,12 +155,18 @@ def quotient(left: str, right: str, *, into: str, multiply: object = 1, digits: 
     state = of_a_parent(
         lambda parent, child: state_quotient(parent, child, left, right, into, multiply, digits)
     )
+
+    def sets() -> Mapping[str, Expr]:
+        from zkp_nb.proving.statements.converting import quotient_of
+
+        return {into: quotient_of(left, right, multiply, digits)}
+
     words = {"into": into, "multiply": multiply, "digits": digits}
     return Claim(
         call("quotient", left, right, **words),
         state,
         changes=(into,),
-        makes=lambda table: makingtotals.quotient(table, left, right, into, multiply, digits),
+        sets=sets,
     )
 
 
@@ -172,11 +186,17 @@ def root(column: str, *, into: str | None = None, digits: int) -> Claim:
     """
     target = into or column
     state = of_a_parent(lambda parent, child: state_root(parent, child, column, target, digits))
+
+    def sets() -> Mapping[str, Expr]:
+        from zkp_nb.proving.statements.converting import root_of
+
+        return {target: root_of(column, digits)}
+
     return Claim(
         call("root", column, into=target, digits=digits),
         state,
         changes=(target,),
-        makes=lambda table: makingtotals.root(table, column, target, digits),
+        sets=sets,
     )
 
 
@@ -199,7 +219,7 @@ def remainder(column: str, divide: object, *, into: str | None = None) -> Claim:
         call("remainder", column, divide, into=into or column),
         state,
         changes=(into or column,),
-        makes=lambda table: making.divided(table, part),
+        sets=partial(_scaled, part),
     )
 
 
@@ -220,11 +240,10 @@ def codes(by: str | Sequence[str], *, into: str) -> Claim:
     """
     keys = column_names(by)
     state = of_a_parent(lambda parent, child: state_codes(parent, child, keys, into))
-    makes = partial(making.coded, by=keys, into=into)
-    return Claim(call("codes", list(keys), into=into), state, changes=(into,), makes=makes)
+    return Claim(call("codes", list(keys), into=into), state, changes=(into,))
 
 
-def time_floor(column: str, unit: TimeUnit | Month, *, into: str | None = None) -> Claim:
+def time_floor(column: str, unit: TimeUnit | Literal["month"], *, into: str | None = None) -> Claim:
     """Claims that a column is a timestamp truncated to a unit: `dt.floor` or `dt.date`.
 
     Args:
@@ -238,12 +257,19 @@ def time_floor(column: str, unit: TimeUnit | Month, *, into: str | None = None) 
         'proven'
     """
     target = into or column
-    state = of_a_parent(lambda parent, child: state_time_floor(parent, child, column, target, unit))
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.converting import state_time_floor
+
+        return state_time_floor(parent, child, column, target, unit)
+
+    def sets() -> Mapping[str, Expr]:
+        from zkp_nb.proving.statements.converting import start_of
+
+        return {target: start_of(unit, column)}
+
     return Claim(
-        call("time_floor", column, unit, into=target),
-        state,
-        changes=(target,),
-        makes=lambda table: making.start_of_time(table, column, target, unit),
+        call("time_floor", column, unit, into=target), of_a_parent(state), changes=(target,), sets=sets
     )
 
 
@@ -262,10 +288,23 @@ def time_part(column: str, part: TimePart, *, into: str | None = None) -> Claim:
         'proven'
     """
     target = into or column
-    state = of_a_parent(lambda parent, child: state_time_part(parent, child, column, target, part))
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.converting import state_time_part
+
+        return state_time_part(parent, child, column, target, part)
+
+    def sets() -> Mapping[str, Expr]:
+        from zkp_nb.circuits.operations.conversions import part_of
+
+        return {target: part_of(part, column)}
+
     return Claim(
-        call("time_part", column, part, into=target),
-        state,
-        changes=(target,),
-        makes=lambda table: making.part_of_time(table, column, target, part),
+        call("time_part", column, part, into=target), of_a_parent(state), changes=(target,), sets=sets
     )
+
+
+def _scaled(*columns: scaling.Scaled) -> Mapping[str, Expr]:
+    from zkp_nb.proving.statements.converting import scaled_of
+
+    return {column.into: scaled_of(column) for column in columns}

@@ -285,7 +285,7 @@ def proven_labels(
     found, earlier = dict[str, bool](), list[Table]()
     for statement in path(subject, hints):
         earlier[:0] = (known[each] for each in statement.inputs)
-        if named := getattr(statement, "cells", None) or getattr(statement, "flags", None):
+        if named := getattr(statement, "cells", None) or getattr(statement.claimed, "flags", None):
             judged = screen.judge(statement, earlier, [])
             public = [use.value for use, basis in judged if basis is not None]
             found |= {each.into: each.value is None or each.value in public for each in named}

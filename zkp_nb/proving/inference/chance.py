@@ -16,7 +16,6 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.circuits.columns.one_hot import OneHot
 from zkp_nb.circuits.expressions.formula import Reference
 from zkp_nb.circuits.groups.aggregates import Aggregate
 from zkp_nb.circuits.groups.pivoting import Pivot
@@ -75,7 +74,7 @@ def origin(
         if any(isinstance(each, (GroupTable, Pivot, Unstack)) for each in found):
             telling = _are_telling_totals(found, parents[0], subject, named=made_from)
             return "" if telling else _totals_of(parents, subject)
-        if isinstance(last.claimed, (Together, SideBySide, JoinColumns, Melt, OneHot)):
+        if isinstance(last.claimed, (Together, SideBySide, JoinColumns, Melt)) or last.kind == "one-hot":
             return "" if made_from or _is_told(last, parents, subject) else _made_of(parents)
         if len(found) > 1 and isinstance(found[0], RowsOf):
             # Of columns that were changed then, their rows say nothing.
@@ -123,8 +122,8 @@ def _deciding(found: Sequence[Statement]) -> Statement:
     made = set[str]()
     for each in before:
         match each:
-            case OneHot(flags=flags):
-                made |= {flag.into for flag in flags}
+            case Statement(kind="one-hot"):
+                made |= {flag["into"] for flag in each.parameters()["flags"]}
             case _:
                 made.add(getattr(each.claimed, "into", ""))
     if last.kind == "derive" and {each.name for each in dict(last.claimed)["columns"]} <= made:

@@ -25,7 +25,7 @@ from zkp_nb.errors import StatementError, StatementFalse, TableError
 from zkp_nb.formats.cells.vectors import once_each
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.inference.direct import tried
-from zkp_nb.proving.statements.columns.one_hot import read_names
+from zkp_nb.proving.statements.expressions.values import read_names
 from zkp_nb.proving.statements.groups.aggregates import Taken
 from zkp_nb.proving.statements.groups.pivoting import by_place, state_pivot
 from zkp_nb.proving.statements.groups.tables import has_more_keys, holds_total, state_group_table

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
 from zkp_nb.circuits.expressions.values import cells_of, present_of
 from zkp_nb.circuits.programs.sources import SourceColumn
+from zkp_nb.circuits.statement import Statement
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim, call, found_in, of_a_parent
-from zkp_nb.proving.statements.columns.one_hot import read_names, state_one_hot
-from zkp_nb.proving.statements.expressions.values import COMMON, value_at
+from zkp_nb.proving.statements.expressions.values import COMMON, read_names, value_at
+
+if TYPE_CHECKING:
+    from zkp_nb.formats.plan.expressions import Expr
 
 
 def flags(prefixes: Mapping[str, str], *, first_dropped: bool) -> Claim:
@@ -75,6 +78,19 @@ def one_hot(column: str, flags: Mapping[Any, str] | None = None, *, others: Sequ
     """
     known = None if flags is None else dict(flags)
     without = tuple(others)
-    state = of_a_parent(lambda parent, child: state_one_hot(parent, child, column, known, without))
+
+    def state(parent: BoundTable, child: BoundTable) -> Statement:
+        from zkp_nb.proving.statements.converting import state_one_hot  # plans are slow to import
+
+        return state_one_hot(parent, child, column, known, without)
+
+    def sets() -> Mapping[str, Expr]:
+        from zkp_nb.circuits.operations.conversions import is_value
+        from zkp_nb.circuits.operations.formulas import constant
+
+        return {into: is_value(column, constant(value)) for value, into in (known or {}).items()}
+
     text = call("one_hot", column, *([] if known is None else [known]), others=list(without))
-    return Claim(text, state, changes=tuple((known or {}).values()), drops=(column,) if known else ())
+    if not known:
+        return Claim(text, of_a_parent(state))
+    return Claim(text, of_a_parent(state), changes=tuple(known.values()), sets=sets, drops=(column,))

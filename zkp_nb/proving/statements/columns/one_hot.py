@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
-from decimal import Decimal, InvalidOperation
 from typing import Any
 
 import numpy as np
@@ -13,12 +11,12 @@ from zkp_nb.circuits.columns.one_hot import GROUP, MAX_FLAGS, Flag, OneHot
 from zkp_nb.circuits.expressions.resolved import OneOf, holds
 from zkp_nb.circuits.expressions.values import cells_of, document_of, present_of
 from zkp_nb.circuits.programs.compare import Mask, hash_rows
-from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
+from zkp_nb.proving.statements.expressions.values import read_names
 
 
 def state_one_hot(
@@ -67,27 +65,6 @@ def state_one_hot(
             todo="Name values without a flag as others." if not others else "",
         )
     return statement
-
-
-def read_names(
-    column: SourceColumn, output: Source, prefix: str, besides: Sequence[str]
-) -> list[tuple[object, str]]:
-    """Values of a column as they stand, after a prefix, in the names of the output's columns."""
-    pairs: list[tuple[object, str]] = []
-    for name in output.names:
-        if name.startswith(prefix) and name not in besides:
-            pairs.append((_read(name.removeprefix(prefix), column.type), name))
-    return pairs
-
-
-def _read(text: str, type_: ColumnType) -> object:
-    if type_.kind == "bool":
-        return {"true": True, "false": False}.get(text.lower(), text)
-    if type_.kind in ("int", "decimal"):
-        # pandas writes whole numbers next to nulls as floats: `age_1.0`.
-        with suppress(InvalidOperation):
-            return Decimal(text)
-    return text
 
 
 def _wrong(statement: OneHot, source: Source, output: Source) -> Mask:

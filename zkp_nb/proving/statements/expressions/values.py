@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import suppress
+from decimal import Decimal, InvalidOperation
 from typing import Final
 
 from zkp_nb.circuits.expressions.values import cells_of, present_of
-from zkp_nb.circuits.programs.sources import SourceColumn, data_of
+from zkp_nb.circuits.programs.sources import Source, SourceColumn, data_of
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import Cells, to_ints
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.cells.vectors import taken
 
 COMMON: Final = 10
@@ -43,3 +47,24 @@ def some_values(column: SourceColumn) -> Cells:
             why="All of it is null.",
         )
     return cells
+
+
+def read_names(
+    column: SourceColumn, output: Source, prefix: str, besides: Sequence[str]
+) -> list[tuple[object, str]]:
+    """The values of a column that the output's column names spell after a prefix, each with that name."""
+    pairs: list[tuple[object, str]] = []
+    for name in output.names:
+        if name.startswith(prefix) and name not in besides:
+            pairs.append((_read(name.removeprefix(prefix), column.type), name))
+    return pairs
+
+
+def _read(text: str, type_: ColumnType) -> object:
+    if type_.kind == "bool":
+        return {"true": True, "false": False}.get(text.lower(), text)
+    if type_.kind in ("int", "decimal"):
+        # pandas writes whole numbers next to nulls as floats: `age_1.0`.
+        with suppress(InvalidOperation):
+            return Decimal(text)
+    return text

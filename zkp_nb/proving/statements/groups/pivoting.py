@@ -22,8 +22,7 @@ from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.proving.bound_table import BoundTable, source_of
-from zkp_nb.proving.statements.columns.one_hot import read_names
-from zkp_nb.proving.statements.expressions.values import COMMON, value_at
+from zkp_nb.proving.statements.expressions.values import COMMON, read_names, value_at
 from zkp_nb.proving.statements.witness_tables import WitnessTables
 from zkp_nb.table import Table
 

@@ -18,7 +18,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.proving.bound_table import BoundTable, records_of, source_of
-from zkp_nb.proving.statements.columns.one_hot import read_names
+from zkp_nb.proving.statements.expressions.values import read_names
 
 # -- from the data ----------------------------------------------------------------------------------
 

@@ -1,0 +1,174 @@
+"""Operations that truncate times, take their parts, or turn a column into flags."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import Annotated, Any, ClassVar, Final, Literal, Self
+
+from pydantic import Field, model_validator
+
+from zkp_nb.circuits.expressions.columns import Name
+from zkp_nb.circuits.expressions.time_units import TimePart, TimeUnit
+from zkp_nb.circuits.expressions.values import member_of
+from zkp_nb.circuits.operations.formulas import constant, constant_of
+from zkp_nb.circuits.operations.operation import register
+from zkp_nb.circuits.operations.row_wise import RowWise
+from zkp_nb.circuits.programs.sources import Source, SourceColumn
+from zkp_nb.circuits.statement import DocumentModel
+from zkp_nb.circuits.wording import listed, quoted, value_text
+from zkp_nb.errors import StatementError
+from zkp_nb.formats.plan.expressions import Column, Expr, call
+from zkp_nb.formats.plan.operators import Filter, Plan, Project, Sort
+
+MAX_FLAGS: Final = 120
+MAX_OTHERS: Final = 12
+
+_CLOCK: Final = ("hour", "minute", "second")
+
+
+def _check_times(column: SourceColumn, part: str, *, allows_dates: bool) -> None:
+    if column.type.kind != "timestamp" and not (column.type.kind == "date" and allows_dates):
+        raise StatementError(f"Column {column.name!r} is {column.type.describe()}, which has no {part}.")
+    if column.type.zone not in (None, "UTC"):
+        raise StatementError(
+            f"Column {column.name!r} has the zone {column.type.zone}, which this claim does not support.",
+            todo="Commit the local times: dt.tz_localize(None).",
+        )
+
+
+def _truncated(unit: str, times: SourceColumn, into: SourceColumn) -> Expr:
+    """The start of the unit, as a time like the input's or, for whole days, as a date."""
+    is_date = into.type.kind == "date" and unit not in _CLOCK
+    if into.family != times.family and not is_date:
+        raise StatementError(f"Column {into.name!r} is {into.type.describe()}, which holds no {unit}s.")
+    time: Expr = Column(name=times.name)
+    if is_date and times.type.zone:
+        time = call("timezone", constant(times.type.zone), time)
+    return call("date_trunc", constant(unit), time)
+
+
+def part_of(part: TimePart, column: str) -> Expr:
+    """A part of the times in a column. Monday is 0."""
+    return call("day_of_year" if part == "yearday" else part, Column(name=column))
+
+
+@register
+class TimeFloor(RowWise):
+    """A time, truncated to the start of a unit. `PartOfTime` truncates to months."""
+
+    kind: ClassVar[str] = "time-floor"
+
+    column: Name
+    into: Name
+    unit: TimeUnit
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        times = source.column(self.column)
+        _check_times(times, "weekday" if self.unit == "week" else "second", allows_dates=self.unit == "week")
+        return {self.into: _truncated(self.unit, times, output.column(self.into))}
+
+    def changes(self) -> str:
+        unit = "week (a Monday)" if self.unit == "week" else self.unit
+        return f"{quoted(self.into)} = the start of the {unit} of {quoted(self.column)}"
+
+
+@register
+class PartOfTime(RowWise):
+    """A part of a time, or the start of its month.
+
+    Attributes:
+        first: the number of Monday, for the part `weekday`; otherwise 0.
+    """
+
+    kind: ClassVar[str] = "time-part"
+
+    column: Name
+    into: Name
+    part: TimePart | Literal["month-start"]
+    first: Annotated[int, Field(ge=0, le=1)]
+
+    @model_validator(mode="after")
+    def _only_weekdays_shift(self) -> Self:
+        if self.first and self.part != "weekday":
+            raise StatementError(f"Only weekdays can be numbered from 1, not the {self.part}.")
+        return self
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        times, into = source.column(self.column), output.column(self.into)
+        _check_times(times, self.part.removesuffix("-start"), allows_dates=self.part not in _CLOCK)
+        if self.part == "month-start":
+            return {self.into: _truncated("month", times, into)}
+        if into.type.kind != "int":
+            raise StatementError(f"Column {into.name!r} is {into.type.describe()}, and no {self.part}.")
+        part = part_of(self.part, self.column)
+        return {self.into: call("+", part, constant(self.first)) if self.first else part}
+
+    def changes(self) -> str:
+        words = {
+            "weekday": f"day of the week (Monday is {self.first})",
+            "day": "day of the month",
+            "yearday": "day of the year",
+            "month-start": "start of the month",
+        }
+        return f"{quoted(self.into)} = the {words.get(self.part, self.part)} of {quoted(self.column)}"
+
+
+def is_value(column: str, value: Expr) -> Expr:
+    """Whether a column has a value; false where it is null."""
+    return call("not_distinct", Column(name=column), value)
+
+
+class Flag(DocumentModel):
+    """An output column that is 1 where the input has a value, and otherwise 0."""
+
+    value: Any
+    into: Name
+
+
+@register
+class OneHot(RowWise):
+    """One flag for each value of a column. The output may keep or drop that column.
+
+    Attributes:
+        others: the values without a flag. The column has no further ones.
+    """
+
+    kind: ClassVar[str] = "one-hot"
+
+    column: Name
+    flags: Annotated[tuple[Flag, ...], Field(min_length=1, max_length=MAX_FLAGS)]
+    others: Annotated[tuple[Any, ...], Field(max_length=MAX_OTHERS)]
+
+    @model_validator(mode="after")
+    def _each_once(self) -> Self:
+        if len({flag.into for flag in self.flags}) != len(self.flags):
+            raise StatementError("Two values have the same flag.")
+        return self
+
+    def computed(self, source: Source, output: Source) -> Mapping[str, Expr]:
+        for flag in self.flags:
+            if (type_ := output.column(flag.into).type).kind not in ("bool", "int"):
+                raise StatementError(f"Column {flag.into!r} is {type_.describe()}, and holds no flags.")
+        column = source.column(self.column)
+        return {flag.into: is_value(self.column, constant_of(flag.value, column)) for flag in self.flags}
+
+    def dropped(self, source: Source, output: Source) -> Collection[str]:
+        return () if self.column in output.names else (self.column,)
+
+    def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
+        """The output has as many rows as the input, so a filter shows that there are no other values."""
+        column, value = inputs[0].column(self.column), Column(name=self.column)
+        values = [*(flag.value for flag in self.flags), *self.others]
+        if len({member_of(known, column) for known in values}) != len(values):
+            raise StatementError("A value is named twice.")
+        is_known = call("in", value, *(constant_of(known, column) for known in values))
+        plan = super().plan(inputs, output)
+        assert isinstance(plan, Project)
+        assert isinstance(plan.input, Sort)
+        rows = Filter(input=plan.input.input, predicate=call("or", call("is_null", value), is_known))
+        return Project(input=Sort(input=rows, keys=plan.input.keys), columns=plan.columns)
+
+    def changes(self) -> str:
+        flags = listed(f"{quoted(flag.into)} for {value_text(flag.value)}" for flag in self.flags)
+        others = f", none for {listed(map(value_text, self.others))}" if self.others else ""
+        return f"{quoted(self.column)} as flags: {flags}{others}; there are no other values, nulls aside"
