@@ -116,3 +116,20 @@ def test_rounded_predictions_of_a_published_model_are_exact(sales: Notebook) -> 
     )
     receipt = sales.run("more.zkp.prove()")
     assert receipt.exact, (receipt.sentence, receipt.disclosed.withheld)
+
+
+def test_code_around_a_published_pipeline_is_one_plan(sales: Notebook) -> None:
+    sales.run(
+        "import zkp_nb as zkp\nfrom sklearn.pipeline import make_pipeline\n"
+        "from sklearn.preprocessing import StandardScaler\nfrom sklearn.tree import DecisionTreeClassifier\n"
+        "cols = ['count', 'price']\ntree = DecisionTreeClassifier(max_depth=1, min_samples_leaf=10)\n"
+        "model = make_pipeline(StandardScaler(), tree).fit(sales[cols], sales['id'] % 3 == 0)\n"
+        "out = sales.assign(p=model.predict_proba(sales[cols])[:, 1])"
+    )
+    code = "few = sales[sales.id > 5]\nfew = few.assign(q=model.predict_proba(few[cols])[:, 0] * 2)\nfew.zkp.prove()"
+    assert not sales.run(code).exact
+    assert sales.run("out.zkp.prove(zkp.predicted('p', model, method='predict_proba'))").exact
+    receipt = sales.run(code)
+    assert receipt.exact
+    assert "CASE WHEN" in receipt.sentence
+    assert not receipt.disclosed.withheld

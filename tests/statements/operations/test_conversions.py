@@ -65,7 +65,9 @@ def test_times_are_truncated(unit, every, zone):
     "part", ["year", "quarter", "month", "day", "yearday", "weekday", "hour", "minute", "second"]
 )
 def test_parts_of_times(part):
-    values = getattr(EVENTS.when.dt, {"yearday": "day_of_year", "weekday": "day_of_week"}.get(part, part)).astype("Int64")
+    values = getattr(
+        EVENTS.when.dt, {"yearday": "day_of_year", "weekday": "day_of_week"}.get(part, part)
+    ).astype("Int64")
     claim = zkp.time_part("when", part, into="part")
     assert_exact(case_of(claim, EVENTS, EVENTS.assign(part=values)), "time-part")
     for wrong in (values + 2, values.fillna(0)):
