@@ -10,8 +10,8 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Expr, Opaque, walk
 from zkp_nb.formats.plan.operators import Plan, Schemas, inputs_of
 
-Origins: TypeAlias = frozenset[tuple[str, str] | Opaque]
-"""Pairs of a table and its column, and the opaque expressions."""
+Origins: TypeAlias = frozenset[tuple[str, str] | Opaque | Plan]
+"""Pairs of a table and its column, opaque expressions, and the operators that `ties` looks for."""
 
 ORDER: Final = ""
 """Stands for a table's row order among its columns; no column has an empty name."""
@@ -38,43 +38,62 @@ class Lineage:
         return opaque.union(*(self.columns[each.name] for each in parts if isinstance(each, Column)))
 
 
+@dataclass(frozen=True)
+class Tracer:
+    """Follows origins through the operators of a plan. A subclass can add those of measures and limits."""
+
+    schemas: Schemas
+
+    def trace(self, plan: Plan) -> Lineage:
+        """The lineage of a plan whose names are valid."""
+        inputs = [*map(self.trace, inputs_of(plan))]
+        both = Lineage(
+            {name: it for each in inputs for name, it in each.columns.items()},
+            frozenset().union(*(each.rows for each in inputs)),
+        )
+        match plan:
+            case op.Scan():
+                columns: dict[str, Origins] = {
+                    name: frozenset({(plan.table, name)}) for name in self.schemas[plan.table]
+                }
+                return Lineage(
+                    columns
+                    | ({} if plan.position is None else {plan.position: frozenset({(plan.table, ORDER)})})
+                )
+            case op.Project():
+                return Lineage(
+                    {each.name: both.of(each.expr) for each in plan.columns}, both.rows, inputs[0].order
+                )
+            case op.Aggregate():
+                keys = {each.name: both.of(each.expr) for each in plan.keys}
+                measures = {each.name: self.measured(plan, each, both) for each in plan.measures}
+                return Lineage(keys | measures, both.rows.union(*keys.values()))
+            case op.Window():
+                measures = {each.name: self.measured(plan, each, both) for each in plan.measures}
+                return Lineage({**both.columns, **measures}, both.rows)
+            case op.Union():
+                stacked = zip(*(each.columns.values() for each in inputs), strict=True)
+                merged = (frozenset().union(*each) for each in stacked)
+                return Lineage(dict(zip(inputs[0].columns, merged, strict=True)), both.rows)
+            case op.Sort():
+                keys_read = both.of(*op.expressions_of(plan))
+                chosen_by = keys_read | self.limited(plan) if plan.limit or plan.offset else frozenset()
+                return Lineage(both.columns, both.rows | chosen_by, keys_read)
+        kept = inputs[0] if isinstance(plan, op.Join) and plan.how in ("semi", "anti") else both
+        return Lineage(kept.columns, both.rows | both.of(*op.expressions_of(plan)))
+
+    def measured(self, plan: op.Aggregate | op.Window, measure: op.Measure, source: Lineage) -> Origins:
+        """What the values of a measure depend on."""
+        return source.of(*(plan.partition if isinstance(plan, op.Window) else ()), *measure.exprs)
+
+    def limited(self, sort: op.Sort) -> Origins:
+        """What decides which rows a limit keeps, besides its keys."""
+        return frozenset()
+
+
 def lineage_of(plan: Plan, schemas: Schemas) -> Lineage:
     """The lineage of a plan whose names are valid."""
-    inputs = [lineage_of(each, schemas) for each in inputs_of(plan)]
-    both = Lineage(
-        {name: it for each in inputs for name, it in each.columns.items()},
-        frozenset().union(*(each.rows for each in inputs)),
-    )
-    match plan:
-        case op.Scan():
-            columns: dict[str, Origins] = {
-                name: frozenset({(plan.table, name)}) for name in schemas[plan.table]
-            }
-            return Lineage(
-                columns | ({} if plan.position is None else {plan.position: frozenset({(plan.table, ORDER)})})
-            )
-        case op.Project():
-            return Lineage(
-                {each.name: both.of(each.expr) for each in plan.columns}, both.rows, inputs[0].order
-            )
-        case op.Aggregate():
-            keys = {each.name: both.of(each.expr) for each in plan.keys}
-            measures = {each.name: both.of(*each.exprs) for each in plan.measures}
-            return Lineage(keys | measures, both.rows.union(*keys.values()))
-        case op.Window():
-            measures = {each.name: both.of(*plan.partition, *each.exprs) for each in plan.measures}
-            return Lineage({**both.columns, **measures}, both.rows)
-        case op.Union():
-            stacked = zip(*(each.columns.values() for each in inputs), strict=True)
-            merged = (frozenset().union(*each) for each in stacked)
-            return Lineage(dict(zip(inputs[0].columns, merged, strict=True)), both.rows)
-        case op.Sort():
-            keys_read = both.of(*op.expressions_of(plan))
-            return Lineage(
-                both.columns, both.rows | keys_read if plan.limit or plan.offset else both.rows, keys_read
-            )
-    kept = inputs[0] if isinstance(plan, op.Join) and plan.how in ("semi", "anti") else both
-    return Lineage(kept.columns, both.rows | both.of(*op.expressions_of(plan)))
+    return Tracer(schemas).trace(plan)
 
 
 def opaque_among(origins: Origins) -> Opaque | None:

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, columns_of, conjuncts
+from zkp_nb.formats.plan.lineage import ORDER, Origins, lineage_of
 from zkp_nb.formats.plan.operators import Plan, Schemas, inputs_of, names_of
 
 _MAX_STEPS: Final = 5000
@@ -178,40 +179,10 @@ class Dependence(NamedTuple):
 
 def position_dependence(plan: Plan, schemas: Schemas) -> Dependence:
     """The tables on whose row numbers the result depends."""
-    rows, columns = _traced(plan, schemas)
-    order: frozenset[str] = frozenset()
-    if sort := top_sort(plan):
-        order = _read(_traced(sort, schemas)[1], *op.expressions_of(sort))
-    return Dependence(rows.union(*columns.values()), order)
+    lineage = lineage_of(plan, schemas)
 
+    def numbered_in(origins: Origins) -> frozenset[str]:
+        return frozenset(table for table in op.tables_of(plan) if (table, ORDER) in origins)
 
-def _read(columns: dict[str, frozenset[str]], *exprs: Expr) -> frozenset[str]:
-    return frozenset().union(*(columns[name] for name in columns_of(*exprs)))
-
-
-def _traced(plan: Plan, schemas: Schemas) -> tuple[frozenset[str], dict[str, frozenset[str]]]:
-    """The tables whose row numbers decide which rows exist, and those that decide each column's values."""
-    if isinstance(plan, op.Scan):
-        names = names_of(plan, schemas)
-        return frozenset(), {name: frozenset([plan.table] if name == plan.position else []) for name in names}
-    inputs = [_traced(each, schemas) for each in inputs_of(plan)]
-    rows = frozenset[str]().union(*(own for own, _ in inputs))
-    known = {name: tables for _, own in inputs for name, tables in own.items()}
-    match plan:
-        case op.Union():
-            stacked = zip(inputs[0][1], *(own.values() for _, own in inputs), strict=True)
-            return rows, {name: frozenset().union(*tables) for name, *tables in stacked}
-        case op.Project():
-            return rows, {each.name: _read(known, each.expr) for each in plan.columns}
-        case op.Aggregate():
-            keys = {each.name: _read(known, each.expr) for each in plan.keys}
-            return rows.union(*keys.values()), keys | {
-                it.name: _read(known, *it.exprs) for it in plan.measures
-            }
-        case op.Window():
-            return rows, known | {it.name: _read(known, *plan.partition, *it.exprs) for it in plan.measures}
-        case op.Sort(limit=None, offset=0):
-            return rows, known
-        case op.Join(how="semi" | "anti"):
-            return rows | _read(known, plan.on), inputs[0][1]
-    return rows | _read(known, *op.expressions_of(plan)), known
+    order = lineage.order if top_sort(plan) else frozenset()
+    return Dependence(numbered_in(lineage.rows.union(*lineage.columns.values())), numbered_in(order))

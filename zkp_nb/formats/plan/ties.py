@@ -2,28 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, TypeAlias
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
-from zkp_nb.formats.plan.operators import Measure, Plan, Schemas, inputs_of, operators_of
+from zkp_nb.formats.plan.expressions import Column, Expr
+from zkp_nb.formats.plan.lineage import Lineage, Origins, Tracer
+from zkp_nb.formats.plan.operators import Measure, Plan, Schemas, operators_of
 from zkp_nb.formats.plan.positions import are_distinct, ties_are_equal, top_sort
 
 Sites: TypeAlias = frozenset[Plan]
 
 _OF_PEERS: Final = {"count": "max", "max": "max", "min": "min"}
 """For a running measure that is monotonic, the measure that takes its value at the last of the tied rows."""
-
-
-class _Reach(NamedTuple):
-    """The operators whose ties may decide which rows there are, and the values of each column."""
-
-    rows: Sites
-    columns: Mapping[str, Sites]
-
-    def of(self, *exprs: Expr) -> Sites:
-        return frozenset[Plan]().union(*(self.columns[name] for name in columns_of(*exprs)))
 
 
 def numbered(plan: Plan) -> dict[Plan, int]:
@@ -44,8 +34,8 @@ def reads_ties(measure: Measure) -> bool:
 
 def open_ties(plan: Plan, schemas: Schemas) -> Sites:
     """The limits, windows and aggregates whose keys may have ties that matter, judging by the plan alone."""
-    reach = _reach(plan, schemas)
-    found = reach.rows.union(*reach.columns.values())
+    lineage = _TieTracer(schemas).trace(plan)
+    found = _sites(lineage.rows.union(*lineage.columns.values()))
     if (sort := top_sort(plan)) and sort in found and isinstance(plan, op.Project):
         keys, shown = [key.expr for key in sort.keys], [column.expr for column in plan.columns]
         return found - {sort} if ties_are_equal(sort.input, keys, shown, schemas) else found
@@ -55,61 +45,35 @@ def open_ties(plan: Plan, schemas: Schemas) -> Sites:
 def ties_in_order(plan: Plan, schemas: Schemas) -> Sites:
     """The same for the keys by which the output is sorted."""
     sort = top_sort(plan)
-    return _reach(sort.input, schemas).of(*(key.expr for key in sort.keys)) if sort else frozenset()
+    return _sites(_TieTracer(schemas).trace(sort).order) if sort else frozenset()
 
 
-def _reach(plan: Plan, schemas: Schemas) -> _Reach:
-    inputs = [_reach(source, schemas) for source in inputs_of(plan)]
-    both = _Reach(
-        frozenset[Plan]().union(*(source.rows for source in inputs)),
-        {name: sites for source in inputs for name, sites in source.columns.items()},
-    )
-    match plan:
-        case op.Scan():
-            return _Reach(both.rows, dict.fromkeys(op.names_of(plan, schemas), frozenset()))
-        case op.Project():
-            return _Reach(both.rows, {column.name: both.of(column.expr) for column in plan.columns})
-        case op.Union():
-            stacked = zip(inputs[0].columns, *(source.columns.values() for source in inputs), strict=True)
-            return _Reach(both.rows, {name: frozenset[Plan]().union(*sites) for name, *sites in stacked})
-        case op.Aggregate():
-            keys = [key.expr for key in plan.keys]
-            columns = {key.name: both.of(key.expr) for key in plan.keys}
-            columns |= {it.name: _of_measure(plan, keys, it, both, schemas) for it in plan.measures}
-            return _Reach(both.rows | both.of(*keys), columns)
-        case op.Window():
-            columns = {it.name: _of_measure(plan, plan.partition, it, both, schemas) for it in plan.measures}
-            return _Reach(both.rows, {**both.columns, **columns})
-        case op.Sort(limit=None, offset=0):
-            return both
-        case op.Sort():
-            keys = [key.expr for key in plan.keys]
-            own = () if ties_are_equal(plan.input, keys, None, schemas) else (plan,)
-            return _Reach(both.rows.union(both.of(*keys), own), both.columns)
-    kept = inputs[0] if isinstance(plan, op.Join) and plan.how in ("semi", "anti") else both
-    return _Reach(both.rows | both.of(*op.expressions_of(plan)), kept.columns)
+def _sites(origins: Origins) -> Sites:
+    return frozenset(origin for origin in origins if isinstance(origin, op.Sort | op.Aggregate | op.Window))
 
 
-def _of_measure(
-    plan: op.Aggregate | op.Window,
-    partition: Iterable[Expr],
-    measure: Measure,
-    reach: _Reach,
-    schemas: Schemas,
-) -> Sites:
-    if isinstance(plan, op.Window) and (read := _read_with_peers(plan, measure)) is not None:
-        return reach.of(*read)
-    found = reach.of(*partition, *measure.exprs)
-    if not reads_ties(measure):
-        return found
-    keys = [*partition, *(key.expr for key in measure.order)]
-    # One value for a whole group depends only on the argument; any other measure says which row gets which value.
-    is_pick = measure.function in ("first", "last") and measure.frame == (None, None)
-    if is_pick or all(other.order == measure.order for other in plan.measures if reads_ties(other)):
-        is_harmless = ties_are_equal(plan.input, keys, measure.exprs if is_pick else None, schemas)
-    else:  # Two numberings can pair the results of equal rows in several ways.
-        is_harmless = are_distinct(plan.input, keys, schemas)
-    return found if is_harmless else found | {plan}
+class _TieTracer(Tracer):
+    """Counts an operator among the origins of whatever its ties may decide."""
+
+    def limited(self, sort: op.Sort) -> Origins:
+        keys = [key.expr for key in sort.keys]
+        return frozenset(() if ties_are_equal(sort.input, keys, None, self.schemas) else [sort])
+
+    def measured(self, plan: op.Aggregate | op.Window, measure: Measure, source: Lineage) -> Origins:
+        if isinstance(plan, op.Window) and (read := _read_with_peers(plan, measure)) is not None:
+            return source.of(*read)
+        partition = plan.partition if isinstance(plan, op.Window) else tuple(key.expr for key in plan.keys)
+        found = source.of(*partition, *measure.exprs)
+        if not reads_ties(measure):
+            return found
+        keys = [*partition, *(key.expr for key in measure.order)]
+        # One value for a whole group depends only on the argument; other measures say which row gets which value.
+        is_pick = measure.function in ("first", "last") and measure.frame == (None, None)
+        if is_pick or all(other.order == measure.order for other in plan.measures if reads_ties(other)):
+            is_harmless = ties_are_equal(plan.input, keys, measure.exprs if is_pick else None, self.schemas)
+        else:  # Two numberings can pair the results of equal rows in several ways.
+            is_harmless = are_distinct(plan.input, keys, self.schemas)
+        return found if is_harmless else found | {plan}
 
 
 def _read_with_peers(window: op.Window, measure: Measure) -> list[Expr] | None:
